@@ -56,7 +56,7 @@ class RecipesTest {
   static List<Request> requests() throws IOException {
     List<Request> requests =
         blocks(REQUEST).stream().map(block -> new Request(block.group(1), block.group(2))).toList();
-    assertThat(requests).hasSize(5);
+    assertThat(requests).hasSize(6);
     return requests;
   }
 

@@ -75,14 +75,19 @@ public final class MutualTls {
     }
   }
 
+  /** Returns the current certificate and authorities of this node. */
+  public NodeIdentity identity() {
+    return identity.get();
+  }
+
   /** TLS context for incoming and outgoing connections. */
   public SSLContext context() {
     return context;
   }
 
   /**
-   * Returns the URL with {@code https}. TrustedNodes use TLS between them even if clients use
-   * {@code http}.
+   * Returns the URL with {@code https}. Nodes use TLS between them even if clients use {@code
+   * http}.
    */
   public static URI secured(URI url) {
     return url.getScheme().equals("http") ? URI.create("https" + url.toString().substring(4)) : url;

@@ -2,10 +2,13 @@ package io.replog.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.replog.http.access.AccessSettings;
 import io.replog.http.access.TokenRevocation;
+import io.replog.replication.http.PeerHttp;
+import io.replog.trust.MutualTls;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
 import java.io.IOException;
@@ -14,7 +17,10 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -144,5 +150,22 @@ class TokenRevocationTest {
 
     assertThat(waiting.get().status()).isEqualTo(201);
     assertThat(api.get("/messages", "Authorization", "Bearer " + REVOKED).status()).isEqualTo(401);
+  }
+
+  /** The server of this test keeps the old secret, as a node in the hands of an attacker would. */
+  @Test
+  void aNodeSendsNoRequestOverAnOpenConnectionToANodeWhoseSecretWasRemoved() throws Exception {
+    var identity = new AtomicReference<>(TestIdentities.identity("ours"));
+    PeerHttp peers = new PeerHttp(new MutualTls(identity::get));
+    var client = peers.currentClient(Duration.ofSeconds(20));
+    var request = peers.request(api.request("/cluster").build().uri()).build();
+    assertThat(client.get().send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
+    var pooled = client.get();
+    assertThat(client.get()).isSameAs(pooled);
+
+    identity.set(TestIdentities.identity("new"));
+
+    assertThatThrownBy(() -> client.get().send(request, BodyHandlers.discarding()))
+        .isInstanceOf(SSLException.class);
   }
 }

@@ -40,6 +40,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.FlowAdapters;
 import org.slf4j.Logger;
@@ -80,7 +81,7 @@ final class Forwarder {
   private final Node node;
   private final OpenResponses openResponses;
   private final PeerHttp peers;
-  private final HttpClient client;
+  private final Supplier<HttpClient> client;
   private final Semaphore permits = new Semaphore(MAX_APPENDS);
 
   /** URL of the master to which the last forwarded append failed; empty if it was answered. */
@@ -88,7 +89,7 @@ final class Forwarder {
 
   Forwarder(Node node, OpenResponses openResponses, HttpSettings settings, PeerHttp peers) {
     this.peers = peers;
-    this.client = peers.client(settings.proxy().connect());
+    this.client = peers.currentClient(settings.proxy().connect());
     this.node = node;
     this.openResponses = openResponses;
   }
@@ -145,7 +146,7 @@ final class Forwarder {
               .with("active", active)
               .response());
     }
-    var sent = client.sendAsync(complete, BodyHandlers.ofPublisher());
+    var sent = client.get().sendAsync(complete, BodyHandlers.ofPublisher());
     Cancellable clientCloseListener = connection.onClose(() -> cancelLater(sent));
     // a master that is paused (SIGSTOP) or partitioned would never respond: cancel when another
     // master takes over

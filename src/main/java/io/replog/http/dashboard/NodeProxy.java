@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,9 +63,7 @@ public final class NodeProxy {
   private final PeerHttp peers;
   private final Semaphore permits = new Semaphore(MAX_REQUESTS);
   private final Semaphore largePermits = new Semaphore(BoundedBodySubscriber.MAX_LARGE);
-
-  /** Created for the first request, so that an unused proxy has no threads. */
-  private @Nullable HttpClient client;
+  private final Supplier<HttpClient> client;
 
   NodeProxy(
       Node node,
@@ -74,6 +73,7 @@ public final class NodeProxy {
       PeerHttp peers) {
     this.timeouts = settings.proxy();
     this.peers = peers;
+    this.client = peers.currentClient(timeouts.connect());
     this.bufferedResponses = bufferedResponses;
     this.node = node;
     this.openResponses = openResponses;
@@ -127,7 +127,7 @@ public final class NodeProxy {
       builder.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
     }
     BoundedBodySubscriber body = new BoundedBodySubscriber(largePermits, MAX_RESPONSE_BYTES);
-    var sent = client().sendAsync(builder.build(), head -> body);
+    var sent = client.get().sendAsync(builder.build(), head -> body);
     ClientConnection connection = ClientConnection.of(request);
     Cancellable stopping = openResponses.add(() -> sent.cancel(true));
     // the timeout completes a copy: "sent" stays incomplete, so that cancelling it ends the
@@ -237,12 +237,5 @@ public final class NodeProxy {
   private static HttpResponse<?> unreachable(String id, URI target, String why) {
     String at = target.getScheme() + "://" + target.getRawAuthority();
     return new Problem(Kind.NODE_UNREACHABLE, id + " at " + at + why).with("node", id).response();
-  }
-
-  private synchronized HttpClient client() {
-    if (client == null) {
-      client = peers.client(timeouts.connect());
-    }
-    return client;
   }
 }

@@ -1,14 +1,17 @@
 package io.replog.replication.http;
 
 import io.replog.trust.MutualTls;
+import io.replog.trust.NodeIdentity;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,29 @@ public record PeerHttp(@Nullable MutualTls tls) {
       builder.sslContext(tls.context());
     }
     return builder.build();
+  }
+
+  /**
+   * Returns a thread-safe source of a long-lived {@link #client}. The source creates the client on
+   * first use, and replaces the client when this node's certificates change: a pooled connection
+   * could lead to a node whose secret was removed. Requests of the old client complete, and its
+   * connections close when they are idle.
+   */
+  public Supplier<HttpClient> currentClient(Duration connectTimeout) {
+    return new Supplier<>() {
+      private @Nullable HttpClient client;
+      private @Nullable NodeIdentity identity;
+
+      @Override
+      public synchronized HttpClient get() {
+        NodeIdentity current = tls == null ? null : tls.identity();
+        if (client == null || !Objects.equals(current, identity)) {
+          identity = current;
+          client = client(connectTimeout);
+        }
+        return client;
+      }
+    };
   }
 
   private static Executor executor() {

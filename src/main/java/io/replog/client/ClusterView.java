@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of the cluster as one node knows it. A value is null if that node does not know it.
  *
+ * @param modeDetail why a master-capable node does not lead although no other master does, as a
+ *     text for users
  * @param nodes the secondaries
  * @param masters the other master-capable nodes
  * @param atRisk what the loss of each node would cost; empty unless the node is the active master
@@ -17,6 +19,7 @@ public record ClusterView(
     String role,
     @Nullable String mode,
     @Nullable String modeReason,
+    @Nullable String modeDetail,
     @Nullable Long epoch,
     @Nullable Long firstSequence,
     @Nullable Long lastSequence,
@@ -61,6 +64,7 @@ public record ClusterView(
         role,
         answer.text("mode"),
         answer.text("modeReason"),
+        answer.text("modeDetail"),
         answer.number("epoch"),
         answer.number("firstSequence"),
         answer.number("lastSequence"),

@@ -124,6 +124,20 @@ class StatusTest {
   }
 
   @Test
+  void statusSaysWhyNoMasterLeads() {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"node":"master-1","role":"STANDBY","mode":"READ_ONLY","modeReason":"NOT_ACTIVE",
+         "modeDetail":"no majority answers"}\
+        """);
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString().lines())
+        .endsWith("master-1 accepts no appends: no majority answers.");
+  }
+
+  @Test
   void statusFitsIntoATerminal() {
     node.answers(
         200,

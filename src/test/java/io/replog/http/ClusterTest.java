@@ -265,6 +265,7 @@ class ClusterTest {
         v.node(),
         v.role(),
         null,
+        null,
         1,
         1,
         815,

@@ -112,6 +112,7 @@ final class FakeNode implements Node, AutoCloseable {
         "master-0",
         role,
         reason,
+        null,
         3,
         7,
         42,

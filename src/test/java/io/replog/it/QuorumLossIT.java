@@ -124,6 +124,7 @@ class QuorumLossIT {
         () -> {
           Json seen = standby.api().cluster();
           assertThat(seen.text("modeReason")).as("%s", seen).isEqualTo("NOT_ACTIVE");
+          assertThat(seen.has("modeDetail")).as("%s", seen).isTrue();
           assertThat(seen.has("active")).as("%s", seen).isFalse();
         });
     assertRefusesAppends(standby, "not-active");

@@ -22,7 +22,8 @@ import picocli.CommandLine.Parameters;
     name = "at-risk",
     description =
         "Tells which entries would be lost if these nodes failed now and never came back, and"
-            + " whether the others could still take appends. Ask the active master.")
+            + " whether the others could still take appends. A standby's copy does not count. Ask"
+            + " the active master.")
 public final class AtRiskCommand extends ReplogCommand {
   @Parameters(paramLabel = "NODE", arity = "1..*", description = "The nodes that fail together.")
   private List<String> nodes = new ArrayList<>();

@@ -102,6 +102,11 @@ final class StatusTable {
       }
     }
     table.print(out);
+    if (view.modeDetail() != null) {
+      out.println(
+          TerminalWriter.escapeLine(
+              out, "%s accepts no appends: %s.".formatted(view.node(), view.modeDetail())));
+    }
     view.nodes().forEach(node -> printCatchUp(node, view.lastSequence(), out));
     view.nodes().stream()
         .filter(node -> "LEAVING".equals(node.state()))

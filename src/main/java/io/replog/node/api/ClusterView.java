@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId null until the node belongs to a cluster
  * @param node id of this node
  * @param readOnlyReason why this node accepts no appends, null if it does
+ * @param readOnlyDetail the condition that this node waits for before it can lead, as a text for
+ *     users; null on a secondary, and while a master leads
  * @param epoch the highest epoch that this node knows
  * @param firstSequence first entry of this node's log; all earlier entries are trimmed
  * @param active the active master, null if this node knows none
@@ -32,6 +34,7 @@ public record ClusterView(
     String node,
     NodeRole role,
     @Nullable ReadOnlyReason readOnlyReason,
+    @Nullable String readOnlyDetail,
     long epoch,
     long firstSequence,
     long lastSequence,
@@ -85,6 +88,7 @@ public record ClusterView(
         node,
         role,
         readOnlyReason,
+        readOnlyDetail,
         epoch,
         firstSequence,
         newLast,

@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Availability {
   private static final Logger LOG = LoggerFactory.getLogger(Availability.class);
+  private static final String NO_CONFIGURATION = "the first configuration is not committed yet";
 
   private final MasterContext context;
   private final Mastership mastership;
@@ -67,8 +68,7 @@ final class Availability {
       case null -> null;
       case DISK_FAILED -> new Refusal.DiskFailed(String.valueOf(context.localLog().failure()));
       case DISK_FULL -> new Refusal.DiskFull(String.valueOf(context.localLog().lackOfRoom()));
-      case NOT_ACTIVE, LOG_DAMAGED ->
-          new Refusal.NotActive("the first configuration is not committed yet");
+      case NOT_ACTIVE, LOG_DAMAGED -> new Refusal.NotActive(NO_CONFIGURATION);
       case NO_QUORUM -> {
         Configuration newest = context.state().membership().newest();
         yield new Refusal.NoQuorum(newest.majority(), available(newest) + 1);
@@ -141,6 +141,7 @@ final class Availability {
         context.config().id(),
         NodeRole.MASTER,
         reason,
+        reason == ReadOnlyReason.NOT_ACTIVE ? NO_CONFIGURATION : null,
         mastership.epoch(),
         localLog.log().firstSequence(),
         localLog.lastSequence(),

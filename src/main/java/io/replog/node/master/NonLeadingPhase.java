@@ -158,6 +158,7 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
         context.config().id(),
         NodeRole.STANDBY,
         reason(),
+        context.active() == null ? notLeadingReason() : null,
         newestEpoch(),
         localLog.log().firstSequence(),
         localLog.lastSequence(),

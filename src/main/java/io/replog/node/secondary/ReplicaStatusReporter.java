@@ -102,6 +102,7 @@ final class ReplicaStatusReporter {
         config.id(),
         NodeRole.SECONDARY,
         readOnlyReason(withdrawn),
+        null,
         state.promisedEpoch(),
         localLog.log().firstSequence(),
         Math.max(localLog.lastSequence(), lastManualEntry),

@@ -106,8 +106,8 @@ public final class AccessProperty {
   public static final Property<Integer> CONNECTIONS =
       ALL.setting("limits.connections", number(10, 1_000_000), "2000")
           .describedAs(
-              "The maximum number of open connections. The node closes further connections"
-                  + " immediately.");
+              "The maximum number of open connections. At the limit, a new connection replaces a"
+                  + " connection of the client that has the most.");
   public static final Property<Integer> STREAMS =
       ALL.setting("limits.streams", number(1, 1_000_000), "1000")
           .describedAs(

@@ -8,28 +8,41 @@ import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslContext;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.append.DirectAppends;
+import io.replog.http.connection.ConnectionLimit;
+import io.replog.http.connection.FairQueueHandler;
 import io.replog.http.connection.HeaderCountLimit;
 import io.replog.http.connection.PipeliningHandler;
+import io.replog.http.connection.Tenant;
+import io.replog.http.connection.TimeSlice;
 import io.replog.http.connection.TlsDetector;
+import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
+import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds this server's Netty handlers to each connection: TLS, and {@link PipeliningHandler} in front
- * of the framework (Micronaut), which calls this class for each new connection. Closes new
- * connections above {@link HttpLimits#connections}.
+ * Adds this server's Netty handlers to each connection: {@link FairQueueHandler}, TLS, and {@link
+ * PipeliningHandler} in front of the framework (Micronaut), which calls this class for each new
+ * connection. Assigns each connection to its {@link Tenant}.
  */
 @Singleton
 @Requires(beans = HttpSettings.class)
@@ -40,15 +53,18 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
    */
   private static final int MAX_PENDING_FLUSHES = 64;
 
+  private static final long TENANT_CHECK_INTERVAL_NANOS = 1_000_000_000;
+
   private final HttpLimits limits;
   private final @Nullable SslContext tls;
-  private final boolean tlsRequired;
+  private final @Nullable AccessSettings access;
   private final AllowedHosts hosts;
   private final NettyHttpServerConfiguration server;
   private final BeanProvider<DirectAppends> directAppends;
   private final MemoryLimit heldRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
   private final MemoryLimit begunRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
-  final AtomicInteger openConnections = new AtomicInteger();
+  private final Map<EventLoop, Map<Tenant, TimeSlice>> slices = new ConcurrentHashMap<>();
+  final ConnectionLimit connections;
 
   ServerPipeline(
       HttpSettings settings,
@@ -56,8 +72,9 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       @Nullable AccessSettings access,
       BeanProvider<DirectAppends> directAppends) {
     this.tls = access == null ? null : TlsDetector.context(access.tls());
-    this.tlsRequired = access != null && access.tlsRequired();
+    this.access = access;
     this.limits = settings.limits();
+    this.connections = new ConnectionLimit(limits.connections());
     this.hosts = settings.hosts();
     this.server = server;
     this.directAppends = directAppends;
@@ -80,48 +97,33 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel of, ChannelRole role) {
-      if (role == ChannelRole.CONNECTION) {
-        openConnections.incrementAndGet();
-        var _ =
-            of.closeFuture()
-                .addListener((ChannelFutureListener) done -> openConnections.decrementAndGet());
-      }
       return new Customizer(of);
-    }
-
-    /**
-     * Closes a connection above the limit without a response, because a response requires reading
-     * the request first.
-     */
-    @Override
-    public void onInitialPipelineBuilt() {
-      if (channel != null && openConnections.get() > limits.connections()) {
-        var _ = channel.close();
-      } else if (channel != null && tls != null) {
-        channel.pipeline().addFirst(new TlsDetector(tls, tlsRequired));
-      }
     }
 
     @Override
     public void onStreamPipelineBuilt() {
-      if (channel != null
-          && channel.pipeline().context(ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC)
-              != null) {
-        channel.pipeline().addFirst(new FlushConsolidationHandler(MAX_PENDING_FLUSHES, true));
-        channel
-            .pipeline()
-            .replace(
-                ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC,
-                ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC,
-                httpCodec());
-        channel
-            .pipeline()
-            .addAfter(
-                ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC,
-                "replog-pipelining",
-                new PipeliningHandler(
-                    limits, heldRequests, begunRequests, hosts, directAppends.get()));
+      if (channel == null) {
+        return;
       }
+      EventLoop loop = channel.eventLoop();
+      Map<Tenant, TimeSlice> ofLoop = slices.computeIfAbsent(loop, _ -> new HashMap<>());
+      FairQueueHandler queue =
+          new FairQueueHandler(tenant -> ofLoop.computeIfAbsent(tenant, _ -> new TimeSlice(loop)));
+      ChannelPipeline pipeline = channel.pipeline();
+      if (tls != null) {
+        pipeline.addFirst(new TlsDetector(tls, access != null && access.tlsRequired()));
+      }
+      String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
+      pipeline.replace(codec, codec, httpCodec());
+      pipeline
+          .addFirst(queue, new FlushConsolidationHandler(MAX_PENDING_FLUSHES, true))
+          .addAfter(
+              codec,
+              "replog-pipelining",
+              new PipeliningHandler(
+                  limits, heldRequests, begunRequests, hosts, directAppends.get(), queue))
+          .addAfter(codec, "replog-tenant", new TenantClassifier(queue));
+      connections.admit(channel);
     }
 
     /**
@@ -138,6 +140,49 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
               .setHeadersFactory(new HeaderCountLimit())
               .setTrailersFactory(new HeaderCountLimit()),
           Integer.MAX_VALUE);
+    }
+  }
+
+  /**
+   * Finds the tenant of a connection from its requests. Checks a valid token again once a second,
+   * so that a revoked token loses its share.
+   */
+  private final class TenantClassifier extends ChannelInboundHandlerAdapter {
+    private final FairQueueHandler queue;
+    private Tenant tenant = Tenant.Unauthenticated.NEW;
+    private long checkedNanos;
+
+    TenantClassifier(FairQueueHandler queue) {
+      this.queue = queue;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      if (message instanceof HttpRequest request
+          && (tenant instanceof Tenant.Unauthenticated
+              || System.nanoTime() - checkedNanos > TENANT_CHECK_INTERVAL_NANOS)) {
+        checkedNanos = System.nanoTime();
+        tenant = tenantOf(request, context.channel());
+        queue.assign(tenant);
+        connections.assign(context.channel(), tenant);
+      }
+      context.fireChannelRead(message);
+    }
+
+    private Tenant tenantOf(HttpRequest request, Channel channel) {
+      // nodes without certificates differ from clients only by their replication stream
+      boolean isNode =
+          access == null
+              ? PipeliningHandler.isReplicationStream(request)
+              : new ClientConnection(channel).isNode();
+      if (isNode) {
+        return new Tenant.Nodes();
+      }
+      if (access == null || access.tokens() == null) {
+        return new Tenant.Client("");
+      }
+      Tokens.Holder holder = access.holder(request.headers().get(HttpHeaderNames.AUTHORIZATION));
+      return holder == null ? Tenant.Unauthenticated.ANONYMOUS : new Tenant.Client(holder.name());
     }
   }
 }

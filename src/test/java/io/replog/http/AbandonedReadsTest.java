@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -71,7 +70,7 @@ class AbandonedReadsTest {
             .replace("\n", "\r\n")
             .getBytes(UTF_8);
     CountedReads reads = api.node.reads;
-    AtomicInteger connections = api.bean(ServerPipeline.class).openConnections;
+    var connections = api.bean(ServerPipeline.class).connections;
     List<CompletableFuture<Api.Answer>> busy = new ArrayList<>();
     CompletableFuture<Api.Answer> next;
     long before = reads.bytes();
@@ -82,18 +81,18 @@ class AbandonedReadsTest {
         busy.add(api.later(api.request("/messages/" + (i + 1)).build()));
       }
       await().until(() -> reads.begun() == begun + THREADS);
-      int open = connections.get();
+      int open = connections.open();
       List<Socket> abandoned = new ArrayList<>();
       for (int i = 0; i < ABANDONED; i++) {
         Socket socket = api.connect();
         socket.getOutputStream().write(request);
         abandoned.add(socket);
       }
-      await().until(() -> connections.get() == open + ABANDONED);
+      await().until(() -> connections.open() == open + ABANDONED);
       for (Socket socket : abandoned) {
         socket.close();
       }
-      await().until(() -> connections.get() == open);
+      await().until(() -> connections.open() == open);
       next = api.later(api.request("/messages/" + ENTRIES).build());
     } finally {
       reads.hold().unlock();

@@ -109,10 +109,14 @@ final class Api implements AutoCloseable {
 
   /** A server with access checks. */
   static Api guarded(AccessSettings access) {
+    return guarded(access, HttpLimits.DEFAULT);
+  }
+
+  static Api guarded(AccessSettings access, HttpLimits limits) {
     return new Api(
         true,
         null,
-        HttpLimits.DEFAULT,
+        limits,
         AllowedHosts.loopback(),
         PATIENT,
         Map.of("micronaut.security.enabled", true),

@@ -30,6 +30,7 @@ import io.replog.http.settings.AllowedHosts;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -52,19 +53,22 @@ class PipeliningHandlerTest {
     }
   }
 
-  private PipeliningHandler handler() {
+  private PipeliningHandler handler(EmbeddedChannel on) {
     return new PipeliningHandler(
         HttpLimits.DEFAULT,
         memory,
         begunMemory,
         AllowedHosts.loopback(),
-        (request, channel, first) -> null);
+        (request, channel, first) -> null,
+        task -> {
+          var _ = on.eventLoop().schedule(task, 0, TimeUnit.NANOSECONDS);
+        });
   }
 
   private EmbeddedChannel channel() {
     EmbeddedChannel made = new EmbeddedChannel();
     made.config().setAutoRead(false);
-    made.pipeline().addLast(reads, handler());
+    made.pipeline().addLast(reads, handler(made));
     return made;
   }
 
@@ -300,7 +304,8 @@ class PipeliningHandlerTest {
 
   @Test
   void heldRequestsOfAllConnectionsShareAMemoryLimit() {
-    EmbeddedChannel other = new EmbeddedChannel(handler());
+    EmbeddedChannel other = new EmbeddedChannel();
+    other.pipeline().addLast(handler(other));
     for (EmbeddedChannel connection : List.of(channel, other)) {
       connection.writeInbound(head(HttpMethod.GET, "1"), LastHttpContent.EMPTY_LAST_CONTENT);
       for (int i = 0; i < 6 && connection.isOpen(); i++) {

@@ -27,10 +27,19 @@ public record AccessSettings(
     if (tokens == null) {
       return true;
     }
-    Tokens.Holder holder =
-        authorization == null || !authorization.startsWith(BEARER)
-            ? null
-            : tokens.get().holder(authorization.substring(BEARER.length()));
+    Tokens.Holder holder = holder(authorization);
     return holder != null && AccessTable.allows(Permission.APPEND, holder.role());
+  }
+
+  /**
+   * Returns the holder of the token in an {@code Authorization} header, null if it has no valid
+   * token.
+   */
+  public Tokens.@Nullable Holder holder(@Nullable String authorization) {
+    return tokens == null
+            || authorization == null
+            || !authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
+        ? null
+        : tokens.get().holder(authorization.substring(BEARER.length()).strip());
   }
 }

@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
@@ -26,6 +27,7 @@ import io.replog.http.response.MemoryLimit.Share;
 import io.replog.http.settings.AllowedHosts;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +91,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
 
   private final RequestCheck check;
   private final Exchange.Factory exchanges;
+  private final Executor turns;
   private @Nullable Future<?> timer;
 
   /**
@@ -147,18 +150,26 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
    *     closes its connection if a message exceeds the limit
    * @param begunMemory limits the memory of pipelined requests that the framework has begun
    * @param exchanges creates the exchanges that are answered in front of the framework
+   * @param turns runs a task on the event loop after the loop has served other connections
    */
   public PipeliningHandler(
       HttpLimits limits,
       MemoryLimit memory,
       MemoryLimit begunMemory,
       AllowedHosts hosts,
-      Exchange.Factory exchanges) {
+      Exchange.Factory exchanges,
+      Executor turns) {
     this.limits = limits;
     this.memory = memory.newShare();
     this.begun = begunMemory.newShare();
     this.check = new RequestCheck(hosts);
     this.exchanges = exchanges;
+    this.turns = turns;
+  }
+
+  /** Returns whether the body of a request or response has the media type of replication. */
+  public static boolean isReplicationStream(HttpMessage head) {
+    return head.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith(STREAM);
   }
 
   /** Returns whether a response that may be long is not complete. Must run on the event loop. */
@@ -246,6 +257,10 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     }
     boolean frameworkIdle = unanswered.isEmpty() || unanswered.getFirst().isDirect();
     Exchange direct = exchanges.create(request, context.channel(), frameworkIdle);
+    problem = direct != null && direct.isDirect() ? null : HeaderFilter.apply(request);
+    if (problem != null) {
+      return Exchange.rejected(problem);
+    }
     boolean hasShortResponse =
         HttpMethod.POST.equals(request.method())
             && !request.headers().contains(AppendHeaders.PREFER);
@@ -317,8 +332,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
         receiving = false;
       }
       closing |= !HttpUtil.isKeepAlive(response);
-      String type = response.headers().get(HttpHeaderNames.CONTENT_TYPE);
-      isStream = type != null && type.startsWith(STREAM);
+      isStream = isReplicationStream(response);
     }
     var _ = context.write(message, promise);
     if (message instanceof LastHttpContent && !interim) {
@@ -350,14 +364,10 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     }
   }
 
-  /**
-   * Schedules {@link #passHeld} with a timer, because an event loop runs submitted tasks until none
-   * is left, and does not serve other connections or the node before that.
-   */
   private void scheduleTurn(ChannelHandlerContext context) {
     if (!nextTurnScheduled) {
       nextTurnScheduled = true;
-      var _ = context.executor().schedule(() -> passHeld(context), 0, TimeUnit.NANOSECONDS);
+      turns.execute(() -> passHeld(context));
     }
   }
 

@@ -44,7 +44,8 @@ public class ConnectionTimeoutsTest {
                 new MemoryLimit(1),
                 new MemoryLimit(1),
                 AllowedHosts.loopback(),
-                (request, channel, first) -> null));
+                (request, channel, first) -> null,
+                channel.eventLoop()));
   }
 
   @AfterEach

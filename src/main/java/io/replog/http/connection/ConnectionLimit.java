@@ -1,0 +1,101 @@
+package io.replog.http.connection;
+
+import io.netty.channel.Channel;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the open connections of the server. At the limit, a new connection evicts a connection of
+ * the {@link Tenant} that has the most (longest queue drop). To reject the new connection instead
+ * would let idle sockets lock out clients, probes and the other nodes.
+ *
+ * <p>{@code ServerPipeline} calls this class from all event loops. Thread-safe.
+ */
+public final class ConnectionLimit {
+  /** With this weight, a client keeps four fifths of the limit against unauthenticated peers. */
+  private static final int UNAUTHENTICATED_WEIGHT = 8;
+
+  private final int limit;
+  private final Map<Channel, Tenant> tenants = new HashMap<>();
+
+  /** The connections of each tenant, the oldest first. */
+  private final Map<Tenant, SequencedSet<Channel>> connections = new HashMap<>();
+
+  /**
+   * @param limit most open connections, at least 1
+   */
+  public ConnectionLimit(int limit) {
+    this.limit = limit;
+  }
+
+  /** Counts a new connection until it closes. Closes one connection if the limit is exceeded. */
+  public void admit(Channel channel) {
+    Channel evicted = addAndEvict(channel);
+    channel.closeFuture().addListener(closed -> remove(channel));
+    if (evicted != null) {
+      evicted.eventLoop().execute(() -> abort(evicted));
+    }
+  }
+
+  /** Charges a connection to a tenant. Ignores a connection that is closed or evicted. */
+  public synchronized void assign(Channel channel, Tenant tenant) {
+    if (!tenants.getOrDefault(channel, tenant).equals(tenant)) {
+      remove(channel);
+      add(channel, tenant);
+    }
+  }
+
+  /** Returns the number of open connections. */
+  public synchronized int open() {
+    return tenants.size();
+  }
+
+  private synchronized @Nullable Channel addAndEvict(Channel channel) {
+    add(channel, Tenant.Unauthenticated.NEW);
+    if (tenants.size() <= limit) {
+      return null;
+    }
+    var largest =
+        Collections.max(
+            connections.entrySet(),
+            Comparator.comparingInt(entry -> weight(entry.getKey()) * entry.getValue().size()));
+    // A client keeps its established connections. A new connection needs time to authenticate.
+    Channel evicted =
+        largest.getKey() instanceof Tenant.Client
+            ? largest.getValue().getLast()
+            : largest.getValue().getFirst();
+    remove(evicted);
+    return evicted;
+  }
+
+  private static int weight(Tenant tenant) {
+    return switch (tenant) {
+      case Tenant.Nodes _ -> 0;
+      case Tenant.Client _ -> 1;
+      case Tenant.Unauthenticated _ -> UNAUTHENTICATED_WEIGHT;
+    };
+  }
+
+  private void add(Channel channel, Tenant tenant) {
+    tenants.put(channel, tenant);
+    connections.computeIfAbsent(tenant, _ -> new LinkedHashSet<>()).add(channel);
+  }
+
+  private synchronized void remove(Channel channel) {
+    SequencedSet<Channel> ofTenant = connections.get(tenants.remove(channel));
+    if (ofTenant != null) {
+      ofTenant.remove(channel);
+    }
+  }
+
+  /** Bypasses the handlers, which would wait for pending responses and for the end of TLS. */
+  private static void abort(Channel channel) {
+    var first = channel.pipeline().firstContext();
+    var _ = first == null ? channel.close() : first.close();
+  }
+}

@@ -1,0 +1,121 @@
+package io.replog.http.connection;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.util.ReferenceCountUtil;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Processes the input of a connection within the {@link TimeSlice} of its {@link Tenant}. Netty
+ * alone serves every readable connection in each iteration, so a client with many connections could
+ * delay the node's heartbeats until the master loses its quorum (docs/adr/0022).
+ *
+ * <p>{@code ServerPipeline} adds the handler in front of TLS, so the slice covers decryption,
+ * parsing and routing. If the slice is used up, the handler queues one small buffer and stops
+ * reading; TCP then slows the client. The channel must read on demand. On the event loop only.
+ */
+public final class FairQueueHandler extends ChannelDuplexHandler implements Executor {
+  private static final int MAX_QUEUED_BYTES = 8 << 10;
+
+  private final Function<Tenant, TimeSlice> slices;
+  private TimeSlice slice;
+  private boolean isNode;
+  private @Nullable Object queued;
+  private boolean inputRequested;
+
+  /**
+   * @param slices returns a tenant's slice of this connection's event loop
+   */
+  public FairQueueHandler(Function<Tenant, TimeSlice> slices) {
+    this.slices = slices;
+    this.slice = slices.apply(Tenant.Unauthenticated.NEW);
+  }
+
+  /** Charges the connection's further work to a tenant. */
+  public void assign(Tenant tenant) {
+    slice = slices.apply(tenant);
+    isNode = tenant instanceof Tenant.Nodes;
+  }
+
+  /** Runs a task of this connection in a later slice. */
+  @Override
+  public void execute(Runnable task) {
+    slice.enqueue(task);
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    context.channel().config().setRecvByteBufAllocator(new ReadSizeLimit());
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext context) {
+    ReferenceCountUtil.release(queued);
+    queued = null;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object input) {
+    if (queued != null) {
+      ReferenceCountUtil.release(input);
+      throw new IllegalStateException("the channel has read input without a demand");
+    }
+    if (mustWait()) {
+      queued = input;
+      slice.enqueue(() -> passQueued(context));
+    } else {
+      slice.run(() -> context.fireChannelRead(input));
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    if (queued == null) {
+      slice.run(context::fireChannelReadComplete);
+    }
+  }
+
+  @Override
+  public void read(ChannelHandlerContext context) {
+    inputRequested = queued != null;
+    if (!inputRequested) {
+      context.read();
+    }
+  }
+
+  private boolean mustWait() {
+    return !isNode && !slice.isAvailable();
+  }
+
+  private void passQueued(ChannelHandlerContext context) {
+    Object input = queued;
+    if (input == null || !context.channel().isActive()) {
+      return;
+    }
+    queued = null;
+    context.fireChannelRead(input);
+    context.fireChannelReadComplete();
+    if (inputRequested) {
+      read(context);
+    }
+  }
+
+  /** Limits the size of a read that will be queued, and so the memory of the queue. */
+  private final class ReadSizeLimit extends AdaptiveRecvByteBufAllocator {
+    @Override
+    @SuppressWarnings("deprecation") // Netty's own signature has the deprecated type Handle
+    public Handle newHandle() {
+      return new DelegatingHandle(super.newHandle()) {
+        @Override
+        public ByteBuf allocate(ByteBufAllocator allocator) {
+          return allocator.ioBuffer(mustWait() ? Math.min(guess(), MAX_QUEUED_BYTES) : guess());
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package io.replog.http.connection;
+
+import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The time that one {@link Tenant} may use in one iteration of an event loop (round-robin
+ * scheduling). {@link FairQueueHandler} charges the tenant's work to the slice, and queues further
+ * work when the slice is used up. The loop serves the node and the other tenants before it renews
+ * the slice. An otherwise idle loop renews the slice at once.
+ *
+ * <p>On the event loop only. Each connection has at most two tasks in the queue.
+ */
+public final class TimeSlice {
+  /** Long enough to parse a thousand small appends, and far below the interval of heartbeats. */
+  private static final long LENGTH_NANOS = 5_000_000;
+
+  private final Executor nextIteration;
+  private final LongSupplier nanoClock;
+  private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+  private long usedNanos;
+  private boolean renewalScheduled;
+
+  /**
+   * Creates a slice that a timer renews, because an event loop runs submitted tasks until none is
+   * left, and does not read from other connections before that.
+   */
+  public TimeSlice(ScheduledExecutorService loop) {
+    this(
+        task -> {
+          var _ = loop.schedule(task, 0, TimeUnit.NANOSECONDS);
+        },
+        System::nanoTime);
+  }
+
+  TimeSlice(Executor nextIteration, LongSupplier nanoClock) {
+    this.nextIteration = nextIteration;
+    this.nanoClock = nanoClock;
+  }
+
+  /** Returns whether the tenant has time left and no earlier task waits. */
+  boolean isAvailable() {
+    return usedNanos < LENGTH_NANOS && queue.isEmpty();
+  }
+
+  /** Runs a task now and charges its duration. */
+  void run(Runnable task) {
+    long began = nanoClock.getAsLong();
+    task.run();
+    usedNanos += nanoClock.getAsLong() - began;
+  }
+
+  /** Runs a task in a later slice, after the tasks that already wait. */
+  void enqueue(Runnable task) {
+    queue.add(task);
+    scheduleRenewal();
+  }
+
+  private void scheduleRenewal() {
+    if (!renewalScheduled && !queue.isEmpty()) {
+      renewalScheduled = true;
+      nextIteration.execute(this::renew);
+    }
+  }
+
+  private void renew() {
+    usedNanos = 0;
+    try {
+      for (int due = queue.size(); due > 0 && usedNanos < LENGTH_NANOS; due--) {
+        run(queue.remove());
+      }
+    } finally {
+      renewalScheduled = false;
+      scheduleRenewal();
+    }
+  }
+}

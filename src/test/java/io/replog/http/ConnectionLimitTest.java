@@ -1,0 +1,106 @@
+package io.replog.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.config.HttpLimits;
+import io.replog.http.access.AccessSettings;
+import io.replog.trust.MutualTls;
+import io.replog.trust.TestIdentities;
+import io.replog.trust.Tokens;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests which connections a node evicts at its limit. */
+@Timeout(60)
+class ConnectionLimitTest {
+  private static final int LIMIT = 30;
+  private static final Duration NEVER = Duration.ofHours(1);
+  private static final String WEB = "the-token-of-the-web-shop";
+  private static final String GREEDY = "the-token-of-a-greedy-client";
+
+  private final MutualTls tls = TestIdentities.tls("ours");
+  private final Tokens tokens = Tokens.parse("web append " + WEB + "\ngreedy metrics " + GREEDY);
+  private final List<Socket> sockets = new ArrayList<>();
+
+  @AutoClose
+  private final Api api =
+      Api.guarded(
+          new AccessSettings(() -> tokens, tls, false, false),
+          new HttpLimits(LIMIT, LIMIT, NEVER, NEVER, NEVER));
+
+  @AfterEach
+  void closeSockets() throws IOException {
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+  }
+
+  /**
+   * @param token the token of the flood's requests; null if the flood sends nothing
+   */
+  @ParameterizedTest
+  @NullSource
+  @ValueSource(strings = {"an-unknown-token", GREEDY})
+  void aFloodOfConnectionsLocksOutNeitherClientsNorProbesNorNodes(String token) throws IOException {
+    Socket client = connect();
+    Socket node = connectAsNode();
+    assertThat(isServed(client, WEB) && isServed(node, "")).isTrue();
+
+    List<Socket> flood = new ArrayList<>();
+    for (int i = 0; i < 3 * LIMIT; i++) {
+      flood.add(connect());
+      assertThat(token == null || isServed(flood.getLast(), token)).isTrue();
+    }
+
+    assertThat(isServed(client, WEB)).as("established client").isTrue();
+    assertThat(isServed(node, "")).as("established node").isTrue();
+    assertThat(isServed(connectAsNode(), "")).as("new node").isTrue();
+    assertThat(isServed(connect(), WEB)).as("new client").isTrue();
+    assertThat(isServed(connect(), "")).as("probe").isTrue();
+    int survivors = 0;
+    for (Socket socket : flood) {
+      survivors += isServed(socket, "") ? 1 : 0;
+    }
+    assertThat(survivors).isLessThan(LIMIT);
+  }
+
+  private Socket connect() throws IOException {
+    sockets.add(api.connect());
+    return sockets.getLast();
+  }
+
+  private Socket connectAsNode() throws IOException {
+    return tls.context().getSocketFactory().createSocket(connect(), "localhost", 0, true);
+  }
+
+  private static boolean isServed(Socket socket, String token) throws IOException {
+    String request = "GET /health/liveness HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ";
+    StringBuilder head = new StringBuilder();
+    try {
+      socket.getOutputStream().write((request + token + "\r\n\r\n").getBytes(UTF_8));
+      while (head.indexOf("\r\n\r\n") < 0) {
+        int next = socket.getInputStream().read();
+        if (next < 0) {
+          return false;
+        }
+        head.append((char) next);
+      }
+      String length = head.toString().replaceAll("(?is).*content-length: (\\d+).*", "$1");
+      socket.getInputStream().skipNBytes(Integer.parseInt(length));
+      return head.toString().startsWith("HTTP/1.1 200");
+    } catch (SocketException reset) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package io.replog.http.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the order in which an event loop serves connections. Each input takes 3 ms of a fake clock.
+ */
+class FairQueueHandlerTest {
+  private static final Tenant FLOOD = Tenant.Unauthenticated.ANONYMOUS;
+
+  private final ArrayDeque<Runnable> nextIteration = new ArrayDeque<>();
+  private final Map<Tenant, TimeSlice> slices = new HashMap<>();
+  private final List<Object> served = new ArrayList<>();
+  private long nowNanos;
+  private int reads;
+
+  private EmbeddedChannel connect(Tenant tenant) {
+    FairQueueHandler handler =
+        new FairQueueHandler(
+            of ->
+                slices.computeIfAbsent(of, _ -> new TimeSlice(nextIteration::add, () -> nowNanos)));
+    handler.assign(tenant);
+    EmbeddedChannel channel = new EmbeddedChannel();
+    channel.config().setAutoRead(false);
+    channel
+        .pipeline()
+        .addLast(
+            new ChannelDuplexHandler() {
+              @Override
+              public void read(ChannelHandlerContext context) {
+                reads++;
+              }
+            },
+            handler,
+            new ChannelDuplexHandler() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object input) {
+                nowNanos += 3_000_000;
+                served.add(input);
+              }
+            });
+    return channel;
+  }
+
+  private void send(Tenant tenant, Object... inputs) {
+    for (Object input : inputs) {
+      connect(tenant).writeInbound(input);
+    }
+  }
+
+  @Test
+  void aTenantWithManyConnectionsDelaysOnlyItself() {
+    send(FLOOD, 1, 2, 3, 4, 5);
+    send(new Tenant.Client("web"), "web");
+    assertThat(served).containsExactly(1, 2, "web");
+
+    nextIteration.remove().run();
+    send(FLOOD, 6);
+    assertThat(served).endsWith("web", 3, 4);
+
+    nextIteration.remove().run();
+    assertThat(served).endsWith(4, 5, 6);
+    assertThat(nextIteration).isEmpty();
+  }
+
+  @Test
+  void nodesNeverWait() {
+    send(new Tenant.Nodes(), 1, 2, 3, 4);
+    assertThat(served).hasSize(4);
+  }
+
+  @Test
+  void aConnectionReadsNothingWhileItsInputWaits() {
+    send(FLOOD, 1, 2);
+    EmbeddedChannel channel = connect(FLOOD);
+    channel.writeInbound(3);
+    channel.read();
+    assertThat(reads).isZero();
+
+    nextIteration.remove().run();
+    assertThat(reads).isOne();
+  }
+
+  @Test
+  void theInputOfAClosedConnectionIsReleased() {
+    send(FLOOD, 1, 2);
+    ByteBuf input = Unpooled.buffer();
+    EmbeddedChannel channel = connect(FLOOD);
+    channel.writeInbound(input);
+    channel.finishAndReleaseAll();
+    assertThat(input.refCnt()).isZero();
+
+    nextIteration.remove().run();
+    assertThat(served).containsExactly(1, 2);
+  }
+}

@@ -21,6 +21,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -167,5 +168,27 @@ class TokenRevocationTest {
 
     assertThatThrownBy(() -> client.get().send(request, BodyHandlers.discarding()))
         .isInstanceOf(SSLException.class);
+  }
+
+  @Test
+  void aNodeThatWasSilentWhileItsSecretWasRemovedGetsNothing() throws Exception {
+    var identity = new AtomicReference<>(TestIdentities.identity("old"));
+    var sockets = TestIdentities.tls("old").context().getSocketFactory();
+    try (Api node =
+            Api.guarded(
+                new AccessSettings(tokens::get, new MutualTls(identity::get), false, false));
+        var removed = (SSLSocket) sockets.createSocket(node.connect(), "localhost", 0, true)) {
+      removed.startHandshake();
+      identity.set(TestIdentities.identity("new"));
+      node.bean(TokenRevocation.class).closeRevoked();
+
+      String read = "GET /messages HTTP/1.1\r\nHost: localhost\r\n";
+      removed
+          .getOutputStream()
+          .write((read + "\r\n" + read + "Connection: close\r\n\r\n").getBytes(UTF_8));
+
+      assertThat(new String(removed.getInputStream().readAllBytes(), UTF_8))
+          .doesNotContain("HTTP/1.1 200");
+    }
   }
 }

@@ -56,14 +56,19 @@ public final class TokenRevocation {
   }
 
   /**
-   * Records the connection of a node. Returns false if the node's certificate became invalid
-   * between the TLS handshake and the first request.
+   * Records the connection of a node. Closes the connection and returns false if the node's
+   * certificate became invalid between the TLS handshake and the first request.
    */
   boolean trackNode(HttpRequest<?> request) {
     Channel channel = ClientConnection.of(request).channel();
     SSLSession session = ClientConnection.session(channel);
     // The certificate is checked only on the connection's first request.
-    return !connections.add(channel) || (session != null && access.tls().stillTrusts(session));
+    if (!connections.add(channel) || (session != null && access.tls().stillTrusts(session))) {
+      return true;
+    }
+    connections.remove(channel); // a pipelined request must fail the check too
+    var _ = channel.close();
+    return false;
   }
 
   /**

@@ -89,7 +89,8 @@ public final class Tokens {
     }
     Role role =
         Role.of(words[1])
-            .orElseThrow(() -> invalid(number, "the role must be read, append or operate"));
+            .orElseThrow(
+                () -> invalid(number, "the role must be metrics, read, append or operate"));
     return new Line(new Holder(words[0], role), hash(words[2], number));
   }
 
@@ -99,7 +100,11 @@ public final class Tokens {
       if (!HEX.matcher(hex).matches()) {
         throw invalid(number, "sha256: must be followed by 64 hex digits");
       }
-      return HexFormat.of().parseHex(hex);
+      byte[] hash = HexFormat.of().parseHex(hex);
+      if (MessageDigest.isEqual(hash, Digests.sha256(new byte[0]))) {
+        throw invalid(number, "this is the hash of an empty text; hash the token instead");
+      }
+      return hash;
     }
     if (token.length() < MIN_LENGTH
         || token.length() > MAX_LENGTH
@@ -126,7 +131,7 @@ public final class Tokens {
    * token.
    */
   public @Nullable Holder holder(String presented) {
-    if (presented.length() > MAX_LENGTH) {
+    if (presented.length() < MIN_LENGTH || presented.length() > MAX_LENGTH) {
       return null;
     }
     byte[] hash = Digests.sha256(presented.getBytes(UTF_8));

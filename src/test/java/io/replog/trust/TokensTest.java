@@ -1,5 +1,6 @@
 package io.replog.trust;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -74,5 +75,15 @@ class TokensTest {
   void rejectsADuplicateToken() {
     assertThatThrownBy(() -> Tokens.parse("a read " + TOKEN + "\nb operate " + TOKEN))
         .hasMessageContaining("line 2");
+  }
+
+  @Test
+  void aHashDoesNotMakeAShortTokenValid() {
+    assertThat(Tokens.parse(hashedLine("a")).holder("a")).isNull();
+    assertThatThrownBy(() -> Tokens.parse(hashedLine(""))).hasMessageContaining("empty text");
+  }
+
+  private static String hashedLine(String token) {
+    return "web operate sha256:" + HexFormat.of().formatHex(Digests.sha256(token.getBytes(UTF_8)));
   }
 }

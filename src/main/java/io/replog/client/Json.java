@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * another type, so the client also works with newer and older nodes.
  */
 record Json(Map<String, @Nullable Object> members) {
-  private static final JsonFactory FACTORY = new JsonFactory();
+  private static final JsonFactory FACTORY =
+      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
   /** Writes the members of an object. */
   @FunctionalInterface

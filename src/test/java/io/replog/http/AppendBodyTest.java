@@ -3,9 +3,13 @@ package io.replog.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.http.Api.Answer;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.StrictJsonReader;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -256,5 +260,16 @@ class AppendBodyTest {
     }
     body.append("\"\"]}");
     return body.append(" ".repeat(bytes - body.length())).toString().getBytes(UTF_8);
+  }
+
+  @Test
+  void theParserKeepsNoMemberNamesOfRejectedBodies() {
+    HeapGrowth heap = new HeapGrowth();
+    for (int i = 0; i < 1000; i++) {
+      byte[] body = ("{\"" + i + "a".repeat(49_000) + "\":1}").getBytes(UTF_8);
+      assertThatThrownBy(() -> StrictJsonReader.read(body, List.of("message"), (_, _) -> {}))
+          .isInstanceOf(ProblemException.class);
+    }
+    heap.awaitBelow(10 << 20);
   }
 }

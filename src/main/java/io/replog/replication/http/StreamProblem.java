@@ -13,7 +13,8 @@ import java.util.Map;
 final class StreamProblem {
   static final String MEDIA_TYPE = "application/problem+json";
 
-  private static final JsonFactory JSON = new JsonFactory();
+  private static final JsonFactory JSON =
+      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
   private StreamProblem() {}
 

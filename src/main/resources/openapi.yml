@@ -523,6 +523,7 @@ paths:
                     nodes: [{node: secondary-0, equal: null, hash: null, firstDifference: null}]
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "421": {$ref: "#/components/responses/NotMaster"}
+        "503": {$ref: "#/components/responses/NotNow"}
   /cluster/at-risk:
     get:
       tags: [cluster]

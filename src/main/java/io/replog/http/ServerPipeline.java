@@ -21,17 +21,17 @@ import io.netty.handler.ssl.SslContext;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.append.DirectAppends;
-import io.replog.http.connection.ConnectionLimit;
-import io.replog.http.connection.FairQueueHandler;
 import io.replog.http.connection.HeaderCountLimit;
 import io.replog.http.connection.PipeliningHandler;
-import io.replog.http.connection.Tenant;
-import io.replog.http.connection.TimeSlice;
 import io.replog.http.connection.TlsDetector;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
+import io.replog.http.tenant.ConnectionLimit;
+import io.replog.http.tenant.FairQueueHandler;
+import io.replog.http.tenant.Tenant;
+import io.replog.http.tenant.TimeSlice;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.util.HashMap;
@@ -173,7 +173,7 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       // nodes without certificates differ from clients only by their replication stream
       boolean isNode =
           access == null
-              ? PipeliningHandler.isReplicationStream(request)
+              ? request.uri().equals("/replicate") && PipeliningHandler.isReplicationStream(request)
               : new ClientConnection(channel).isNode();
       if (isNode) {
         return new Tenant.Nodes();

@@ -47,6 +47,9 @@ public final class MutualTls {
           "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
+  /** The JDK would keep 20,480 sessions, each with the lists that an unknown client has sent. */
+  private static final int MAX_CACHED_SESSIONS = 256;
+
   // Restricts TLS in this process, before the JDK reads these properties. Session tickets (RFC
   // 5077) are off, because a resumed session would outlive the certificate with which it was
   // created. Clients may not start a second handshake in a connection (RFC 5246, 7.4.1.1),
@@ -70,6 +73,7 @@ public final class MutualTls {
           new KeyManager[] {new CurrentIdentity(identity)},
           new TrustManager[] {new TrustedNodes(identity)},
           null);
+      context.getServerSessionContext().setSessionCacheSize(MAX_CACHED_SESSIONS);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK does not support " + VERSION, e);
     }

@@ -316,4 +316,16 @@ class CrossSiteTest {
     assertThat(published.allowsOrigin("http://localhost:3000", "localhost:8080")).isFalse();
     assertThat(published.allowsOrigin("http://localhost:8080", "localhost:8080")).isTrue();
   }
+
+  @Test
+  void anotherSiteCannotProbeTheLengthOfTheLog() throws IOException {
+    assertThat(
+            send(
+                "GET /messages",
+                "Host: localhost",
+                "Sec-Fetch-Site: cross-site",
+                "Sec-Fetch-Dest: empty"))
+        .startsWith("HTTP/1.1 403 ");
+    assertThat(send("GET /messages/1", "Host: [::ffff:7f00:1]")).startsWith("HTTP/1.1 421 ");
+  }
 }

@@ -198,4 +198,11 @@ class ForwardTest {
     standby.node.changeCluster(FakeNode.view(NodeRole.MASTER, List.of()));
     await().until(() -> master.node.waiting() == 0);
   }
+
+  @Test
+  void aCompleteResponseMakesRoomForAnotherAppend() {
+    for (int i = 0; i < 300; i++) {
+      assertThat(standby.post("/messages", "{\"message\":\"a\"}").status()).isEqualTo(201);
+    }
+  }
 }

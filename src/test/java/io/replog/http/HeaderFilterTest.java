@@ -79,4 +79,21 @@ class HeaderFilterTest {
       }
     }
   }
+
+  @Test
+  void requestsForWebSocketsGetOneResponse() throws IOException {
+    assertThat(
+            List.of(
+                send("GET /%", "Upgrade: websocket\r\nConnection: upgrade"),
+                send("GET /", "Sec-WebSocket-Key1: 1\r\nSec-WebSocket-Key2: 2")))
+        .allSatisfy(
+            response ->
+                assertThat(response).startsWith("HTTP/1.1 400").containsOnlyOnce("HTTP/1.1 "));
+  }
+
+  @Test
+  void aBadChunkGetsOneResponse() throws IOException {
+    assertThat(send("POST /none", "Transfer-Encoding: chunked\r\n\r\n1\r\nXYY0"))
+        .containsOnlyOnce("HTTP/1.1 ");
+  }
 }

@@ -381,4 +381,13 @@ class PipeliningHandlerTest {
               six -> assertThat(six).startsWith("200 OK {\"messages\":[\"first\",\"m\",\"m\"]"));
     }
   }
+
+  @Test
+  void theTextsOfAHeldRequestCountAsMemory() {
+    ask(HttpMethod.GET, "1");
+    HttpRequest held = head(HttpMethod.GET, "u".repeat(4000));
+    held.headers().add("a", "v".repeat(8000));
+    channel.writeInbound(held);
+    assertThat(memory.usedBytes()).isGreaterThan(12_000);
+  }
 }

@@ -3,6 +3,7 @@ package io.replog.trust;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -11,6 +12,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Date;
@@ -257,5 +259,17 @@ class MutualTlsTest {
   private static String key(NodeIdentity identity) {
     return "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n"
         .formatted(java.util.Base64.getMimeEncoder().encodeToString(identity.key().getEncoded()));
+  }
+
+  /** Fails if a new JDK no longer empties its cache in this way. */
+  @Test
+  void theCacheOfParsedCertificatesCanBeEmptied() throws Exception {
+    byte[] encoded = TestIdentities.identity("ours").chain().getFirst().getEncoded();
+    CertificateFactory factory = CertificateFactory.getInstance("X.509");
+    var cached = factory.generateCertificate(new ByteArrayInputStream(encoded));
+
+    Certificates.clearCache();
+
+    assertThat(factory.generateCertificate(new ByteArrayInputStream(encoded))).isNotSameAs(cached);
   }
 }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 
 /** Serves the status of the cluster as this node knows it. */
 @Controller("/cluster")
@@ -41,6 +42,10 @@ final class ClusterController {
   @JsonInclude(JsonInclude.Include.ALWAYS)
   interface AllMembers {}
 
+  /** The node keeps such a request until the comparison ends, even if the client has left. */
+  private static final int MAX_WAITING_COMPARISONS = 256;
+
+  private final Semaphore comparisons = new Semaphore(MAX_WAITING_COMPARISONS);
   private final Node node;
   private final JsonMapper mapper;
   private final TailStreams tails;
@@ -79,9 +84,18 @@ final class ClusterController {
   @Get("/verify")
   CompletableFuture<HttpResponse<?>> verify(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
+    if (!comparisons.tryAcquire()) {
+      throw new ProblemException(
+          new Problem(
+              Problem.Kind.OVERLOADED,
+              MAX_WAITING_COMPARISONS + " requests already wait for a comparison of the logs"));
+    }
     AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
     node.verify(
-        report -> pending.answer(() -> report == null ? notMaster() : HttpResponse.ok(report)));
+        report -> {
+          comparisons.release();
+          pending.answer(() -> report == null ? notMaster() : HttpResponse.ok(report));
+        });
     return pending.response();
   }
 

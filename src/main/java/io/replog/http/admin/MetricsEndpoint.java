@@ -10,12 +10,15 @@ import io.micronaut.scheduling.annotation.ExecuteOn;
 
 /**
  * {@code GET /prometheus}. The framework's endpoint formats the metrics on the event loop, where
- * many requests would delay appends and heartbeats. This endpoint uses another thread, and answers
- * one request at a time.
+ * many requests would delay appends and heartbeats. This endpoint uses another thread, and requests
+ * that wait for it share the next text, so that they cannot pile up.
  */
 @Replaces(PrometheusEndpoint.class)
 @Endpoint(PrometheusEndpoint.ID)
 public class MetricsEndpoint extends PrometheusEndpoint {
+  private String text = "";
+  private long formattedNanos = System.nanoTime();
+
   /** Called by the framework. */
   public MetricsEndpoint(PrometheusMeterRegistry registry) {
     super(registry);
@@ -24,7 +27,15 @@ public class MetricsEndpoint extends PrometheusEndpoint {
   @Override
   @Read(produces = "text/plain; version=0.0.4")
   @ExecuteOn(TaskExecutors.BLOCKING)
-  public synchronized String scrape() {
-    return super.scrape();
+  public String scrape() {
+    return textNotOlderThan(System.nanoTime());
+  }
+
+  private synchronized String textNotOlderThan(long requestedNanos) {
+    if (formattedNanos - requestedNanos <= 0) {
+      formattedNanos = System.nanoTime();
+      text = super.scrape();
+    }
+    return text;
   }
 }

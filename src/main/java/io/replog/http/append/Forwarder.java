@@ -1,6 +1,5 @@
 package io.replog.http.append;
 
-import io.micronaut.core.async.publisher.Publishers;
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
 import io.micronaut.http.HttpHeaders;
@@ -46,6 +45,7 @@ import org.reactivestreams.FlowAdapters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
+import reactor.core.publisher.Flux;
 
 /**
  * Forwards the appends that {@link AppendController} gets on a standby to the active master. A
@@ -161,19 +161,29 @@ final class Forwarder {
     Cancellable shutdownListener = openResponses.add(() -> sent.cancel(true));
     return sent.handle(
         (received, failure) -> {
-          permits.release();
           clientCloseListener.close();
           shutdownListener.close();
           masterChangeListener.close();
           if (received == null) {
+            permits.release();
             return failed(failure, active);
           }
           if (!connection.channel().isActive()) {
+            permits.release();
             // nobody reads this response, but the connection to the master is free only after it
             received.body().subscribe(BodySubscribers.discarding());
             return HttpResponse.status(HttpStatus.valueOf(received.statusCode()));
           }
-          return response(received);
+          // a slow reader keeps the connection to the master until the body ends
+          CompletableFuture<Void> ended = new CompletableFuture<>();
+          Cancellable readerCloseListener = connection.onClose(() -> ended.complete(null));
+          var _ =
+              ended.thenRun(
+                  () -> {
+                    permits.release();
+                    readerCloseListener.close();
+                  });
+          return response(received, ended);
         });
   }
 
@@ -183,7 +193,8 @@ final class Forwarder {
   }
 
   private HttpResponse<?> response(
-      java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received) {
+      java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received,
+      CompletableFuture<Void> ended) {
     MutableHttpResponse<Object> response =
         HttpResponse.status(HttpStatus.valueOf(received.statusCode()));
     for (String name : RESPONSE_HEADERS) {
@@ -194,7 +205,9 @@ final class Forwarder {
         .header(FORWARDED_BY, node.id())
         .body(
             new StreamBody(
-                Publishers.map(FlowAdapters.toPublisher(received.body()), Forwarder::joined)));
+                Flux.from(FlowAdapters.toPublisher(received.body()))
+                    .map(Forwarder::joined)
+                    .doFinally(_ -> ended.complete(null))));
   }
 
   private static ReadBuffer joined(List<ByteBuffer> buffers) {

@@ -20,7 +20,7 @@ final class HeaderFilter {
   private static final List<String> LISTS = List.of("accept", "content-type", "prefer");
   private static final String OWN_PREFIX = "replog-";
 
-  /** The headers that the framework or a controller needs. */
+  /** The headers that the framework, a controller or {@link RequestCheck#malformed} needs. */
   private static final Set<String> USED =
       Set.of(
           "accept",
@@ -35,6 +35,7 @@ final class HeaderFilter {
           "if-none-match",
           "last-event-id",
           "prefer",
+          "sec-websocket-key1",
           "traceparent",
           "transfer-encoding");
 

@@ -22,6 +22,7 @@ import io.replog.config.HttpLimits;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.request.AppendHeaders;
+import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.MemoryLimit.Share;
 import io.replog.http.settings.AllowedHosts;
@@ -75,10 +76,11 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** Most Netty messages that are held. A client can send a body in one chunk per byte. */
   private static final int MAX_HELD = 256;
 
-  /** Estimated memory, in bytes, of a message and of each of its headers. */
-  private static final int MESSAGE_BYTES = 500;
-
-  private static final int HEADER_BYTES = 200;
+  /**
+   * Most memory of held messages without a valid token, so that other clients keep most of the
+   * limit.
+   */
+  private static final int MAX_ANONYMOUS_HELD_BYTES = 4 << 10;
 
   /** Estimated memory, in bytes, of a request that the framework has begun to answer. */
   private static final int FRAMEWORK_BYTES = 8 << 10;
@@ -130,6 +132,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
 
   /** True if everything that still arrives is discarded. */
   private boolean discardInput;
+
+  /** True after the handler has answered a request in place of the framework. */
+  private boolean discardOutput;
 
   /**
    * Timer ticks since the newest request began, its body was complete, or a response was sent.
@@ -208,7 +213,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     long requests = held.stream().filter(HttpRequest.class::isInstance).count();
     if (requests + unanswered.size() > MAX_UNANSWERED
         || held.size() > MAX_HELD
-        || !memory.tryReserve(memoryOf(message))) {
+        || (new ClientConnection(context.channel()).isAnonymous()
+            && heldBytes() > MAX_ANONYMOUS_HELD_BYTES)
+        || !memory.tryReserve(MessageSize.of(message))) {
       discardInput = true;
       var _ = context.close();
     }
@@ -322,6 +329,11 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** Writes a message of the framework. */
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (discardOutput) {
+      ReferenceCountUtil.release(message);
+      promise.trySuccess();
+      return;
+    }
     boolean interim = false;
     if (message instanceof HttpResponse response) {
       interim = response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
@@ -385,24 +397,14 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       passed = true;
     }
     if (passed) {
-      memory.setUsed(held.stream().mapToLong(PipeliningHandler::memoryOf).sum());
+      memory.setUsed(heldBytes());
       context.fireChannelReadComplete();
       writeResponses(context);
     }
   }
 
-  private static long memoryOf(Object message) {
-    long bytes = MESSAGE_BYTES;
-    if (message instanceof HttpRequest request) {
-      bytes += (long) HEADER_BYTES * request.headers().size();
-    }
-    if (message instanceof HttpContent body) {
-      bytes += body.content().readableBytes();
-    }
-    if (message instanceof LastHttpContent last) {
-      bytes += (long) HEADER_BYTES * last.trailingHeaders().size();
-    }
-    return bytes;
+  private long heldBytes() {
+    return held.stream().mapToLong(MessageSize::of).sum();
   }
 
   @Override
@@ -471,6 +473,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
    */
   private void respondOrClose(ChannelHandlerContext context, Problem problem) {
     discardInput = true;
+    discardOutput = true;
     closing = true;
     if (unanswered.size() == 1) {
       FullHttpResponse response = Exchange.rejected(problem).response();

@@ -14,7 +14,6 @@ import io.replog.http.settings.AllowedHosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,11 +26,10 @@ final class RequestCheck {
   private static final AsciiString FETCH_DESTINATION = AsciiString.cached("Sec-Fetch-Dest");
   private static final String DOCUMENT = "document";
 
-  /** Destinations of a navigation and of a script's request: the page does not embed these. */
-  private static final Set<String> NOT_EMBEDDED = Set.of(DOCUMENT, "empty");
-
   private static final Problem BAD_FRAMING =
       Problem.invalid("Transfer-Encoding must be chunked, once, without Content-Length");
+  private static final Problem WEBSOCKET_DRAFT =
+      Problem.invalid("Sec-WebSocket-Key1 is not allowed: this server has no WebSockets");
   private static final Problem BAD_HOST =
       Problem.invalid("an HTTP/1.1 request must have exactly one Host header (RFC 9112, 3.2)");
   private static final Problem BAD_BODY =
@@ -60,6 +58,9 @@ final class RequestCheck {
           && request.protocolVersion().equals(HttpVersion.HTTP_1_1)
           && headers.getAll(HttpHeaderNames.HOST).size() != 1) {
         return BAD_HOST;
+      }
+      if (headers.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY1)) {
+        return WEBSOCKET_DRAFT; // Netty reads a body of 8 bytes, which a proxy does not expect
       }
       List<String> encodings = headers.getAll(HttpHeaderNames.TRANSFER_ENCODING);
       return encodings.isEmpty()
@@ -91,17 +92,19 @@ final class RequestCheck {
       }
       allowedHost = host;
     }
-    boolean isCrossSite = CROSS_SITE.equalsIgnoreCase(headers.get(FETCH_SITE));
-    if (HttpMethod.GET.equals(request.method()) || HttpMethod.HEAD.equals(request.method())) {
-      // a page that embeds a response learns whether it was successful
-      return isCrossSite && !NOT_EMBEDDED.contains(headers.get(FETCH_DESTINATION, DOCUMENT))
-          ? new Problem(
-              Kind.CROSS_SITE, "a web page of another site may not embed responses of this node")
-          : null;
-    }
     String origin = headers.get(HttpHeaderNames.ORIGIN);
     boolean foreign =
         origin != null && !hosts.allowsOrigin(origin, headers.get(HttpHeaderNames.HOST));
+    boolean isCrossSite = CROSS_SITE.equalsIgnoreCase(headers.get(FETCH_SITE));
+    if (HttpMethod.GET.equals(request.method()) || HttpMethod.HEAD.equals(request.method())) {
+      // a page that embeds or fetches a response learns its success or its duration
+      boolean isLink = DOCUMENT.equals(headers.get(FETCH_DESTINATION, DOCUMENT));
+      return isCrossSite && !isLink && (origin == null || foreign)
+          ? new Problem(
+              Kind.CROSS_SITE,
+              "a web page of another site may not embed or fetch responses of this node")
+          : null;
+    }
     if (!foreign && !isCrossSite) {
       return null;
     }

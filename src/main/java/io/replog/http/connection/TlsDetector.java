@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -18,10 +17,12 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.problem.Problem;
+import io.replog.http.response.ClientConnection;
+import io.replog.http.tenant.RoundRobinExecutor;
+import io.replog.trust.Certificates;
 import io.replog.trust.MutualTls;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +50,14 @@ public final class TlsDetector extends OptionalSslHandler {
    * the event loop. Each connection has at most one task here.
    */
   private static final Executor HANDSHAKES =
-      Executors.newSingleThreadExecutor(
-          Thread.ofPlatform().name("tls-handshakes").daemon(true).factory());
+      new RoundRobinExecutor(1, Thread.ofPlatform().name("tls-handshakes").daemon(true).factory());
+
+  /**
+   * With the default heap, 2,000 ordinary handshakes fit, and their objects take at most an eighth
+   * of the heap.
+   */
+  private static final HandshakeLimit UNFINISHED =
+      new HandshakeLimit(Runtime.getRuntime().maxMemory() / 240);
 
   private final boolean required;
 
@@ -83,17 +90,15 @@ public final class TlsDetector extends OptionalSslHandler {
 
   @Override
   protected SslHandler newSslHandler(ChannelHandlerContext context, SslContext tls) {
-    Channel channel = context.channel();
-    // a client may have closed its connection before its turn
-    Executor whileOpen =
+    Executor whileOpen = new ClientConnection(context.channel()).whileOpen(HANDSHAKES);
+    return new RecordLimit(
+        tls.newEngine(context.alloc()),
         task ->
-            HANDSHAKES.execute(
+            whileOpen.execute(
                 () -> {
-                  if (channel.isOpen()) {
-                    task.run();
-                  }
-                });
-    return new RecordLimit(tls.newEngine(context.alloc()), whileOpen);
+                  task.run();
+                  Certificates.clearCache();
+                }));
   }
 
   @Override
@@ -130,6 +135,7 @@ public final class TlsDetector extends OptionalSslHandler {
     public void handlerAdded(ChannelHandlerContext context) throws Exception {
       super.handlerAdded(context);
       context.pipeline().addAfter(context.name(), null, new DataCounter());
+      handshakeFuture().addListener(_ -> UNFINISHED.release(context.channel()));
     }
 
     @Override
@@ -143,6 +149,9 @@ public final class TlsDetector extends OptionalSslHandler {
       }
       if (in.readerIndex() > start) {
         withoutData++;
+        if (!handshakeFuture().isDone()) {
+          UNFINISHED.charge(context.channel(), in.readerIndex() - start);
+        }
       } else {
         isTooLong |= isHandshake && in.readableBytes() > MAX_WAITING_BYTES;
       }

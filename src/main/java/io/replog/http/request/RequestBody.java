@@ -9,6 +9,7 @@ import io.micronaut.http.exceptions.ContentLengthExceededException;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.MemoryLimit.Share;
 import io.replog.http.response.ReaderThreads;
@@ -80,10 +81,10 @@ public final class RequestBody {
     // only for short bodies: the framework keeps one object for each received buffer
     if (length <= MAX_UNCOUNTED_BYTES
         && request.byteBody() instanceof AvailableByteBody available) {
-      return parsed(CompletableFuture.completedFuture(available.toByteArray()), parser);
+      return parsed(request, CompletableFuture.completedFuture(available.toByteArray()), parser);
     }
     BodyCollector collector = new BodyCollector(memory.newShare(), length);
-    return parsed(collector.collect(request.byteBody().toReadBufferPublisher()), parser)
+    return parsed(request, collector.collect(request.byteBody().toReadBufferPublisher()), parser)
         .whenComplete((value, failure) -> collector.release());
   }
 
@@ -107,16 +108,18 @@ public final class RequestBody {
   }
 
   private <T> CompletableFuture<T> parsed(
-      CompletableFuture<byte[]> bytes, Function<byte[], T> parser) {
+      ServerHttpRequest<?> request, CompletableFuture<byte[]> bytes, Function<byte[], T> parser) {
     return bytes
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(toProblem(failure)))
-        .thenCompose(body -> parse(body, parser));
+        .thenCompose(body -> parse(request, body, parser));
   }
 
-  private <T> CompletableFuture<T> parse(byte[] body, Function<byte[], T> parser) {
+  private <T> CompletableFuture<T> parse(
+      ServerHttpRequest<?> request, byte[] body, Function<byte[], T> parser) {
     return body.length < MIN_BYTES_FOR_READER_THREAD
         ? CompletableFuture.completedFuture(parser.apply(body))
-        : CompletableFuture.supplyAsync(() -> parser.apply(body), readers);
+        : CompletableFuture.supplyAsync(
+            () -> parser.apply(body), ClientConnection.of(request).charging(readers));
   }
 
   /**

@@ -51,7 +51,7 @@ public final class AsyncResponse {
     if (!answered.compareAndSet(false, true)) {
       return;
     }
-    connection.execute(
+    connection.executeInTurn(
         () -> {
           closeSubscriptions();
           try {

@@ -82,7 +82,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
     this.source = source;
     this.executor = client.whileOpen(executor);
     this.longReaders = client.whileOpen(longReaders);
-    this.eventLoop = client.whileOpen(client::execute);
+    this.eventLoop = client.whileOpen(client::executeInTurn);
     this.disconnectListener = client.onClose(this::cancel);
   }
 
@@ -184,7 +184,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       }
       if (chunk == null) {
         finished = true;
-        client.onComplete();
+        eventLoop.execute(client::onComplete);
         close();
       } else if (chunk.length > 0) {
         demand.decrementAndGet();
@@ -193,7 +193,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       }
     } catch (Throwable e) {
       finished = true;
-      client.onError(e);
+      eventLoop.execute(() -> client.onError(e));
       close();
     }
     return false;

@@ -7,6 +7,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.ScheduledFuture;
+import io.replog.http.tenant.FairQueueHandler;
+import io.replog.http.tenant.RoundRobinExecutor;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.trust.MutualTls;
 import java.time.Duration;
@@ -23,8 +26,12 @@ import org.jspecify.annotations.Nullable;
 public final class ClientConnection {
   private final Channel channel;
 
+  /** Null if the connection is closed already. */
+  private final @Nullable FairQueueHandler queue;
+
   public ClientConnection(Channel channel) {
     this.channel = channel;
+    this.queue = channel.pipeline().get(FairQueueHandler.class);
   }
 
   public static ClientConnection of(HttpRequest<?> request) {
@@ -65,15 +72,34 @@ public final class ClientConnection {
     channel.eventLoop().execute(task);
   }
 
-  /** Wraps an executor so that it skips tasks that start after the connection has closed. */
+  /**
+   * Runs a task on the event loop within the time slice of the connection's tenant, after the
+   * earlier tasks of this method.
+   */
+  void executeInTurn(Runnable task) {
+    execute(queue == null ? task : () -> queue.execute(task));
+  }
+
+  /**
+   * Wraps an executor so that it charges tasks to the connection's tenant, and skips tasks that
+   * start after the connection has closed.
+   */
   public Executor whileOpen(Executor executor) {
-    return task ->
-        executor.execute(
-            () -> {
-              if (channel.isActive()) {
-                task.run();
-              }
-            });
+    return task -> executor.execute(new RoundRobinExecutor.Task(tenant(), channel::isActive, task));
+  }
+
+  /** Like {@link #whileOpen}, for tasks that must run because they release memory. */
+  public Executor charging(Executor executor) {
+    return task -> executor.execute(new RoundRobinExecutor.Task(tenant(), () -> true, task));
+  }
+
+  /** Returns whether the client has sent a request without the token that this node requires. */
+  public boolean isAnonymous() {
+    return tenant().equals(Tenant.Unauthenticated.ANONYMOUS);
+  }
+
+  private Tenant tenant() {
+    return queue == null ? Tenant.Unauthenticated.NEW : queue.tenant();
   }
 
   /** Runs a short task on the event loop once after a delay. */

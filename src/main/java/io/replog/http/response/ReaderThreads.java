@@ -3,11 +3,10 @@ package io.replog.http.response;
 import io.micronaut.context.annotation.Bean;
 import io.micronaut.context.annotation.Context;
 import io.micronaut.context.annotation.Factory;
+import io.replog.http.tenant.RoundRobinExecutor;
 import jakarta.inject.Named;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Creates the threads that read the log for HTTP responses. The threads also parse long request
@@ -52,13 +51,7 @@ public final class ReaderThreads {
 
   private static ExecutorService start(int threads, String name) {
     ThreadPoolExecutor readers =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().name(name, 0).daemon(true).factory());
+        new RoundRobinExecutor(threads, Thread.ofPlatform().name(name, 0).daemon(true).factory());
     readers.prestartAllCoreThreads();
     return readers;
   }

@@ -22,6 +22,7 @@ public record AllowedHosts(boolean enforced, List<String> configured, List<Strin
   public static final String SETTING = "replog.http.hosts";
 
   private static final String LOCALHOST = "localhost";
+  private static final String IPV4_MAPPED = "::ffff:";
 
   /** A host name or IP address and an optional port, as in RFC 9110, section 7.2. */
   private static final Pattern AUTHORITY = Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[\\w.-]+)(:\\d*)?");
@@ -51,6 +52,9 @@ public record AllowedHosts(boolean enforced, List<String> configured, List<Strin
       return false;
     }
     String name = name(host);
+    if (name.startsWith(IPV4_MAPPED) && !own.contains(name)) {
+      return configured.contains(name); // browsers send no Sec-Fetch-Site to such an address
+    }
     return isLoopback(name)
         || own.contains(name)
         || configured.contains(name)

@@ -1,4 +1,4 @@
-package io.replog.http.connection;
+package io.replog.http.tenant;
 
 import io.netty.channel.Channel;
 import java.util.Collections;
@@ -23,7 +23,7 @@ public final class ConnectionLimit {
   private final int limit;
   private final Map<Channel, Tenant> tenants = new HashMap<>();
 
-  /** The connections of each tenant, the oldest first. */
+  /** The connections of each tenant, the least recently used first. */
   private final Map<Tenant, SequencedSet<Channel>> connections = new HashMap<>();
 
   /**
@@ -38,13 +38,16 @@ public final class ConnectionLimit {
     Channel evicted = addAndEvict(channel);
     channel.closeFuture().addListener(closed -> remove(channel));
     if (evicted != null) {
-      evicted.eventLoop().execute(() -> abort(evicted));
+      abort(evicted);
     }
   }
 
-  /** Charges a connection to a tenant. Ignores a connection that is closed or evicted. */
+  /**
+   * Charges a connection to a tenant, and marks it as used. Ignores a connection that is closed or
+   * evicted.
+   */
   public synchronized void assign(Channel channel, Tenant tenant) {
-    if (!tenants.getOrDefault(channel, tenant).equals(tenant)) {
+    if (tenants.containsKey(channel)) {
       remove(channel);
       add(channel, tenant);
     }
@@ -53,6 +56,20 @@ public final class ConnectionLimit {
   /** Returns the number of open connections. */
   public synchronized int open() {
     return tenants.size();
+  }
+
+  /**
+   * Closes a connection from any thread. Bypasses the handlers, which would wait for pending
+   * responses and for the end of TLS.
+   */
+  public static void abort(Channel channel) {
+    channel
+        .eventLoop()
+        .execute(
+            () -> {
+              var first = channel.pipeline().firstContext();
+              var _ = first == null ? channel.close() : first.close();
+            });
   }
 
   private synchronized @Nullable Channel addAndEvict(Channel channel) {
@@ -64,11 +81,7 @@ public final class ConnectionLimit {
         Collections.max(
             connections.entrySet(),
             Comparator.comparingInt(entry -> weight(entry.getKey()) * entry.getValue().size()));
-    // A client keeps its established connections. A new connection needs time to authenticate.
-    Channel evicted =
-        largest.getKey() instanceof Tenant.Client
-            ? largest.getValue().getLast()
-            : largest.getValue().getFirst();
+    Channel evicted = largest.getValue().getFirst();
     remove(evicted);
     return evicted;
   }
@@ -91,11 +104,5 @@ public final class ConnectionLimit {
     if (ofTenant != null) {
       ofTenant.remove(channel);
     }
-  }
-
-  /** Bypasses the handlers, which would wait for pending responses and for the end of TLS. */
-  private static void abort(Channel channel) {
-    var first = channel.pipeline().firstContext();
-    var _ = first == null ? channel.close() : first.close();
   }
 }

@@ -1,4 +1,4 @@
-package io.replog.http.connection;
+package io.replog.http.tenant;
 
 /**
  * The party to which the server charges a connection. The connections of a tenant share one {@link

@@ -1,4 +1,4 @@
-package io.replog.http.connection;
+package io.replog.http.tenant;
 
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
@@ -12,7 +12,8 @@ import java.util.function.LongSupplier;
  * work when the slice is used up. The loop serves the node and the other tenants before it renews
  * the slice. An otherwise idle loop renews the slice at once.
  *
- * <p>On the event loop only. Each connection has at most two tasks in the queue.
+ * <p>On the event loop only. A connection queues one input, one pipelined request and the chunks
+ * that its client is ready for, so the connection limit bounds the queue.
  */
 public final class TimeSlice {
   /** Long enough to parse a thousand small appends, and far below the interval of heartbeats. */

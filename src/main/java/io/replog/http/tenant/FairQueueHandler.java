@@ -1,4 +1,4 @@
-package io.replog.http.connection;
+package io.replog.http.tenant;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -6,6 +6,7 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.ReferenceCountUtil;
+import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +24,12 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
   private static final int MAX_QUEUED_BYTES = 8 << 10;
 
   private final Function<Tenant, TimeSlice> slices;
+
+  /** Keeps the tasks of the connection in order when the tenant changes. */
+  private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+
   private TimeSlice slice;
-  private boolean isNode;
+  private volatile Tenant tenant = Tenant.Unauthenticated.NEW;
   private @Nullable Object queued;
   private boolean inputRequested;
 
@@ -33,19 +38,25 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
    */
   public FairQueueHandler(Function<Tenant, TimeSlice> slices) {
     this.slices = slices;
-    this.slice = slices.apply(Tenant.Unauthenticated.NEW);
+    this.slice = slices.apply(tenant);
   }
 
   /** Charges the connection's further work to a tenant. */
   public void assign(Tenant tenant) {
     slice = slices.apply(tenant);
-    isNode = tenant instanceof Tenant.Nodes;
+    this.tenant = tenant;
+  }
+
+  /** Returns the tenant of the connection. From any thread. */
+  public Tenant tenant() {
+    return tenant;
   }
 
   /** Runs a task of this connection in a later slice. */
   @Override
   public void execute(Runnable task) {
-    slice.enqueue(task);
+    tasks.add(task);
+    slice.enqueue(() -> tasks.remove().run());
   }
 
   @Override
@@ -89,7 +100,7 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
   }
 
   private boolean mustWait() {
-    return !isNode && !slice.isAvailable();
+    return !(tenant instanceof Tenant.Nodes) && !slice.isAvailable();
   }
 
   private void passQueued(ChannelHandlerContext context) {

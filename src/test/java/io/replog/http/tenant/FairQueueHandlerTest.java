@@ -1,4 +1,4 @@
-package io.replog.http.connection;
+package io.replog.http.tenant;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,78 @@
+package io.replog.http.tenant;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.Queue;
+import java.util.SequencedMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A fixed thread pool that takes one task of each {@link Tenant} in turn. Such pools read the log
+ * and compute TLS handshakes. The open connections limit the number of tasks. Thread-safe.
+ */
+public final class RoundRobinExecutor extends ThreadPoolExecutor {
+  private static final int TASKS_BETWEEN_PURGES = 256;
+
+  /**
+   * A task of a tenant. The pool charges any other task to the nodes.
+   *
+   * @param isWanted false once the client has left; must not block or take a lock
+   */
+  public record Task(Tenant tenant, BooleanSupplier isWanted, Runnable work) implements Runnable {
+    @Override
+    public void run() {
+      if (isWanted.getAsBoolean()) {
+        work.run();
+      }
+    }
+  }
+
+  /** The tenants that have tasks, in the order of their turns. */
+  private final SequencedMap<Tenant, Queue<Task>> queues = new LinkedHashMap<>();
+
+  private long submitted;
+
+  public RoundRobinExecutor(int threads, ThreadFactory factory) {
+    super(threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
+  }
+
+  @Override
+  public synchronized void execute(Runnable task) {
+    super.execute(() -> next().run()); // first, because a stopped pool rejects the task
+    Task queued = task instanceof Task own ? own : new Task(new Tenant.Nodes(), () -> true, task);
+    queues.computeIfAbsent(queued.tenant(), _ -> new ArrayDeque<>()).add(queued);
+    if (++submitted % TASKS_BETWEEN_PURGES == 0) {
+      purge();
+    }
+  }
+
+  /**
+   * Removes the tasks of clients that have left, because each task keeps its connection in memory.
+   */
+  @Override
+  public synchronized void purge() {
+    for (Queue<Task> queue : queues.values()) {
+      int before = queue.size();
+      queue.removeIf(task -> !task.isWanted().getAsBoolean());
+      getQueue().drainTo(new ArrayList<>(), before - queue.size());
+    }
+    queues.values().removeIf(Queue::isEmpty);
+  }
+
+  private synchronized Runnable next() {
+    var turn = queues.pollFirstEntry();
+    if (turn == null) {
+      return () -> {}; // the task was purged
+    }
+    Runnable task = turn.getValue().remove();
+    if (!turn.getValue().isEmpty()) {
+      queues.putLast(turn.getKey(), turn.getValue());
+    }
+    return task;
+  }
+}

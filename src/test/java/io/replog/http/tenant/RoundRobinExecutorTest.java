@@ -1,0 +1,45 @@
+package io.replog.http.tenant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+class RoundRobinExecutorTest {
+  @Test
+  void aTenantWaitsForOneTaskOfEachOtherTenant() {
+    List<String> order = new CopyOnWriteArrayList<>();
+    CompletableFuture<Void> allQueued = new CompletableFuture<>();
+    try (var pool = new RoundRobinExecutor(1, Thread.ofPlatform().factory())) {
+      pool.execute(allQueued::join);
+      for (String task : List.of("a1", "a2", "a3", "b1", "b2")) {
+        pool.execute(
+            new RoundRobinExecutor.Task(
+                new Tenant.Client(task.substring(0, 1)), () -> true, () -> order.add(task)));
+      }
+      allQueued.complete(null);
+    }
+    assertThat(order).containsExactly("a1", "b1", "a2", "b2", "a3");
+  }
+
+  @Test
+  void tasksOfClientsThatHaveLeftDoNotAccumulate() {
+    CompletableFuture<Void> allQueued = new CompletableFuture<>();
+    CompletableFuture<Void> wanted = new CompletableFuture<>();
+    int queued;
+    try (var pool = new RoundRobinExecutor(1, Thread.ofPlatform().factory())) {
+      pool.execute(allQueued::join);
+      pool.execute(() -> wanted.complete(null));
+      for (int i = 0; i < 10_000; i++) {
+        pool.execute(
+            new RoundRobinExecutor.Task(Tenant.Unauthenticated.NEW, () -> false, () -> {}));
+      }
+      queued = pool.getQueue().size();
+      allQueued.complete(null);
+    }
+    assertThat(queued).isLessThan(300);
+    assertThat(wanted).isCompleted();
+  }
+}

@@ -1,0 +1,153 @@
+package io.replog.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Attacks a node that requires tokens, as a holder of a token and as another user of the machine.
+ */
+@EnabledOnOs(OS.LINUX)
+class HostileClientsIT {
+  private static final String TOKEN = "token-of-an-honest-client";
+  private static final String LEAKED = "a-token-that-has-leaked";
+  private static final String KEPT_LINE = "web append " + TOKEN + "\n";
+
+  @RegisterExtension static final Processes processes = Processes.ofAllTests();
+
+  private static TestNode node;
+  private static Path tokens;
+
+  @BeforeAll
+  static void start() throws IOException {
+    Path files = Files.createDirectories(processes.newDirectory("trust"));
+    tokens = Files.writeString(files.resolve("tokens"), KEPT_LINE + "leak read " + LEAKED);
+    node =
+        TestCluster.with(processes)
+            .secondaries(0)
+            .registering()
+            .setting("REPLOG_AUTH_TOKENS_FILE", tokens.toString())
+            .setting(
+                "REPLOG_CLUSTER_SECRET_FILE",
+                Files.writeString(files.resolve("secret"), "secret" + "-".repeat(32)).toString())
+            .setting("REPLOG_TLS_REQUIRED", "false")
+            .make()
+            .master();
+    node.start();
+    node.awaitReady();
+    append("\033]0;title\007");
+  }
+
+  @Test
+  void theStreamOfARemovedTokenEnds() throws IOException {
+    try (Socket stream = send("GET /cluster/events", LEAKED, "Accept: text/event-stream", "")) {
+      assertThat(status(stream)).isEqualTo("HTTP/1.1 200");
+      TestCertificates.write(tokens, KEPT_LINE);
+      Wait.until(
+          "the node closes the stream",
+          TestNode.TO_START,
+          () -> stream.getInputStream().read(new byte[1 << 16]) < 0);
+    }
+  }
+
+  @Test
+  void theNodeDoesNotReadTheLogForClientsThatHaveLeft() throws IOException {
+    for (int i = 0; i < 400; i++) {
+      append("m".repeat(100_000));
+    }
+    long beforeComplete = bytesRead();
+    readWholeLog();
+    long complete = bytesRead() - beforeComplete;
+    assertThat(complete).isGreaterThan(30_000_000);
+
+    long beforeAbandoned = bytesRead();
+    for (int i = 0; i < 150; i++) {
+      send("GET /messages", TOKEN, "Accept: */*", "").close();
+    }
+    readWholeLog(); // the readers would serve the abandoned requests in turns with this one
+
+    assertThat(bytesRead() - beforeAbandoned).as("a tenth of 150 reads").isLessThan(15 * complete);
+  }
+
+  @Test
+  void aMessageCannotControlTheTerminalOfAReader() {
+    String read =
+        String.join(
+            " ", ReplogProcess.command(ReplogProcess.SMALL, List.of("read", "--limit", "1")));
+    var environment = Map.of("REPLOG_URL", node.url().toString(), "REPLOG_TOKEN", TOKEN);
+
+    assertThat(processes.shell(environment, "script -qec '" + read + "' /dev/null").out())
+        .contains("0;title")
+        .doesNotContain("\033]", "\007");
+    assertThat(processes.shell(environment, read).out()).contains("\033]0;title\007");
+  }
+
+  @Test
+  void otherUsersCanNeitherReadTheLogNorRedirectItsWrites() throws IOException {
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(node.data())))
+        .isEqualTo("rwx------");
+
+    Path planted = Files.createDirectories(processes.newDirectory("planted"));
+    Path victim = Files.writeString(tokens.resolveSibling("victim"), "unchanged");
+    Files.createSymbolicLink(planted.resolve("lock"), victim);
+    var started = processes.run("master", "--port", "" + Ports.free(), "--data", "" + planted);
+
+    assertThat(started.err()).contains("symbolic link");
+    assertThat(victim).hasContent("unchanged");
+  }
+
+  private static void readWholeLog() throws IOException {
+    try (Socket socket = send("GET /messages", TOKEN, "Connection: close", "")) {
+      assertThat(socket.getInputStream().transferTo(OutputStream.nullOutputStream()))
+          .isGreaterThan(40_000_000);
+    }
+  }
+
+  /** Returns the bytes that the node's process has read from files and sockets. */
+  private static long bytesRead() throws IOException {
+    String line = Files.readAllLines(Path.of("/proc/" + node.process().pid() + "/io")).getFirst();
+    return Long.parseLong(line.substring("rchar: ".length()));
+  }
+
+  private static void append(String message) throws IOException {
+    try (Socket socket = send("POST /messages", TOKEN, "Content-Type: text/plain", message)) {
+      assertThat(status(socket)).isEqualTo("HTTP/1.1 201");
+    }
+  }
+
+  private static String status(Socket socket) throws IOException {
+    return new String(socket.getInputStream().readNBytes(12), UTF_8);
+  }
+
+  private static Socket send(String request, String token, String header, String body)
+      throws IOException {
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port());
+    socket.setSoTimeout(60_000);
+    String text =
+        String.join(
+            "\r\n",
+            request + " HTTP/1.1",
+            "Host: localhost",
+            "Authorization: Bearer " + token,
+            header,
+            "Content-Length: " + body.length(),
+            "",
+            body);
+    socket.getOutputStream().write(text.getBytes(UTF_8));
+    return socket;
+  }
+}

@@ -1,0 +1,63 @@
+package io.replog.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.replog.Application;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks the commands in the code blocks of the documents. */
+class DocumentedCommandsTest {
+  private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```\\w*.*?^ *```$");
+  private static final Pattern REPLOG =
+      Pattern.compile("(?m)^[ $]*(?:\\w+=\\S+ )*\\./replog ([^#|&;<>\\\\\n]+)");
+  private static final Pattern WORD = Pattern.compile("'[^']*'|\"[^\"]*\"|\\S+");
+
+  @Test
+  void theProgramAcceptsEveryCommand() throws IOException {
+    int checked = 0;
+    for (Path page : pages()) {
+      for (MatchResult command : REPLOG.matcher(code(page)).results().toList()) {
+        String[] words =
+            WORD.matcher(command.group(1)).results().map(MatchResult::group).toArray(String[]::new);
+        assertThatCode(() -> Commands.commandLine(new Application(), null, words).parseArgs(words))
+            .as("%s: %s", page, command.group())
+            .doesNotThrowAnyException();
+        checked++;
+      }
+    }
+    assertThat(checked).isGreaterThan(30);
+  }
+
+  @Test
+  void everyPageWithCommandsSaysWhichOnesATestRuns() throws IOException {
+    String table =
+        Files.readString(Path.of("docs/testing.md"))
+            .replaceAll("(?s).*## Commands in the documents(.*?)\n## .*", "$1");
+    for (Path page : pages()) {
+      if (code(page).matches("(?s).*(```sh|```console|\\./replog ).*")) {
+        assertThat(table).contains(page.getFileName() + ")");
+      }
+    }
+  }
+
+  private static String code(Path page) throws IOException {
+    return String.join(
+        "\n", BLOCK.matcher(Files.readString(page)).results().map(MatchResult::group).toList());
+  }
+
+  private static List<Path> pages() throws IOException {
+    try (Stream<Path> docs = Files.list(Path.of("docs"))) {
+      return Stream.concat(Stream.of(Path.of("README.md")), docs)
+          .filter(page -> page.toString().endsWith(".md"))
+          .toList();
+    }
+  }
+}

@@ -32,6 +32,8 @@ spec:
     - ports:
         - port: http
           protocol: TCP
+      from:
+        - podSelector: {}
 ---
 # Source: replog/templates/secondary-networkpolicy.yaml
 # Limits which pods may connect to the secondaries. The same port serves reads and /replicate;
@@ -450,7 +452,7 @@ spec:
             failureThreshold: 6
           resources:
             limits:
-              memory: 512Mi
+              memory: 768Mi
             requests:
               cpu: 100m
               memory: 256Mi
@@ -617,7 +619,7 @@ spec:
                 command: [sleep, "2"]
           resources:
             limits:
-              memory: 512Mi
+              memory: 768Mi
             requests:
               cpu: 100m
               memory: 256Mi

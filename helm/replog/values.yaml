@@ -31,7 +31,7 @@ master:
       cpu: 100m
       memory: 256Mi
     limits:
-      memory: 512Mi
+      memory: 768Mi
   podDisruptionBudget:
     # -- Create a PodDisruptionBudget that allows one unavailable master
     enabled: true
@@ -53,7 +53,7 @@ secondaries:
       cpu: 100m
       memory: 256Mi
     limits:
-      memory: 512Mi
+      memory: 768Mi
   podDisruptionBudget:
     # -- Create a PodDisruptionBudget that allows one unavailable secondary
     enabled: true
@@ -114,6 +114,8 @@ security:
   enabled: false
   # -- Nodes authenticate each other by mutual TLS. The chart generates the shared secret. `helm template` generates a new secret each time: use `auth.existingSecret` there, or `false` for experiments
   nodes: true
+  # -- Let clients outside the namespace read, append and change the cluster without a token. Without tokens, an Ingress, an HTTPRoute, a LoadBalancer and a NodePort need this value
+  allowAnonymous: false
 
 auth:
   # -- Name of an existing Secret that replaces the generated one. Keys: `tokens` (lines of `NAME ROLE TOKEN`), `cluster-secret` (at least 32 characters), `client-token` (one of the tokens, for `helm test` and `kubectl exec`) and, with a ServiceMonitor, `metrics-token` (a token with the role `metrics`). Implies `security.enabled`
@@ -181,7 +183,7 @@ rbac:
 networkPolicy:
   # -- Create NetworkPolicies. They do not affect port-forwards and probes, which come from the Kubernetes node
   enabled: true
-  # -- Peers (NetworkPolicy) that may connect to the masters. Empty: every pod
+  # -- Peers (NetworkPolicy) that may connect to the masters. Empty: every pod of the namespace; with tokens or `security.allowAnonymous`, everybody
   clients: []
   # -- Peers (NetworkPolicy) that may connect to the secondaries, in addition to the pods of the release. Default: every pod in the namespace
   readers:

@@ -30,3 +30,5 @@ extraVolumes:
 extraVolumeMounts:
   - name: profiles
     mountPath: /profiles
+security:
+  allowAnonymous: true

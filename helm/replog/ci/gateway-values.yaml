@@ -4,3 +4,5 @@ httpRoute:
     - name: public
       namespace: gateways
   hostnames: [log.example.com]
+security:
+  allowAnonymous: true

@@ -47,3 +47,5 @@ startupProbe:
   failureThreshold: 3600
 networkPolicy:
   enabled: false
+security:
+  allowAnonymous: true

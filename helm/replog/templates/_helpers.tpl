@@ -73,6 +73,10 @@ default
 
 {{/* Checks values that the JSON schema cannot check. master-deployment.yaml includes it. */}}
 {{- define "replog.check" -}}
+{{- $exposed := or (ne .Values.service.type "ClusterIP") (.Values.ingress).enabled (.Values.httpRoute).parentRefs -}}
+{{- if and $exposed (not (include "replog.tokens" .)) (not .Values.security.allowAnonymous) -}}
+{{- fail "security.enabled: service.type, ingress or httpRoute would let everybody read, append and trim the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
+{{- end -}}
 {{- if and .Values.rbac.create (not .Values.serviceAccount.create) (not .Values.serviceAccount.name) -}}
 {{- fail "serviceAccount.name: name the masters' ServiceAccount, because serviceAccount.create is false. Its Role would otherwise apply to all pods of the namespace that name no account" -}}
 {{- end -}}

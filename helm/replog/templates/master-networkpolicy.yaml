@@ -25,5 +25,10 @@ spec:
             matchLabels:
               {{- include "replog.selectorLabels" $ | nindent 14 }}
         {{- toYaml . | nindent 8 }}
+      {{- else }}
+      {{- if not (or (include "replog.tokens" .) .Values.security.allowAnonymous) }}
+      from:
+        - podSelector: {}
+      {{- end }}
       {{- end }}
 {{- end }}

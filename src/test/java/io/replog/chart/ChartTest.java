@@ -275,6 +275,20 @@ class ChartTest {
     assertThat(policy.at("spec.policyTypes")).isEqualTo(List.of("Ingress", "Egress"));
   }
 
+  @Test
+  void otherNamespacesReachTheMastersOnlyWithTokensOrOnRequest() {
+    assertThat(masterIngress(Map.of()).at("from"))
+        .isEqualTo(List.of(Map.of("podSelector", Map.of())));
+    assertThat(masterIngress(Map.of("security.enabled", true)).has("from")).isFalse();
+    assertThat(masterIngress(Map.of("security.allowAnonymous", true)).has("from")).isFalse();
+  }
+
+  private static Manifest masterIngress(Map<String, ?> set) {
+    return Chart.one(Chart.objects(set), "NetworkPolicy", "replog-master")
+        .parts("spec.ingress")
+        .getFirst();
+  }
+
   private static Manifest secondary(Map<String, ?> set) {
     return Chart.one(Chart.objects(set), "StatefulSet", "replog-secondary");
   }

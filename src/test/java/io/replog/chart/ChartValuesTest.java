@@ -46,6 +46,9 @@ class ChartValuesTest {
           master: {resources: {limits: {memory: 128Mi}}} | master.resources: requests.memory (256Mi) must not
           secondaries: {resources: {requests: {memory: 1G}}} | secondaries.resources: requests.memory (1G)
           persistence: {retention: {whenScaled: No}} | /persistence/retention/whenScaled
+          service: {type: LoadBalancer}             | security.allowAnonymous
+          ingress: {enabled: true}                  | security.allowAnonymous
+          httpRoute: {parentRefs: [{name: a}]}      | security.allowAnonymous
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas
           networkPolicy: {clients: [{pod: x}]}      | /networkPolicy/clients/0

@@ -72,7 +72,7 @@ class ConnectionLimitTest {
     for (Socket socket : flood) {
       survivors += isServed(socket, "") ? 1 : 0;
     }
-    assertThat(survivors).isLessThan(LIMIT);
+    assertThat(survivors).isLessThan("an-unknown-token".equals(token) ? LIMIT / 4 : LIMIT);
   }
 
   private Socket connect() throws IOException {

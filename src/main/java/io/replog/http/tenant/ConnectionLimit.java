@@ -43,13 +43,20 @@ public final class ConnectionLimit {
   }
 
   /**
-   * Charges a connection to a tenant, and marks it as used. Ignores a connection that is closed or
-   * evicted.
+   * Charges a connection to a tenant, and marks the connection as used. Ignores a connection that
+   * is closed or evicted. Anonymous connections never get more than an eighth of the limit, because
+   * each response takes buffers outside the heap.
    */
   public synchronized void assign(Channel channel, Tenant tenant) {
-    if (tenants.containsKey(channel)) {
-      remove(channel);
-      add(channel, tenant);
+    if (!tenants.containsKey(channel)) {
+      return;
+    }
+    remove(channel);
+    SequencedSet<Channel> ofTenant = add(channel, tenant);
+    if (tenant.equals(Tenant.Unauthenticated.ANONYMOUS)
+        && ofTenant.size() > Math.ceilDiv(limit, UNAUTHENTICATED_WEIGHT)) {
+      abort(ofTenant.getFirst());
+      remove(ofTenant.getFirst());
     }
   }
 
@@ -94,9 +101,12 @@ public final class ConnectionLimit {
     };
   }
 
-  private void add(Channel channel, Tenant tenant) {
+  private SequencedSet<Channel> add(Channel channel, Tenant tenant) {
     tenants.put(channel, tenant);
-    connections.computeIfAbsent(tenant, _ -> new LinkedHashSet<>()).add(channel);
+    SequencedSet<Channel> ofTenant =
+        connections.computeIfAbsent(tenant, _ -> new LinkedHashSet<>());
+    ofTenant.add(channel);
+    return ofTenant;
   }
 
   private synchronized void remove(Channel channel) {

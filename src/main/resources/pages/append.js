@@ -5,17 +5,18 @@ import { ask, json, pageOf, pause } from './nodes.js';
 import { open, refresh } from './timeline.js';
 
 const KEPT = 6;
-const SUBJECTS = ['the kettle', 'a letter', 'the train', 'the parcel', 'a ship', 'the bus', 'the paper'];
-const VERBS = ['is ready', 'has come', 'is new', 'has gone', 'is back', 'waits', 'has left', 'is here'];
+// an example fits into one line of a projector's log
+const COLORS = ['red', 'blue', 'gold', 'pink', 'gray', 'teal', 'tan'];
+const ANIMALS = ['fox', 'owl', 'cat', 'bee', 'elk', 'hen', 'yak', 'ant'];
 
 const attempts = [];
 let number = 0;
-let examples = Math.floor(Math.random() * SUBJECTS.length * VERBS.length);
+let examples = Math.floor(Math.random() * COLORS.length * ANIMALS.length);
 
 /** Returns the text of the next example; this page returns the same text after 56 examples. */
 function example() {
   examples++;
-  return `${SUBJECTS[examples % SUBJECTS.length]} ${VERBS[examples % VERBS.length]}`;
+  return `${COLORS[examples % COLORS.length]} ${ANIMALS[examples % ANIMALS.length]}`;
 }
 
 function newKey() {

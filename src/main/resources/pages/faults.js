@@ -95,7 +95,7 @@ function cardOf(node, others) {
   const shares = SHARES.map((share) => [String(share), share === 0 ? 'none' : `${share * 100} %`]);
   const delay = `delayMs-${node.id}`;
   return h('fieldset', { class: 'fault-card', 'data-faults': node.id, 'data-others': others.join(), onchange: (event) => put(node.id, read(event.currentTarget)) },
-    h('legend', {}, node.id, ' ', h('span', { class: 'fault-state' }, 'none')),
+    h('legend', {}, node.id, ' ', h('span', { class: 'fault-state' })),
     h('div', { class: 'pair' },
       h('div', {}, h('label', { for: delay }, 'Delay, ms'), h('input', { id: delay, name: 'delayMs', type: 'number', min: 0, max: 3600000, step: 'any', inputmode: 'numeric', value: 0 })),
       select('drop', node.id, 'Messages lost', shares)),

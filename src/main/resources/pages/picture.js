@@ -60,7 +60,7 @@ function atRisk({ lost, answered, readOnly }) {
   const entries = lost.map(({ from, to }) => (from === to ? `entry ${from}` : `entries ${from}–${to}`)).join(', ');
   return h('p', { class: `risk ${entries ? 'bad' : 'mute'}` }, 'If lost now: ',
     entries ? `${entries} gone (${answered} acknowledged)` : 'no entry gone',
-    `, appends ${readOnly ? 'stop' : 'go on'}`);
+    readOnly ? ', appends stop' : ', appends go on with w=majority');
 }
 
 function stateOf(node) {

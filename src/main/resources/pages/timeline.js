@@ -245,7 +245,7 @@ export function draw() {
   const j = one.attempt?.j ?? true;
   for (let n = 1; n <= byNode.size; n++) {
     const at = metAt(byNode, n, j);
-    if (at === undefined || answer?.copies === n) continue;
+    if (at === undefined) continue;
     const beside = counted.at(-1);
     if (beside && x(at) - x(beside.at) < 9) {
       beside.names.push(n);
@@ -253,7 +253,7 @@ export function draw() {
     }
     else counted.push({ at, names: [n] });
   }
-  const wouldAnswer = counted.map(({ at, names }) => h('span', { class: 'would', style: { left: `${x(at)}%` } }, `w=${names.join(',')}`));
+  const wouldAnswer = counted.map(({ at, names }) => h('span', { class: x(at) > 90 ? 'would late' : 'would', style: { left: `${x(at)}%` } }, `w=${names.join(',')}`));
   const flag = answer && answer.at !== null
     ? h('span', { class: 'flag', style: { left: `${x(answer.at)}%` } },
       // shift the label to the left in proportion, so that it stays within the axis

@@ -73,7 +73,7 @@ class RolloutTest {
     ManagedCluster cluster = cluster(8, 1);
     List.of("master-0", "secondary-0", "secondary-1").forEach(id -> cluster.node(id).kill());
     cluster.start("master-0");
-    cluster.run(Duration.ofSeconds(30));
+    cluster.run(Duration.ofSeconds(3));
 
     assertThat(append(cluster, cluster.node("master-0")).get())
         .isEqualTo(

@@ -1,6 +1,7 @@
 package io.replog.cli.client;
 
 import io.replog.cli.terminal.Failure;
+import io.replog.cli.terminal.Progress;
 import io.replog.cli.terminal.StandardStreams;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.Append;
@@ -13,16 +14,19 @@ import java.time.Instant;
 
 /**
  * Sends an append for {@code replog append} or {@code replog client}. After 2 seconds without a
- * response, tells a user at a terminal which nodes the append waits for.
+ * response, tells a user at a terminal which nodes the append waits for, and counts the seconds.
  */
 final class AppendProgress {
   private static final Duration SILENCE = Duration.ofSeconds(2);
 
   private final PrintWriter err;
+  private final Progress counter;
+  private final long beganNanos = System.nanoTime();
   private boolean answered;
 
   private AppendProgress(PrintWriter err) {
     this.err = err;
+    this.counter = new Progress(err);
   }
 
   /**
@@ -56,11 +60,13 @@ final class AppendProgress {
         Thread.ofVirtual()
             .name("append-progress")
             .start(() -> progress.report(client, append, silence));
+    Thread ticker = Thread.ofVirtual().name("append-seconds").start(() -> progress.count(silence));
     try {
       return client.append(append);
     } finally {
       progress.end();
       reporter.interrupt();
+      ticker.interrupt();
     }
   }
 
@@ -81,13 +87,40 @@ final class AppendProgress {
     }
   }
 
+  /**
+   * Has a thread of its own, because a paused node does not answer the report's requests either.
+   */
+  private void count(Duration silence) {
+    try {
+      Thread.sleep(silence);
+      while (showSeconds()) {
+        Thread.sleep(Duration.ofSeconds(1));
+      }
+    } catch (InterruptedException e) {
+      // the append was answered
+    }
+  }
+
+  private synchronized boolean showSeconds() {
+    if (!answered) {
+      counter.show(
+          () ->
+              Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds()
+                  + " s  waiting for the answer");
+    }
+    return !answered;
+  }
+
   private synchronized void print(String text) {
     if (!answered) {
+      counter.clear();
       TerminalWriter.escaping(err).println(text);
     }
   }
 
   private synchronized void end() {
     answered = true;
+    counter.clear();
+    err.flush();
   }
 }

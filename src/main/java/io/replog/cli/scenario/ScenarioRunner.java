@@ -113,6 +113,9 @@ public final class ScenarioRunner implements AutoCloseable {
     boolean held = false;
     try {
       begin();
+      if (scenario.steps().stream().limit(1).noneMatch(Step.Say.class::isInstance)) {
+        beforeHeadline.run(); // the first part has no headline
+      }
       for (Step step : scenario.steps()) {
         began = reporter.elapsedMs();
         line = step.line();

@@ -133,7 +133,12 @@ public final class Failure {
     if (problem.status() == 401) {
       text.append("\n  --token-file names the file with your token");
     }
-    if (active != null) {
+    if (problem.name().equals("not-active")) {
+      text.append(
+          "\n"
+              + "  try again: a standby needs about 2 s to take over, and 'replog status' says why"
+              + " no master leads");
+    } else if (active != null) {
       text.append("\n  the active master is at --url ").append(escapeLineFeeds(active));
     }
     return text.toString();

@@ -114,7 +114,10 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
    */
   public static Problem notMaster(@Nullable String active) {
     return active == null
-        ? new Problem(Kind.NOT_MASTER, "this node is not the active master and does not know it")
+        ? new Problem(
+            Kind.NOT_MASTER,
+            "this node is not the active master, and knows of none; GET /cluster or 'replog status'"
+                + " says why")
         : new Problem(Kind.NOT_MASTER, "ask the active master at " + active).with("active", active);
   }
 

@@ -25,6 +25,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
 
 /**
  * Base class of all phases in which a node is not the active master. It accepts registrations of
@@ -33,7 +34,12 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
   /** Time without a master after which this node names the secondaries that do not answer. */
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PATIENCE = Duration.ofSeconds(1);
+
+  /**
+   * Time without a master after which these secondaries are a warning: they should have started.
+   */
+  private static final Duration WARN_AFTER = Duration.ofSeconds(10);
 
   private final PhaseMachine phases;
   private final MasterContext context;
@@ -63,7 +69,7 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
 
   /**
    * Names the voting secondaries that do not answer. Null if enough of them answer for a takeover,
-   * or if this node has been without a master for a few seconds only: they may still start.
+   * or if this node has been without a master for a moment only: they may still connect.
    */
   @Nullable String missingVoters() {
     Membership membership = context.newestMembership();
@@ -92,6 +98,15 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
                 "no majority of the voting secondaries answers; start these with the data that"
                     + " they had: ",
                 ""));
+  }
+
+  /** Logs the {@link #missingVoters} once, and once more as a warning if they stay away. */
+  void logMissingVoters() {
+    String missing = missingVoters();
+    if (missing != null) {
+      boolean isLate = context.timeWithoutMaster().compareTo(WARN_AFTER) >= 0;
+      context.logOnce(isLate ? Level.WARN : Level.INFO, missing);
+    }
   }
 
   /** Returns the machine-readable reason for refusing appends. */

@@ -187,10 +187,7 @@ public final class Standby extends NonLeadingPhase {
     }
     String takeoverObstacle = takeoverObstacle();
     if (takeoverObstacle == null) {
-      String missing = missingVoters();
-      if (missing != null) {
-        context().warnOnce(missing);
-      }
+      logMissingVoters();
       phases().become(new Takeover(phases()));
     } else {
       context().warnOnce(takeoverObstacle);

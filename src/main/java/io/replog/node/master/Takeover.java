@@ -96,6 +96,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
 
   @Override
   public void tick() {
+    logMissingVoters();
     replicators.values().forEach(SecondaryReplicator::tick);
     if (step instanceof Step.Adopting(LogAdoption adoption)) {
       adoption.tick();

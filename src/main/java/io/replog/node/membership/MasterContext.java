@@ -26,6 +26,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** State and services that all phases of a master-capable node share. On the node's thread only. */
 public final class MasterContext {
@@ -120,11 +121,16 @@ public final class MasterContext {
    * again.
    */
   public void warnOnce(String what) {
+    logOnce(Level.WARN, what);
+  }
+
+  /** Like {@link #warnOnce}, once for each level. */
+  public void logOnce(Level level, String what) {
     if (warned.size() == MAX_WARNINGS) {
       warned.clear();
     }
-    if (warned.add(what)) {
-      LOG.warn("cannot lead node={} why={}", config.id(), what);
+    if (warned.add(level + what)) {
+      LOG.atLevel(level).log("cannot lead node={} why={}", config.id(), what);
     }
   }
 

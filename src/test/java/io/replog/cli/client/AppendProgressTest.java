@@ -58,11 +58,12 @@ class AppendProgressTest {
                 }
               });
       Awaitility.await().until(() -> err.toString().contains("Ctrl-C"));
+      Awaitility.await().until(() -> err.toString().contains(" s  waiting for the answer"));
       copied.complete(null);
       assertThat(answer.get().lastSequence()).isEqualTo(8);
     }
 
-    assertThat(err.toString().lines())
+    assertThat(err.toString().lines().filter(line -> !line.endsWith("waiting for the answer")))
         .containsExactly(
             "Entry 8 is in the log, on master-0. Still waiting for secondary-0 (has not synced it"
                 + " to its disk yet), secondary-1 (does not answer).",

@@ -119,7 +119,12 @@ class RolledBackIT {
     Wait.until(
         "the old master has the same log as the others",
         TO_CHANGE,
-        () -> old.api().messages().equals(List.of("kept")));
+        () -> {
+          Answer read = old.api().get("/messages");
+          // the node rejects a read that overlaps with the truncation
+          return !read.body().contains("problem:rolled-back")
+              && read.expect(200).json().strings("messages").equals(List.of("kept"));
+        });
     cluster.assertEqualLogs();
     assertThat(rolledBack(old)).containsExactly("alone");
   }

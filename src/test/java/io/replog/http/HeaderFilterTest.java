@@ -96,4 +96,9 @@ class HeaderFilterTest {
     assertThat(send("POST /none", "Transfer-Encoding: chunked\r\n\r\n1\r\nXYY0"))
         .containsOnlyOnce("HTTP/1.1 ");
   }
+
+  @Test
+  void aTargetWithoutAPathIsAnErrorOfTheClient() throws IOException {
+    assertThat(send("PUT ?", "Accept: */*")).startsWith("HTTP/1.1 4");
+  }
 }

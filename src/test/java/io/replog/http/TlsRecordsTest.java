@@ -196,4 +196,17 @@ class TlsRecordsTest {
     context.init(null, new TrustManager[] {all}, null);
     return context;
   }
+
+  @Test
+  void aHandshakeRecordAfterTheHandshakeClosesTheConnection() throws Exception {
+    try (Socket raw = api.connect()) {
+      var sockets = trustingAll(MutualTls.VERSION).getSocketFactory();
+      ((SSLSocket) sockets.createSocket(raw, "localhost", 0, false)).startHandshake();
+      raw.setSoTimeout(10_000);
+
+      raw.getOutputStream().write(new byte[] {22, 3, 3, 1, 0}); // only the record's header
+
+      assertThat(raw.getInputStream().readAllBytes()).as("at most an alert").hasSizeLessThan(64);
+    }
+  }
 }

@@ -125,7 +125,19 @@ public final class TlsDetector extends OptionalSslHandler {
     /** A handshake has at most five such records. */
     private static final int MAX_RECORDS_WITHOUT_DATA = 32;
 
+    /**
+     * Enough for four RSA certificates. The JDK's memory to parse a certificate can grow with the
+     * square of its length.
+     */
+    private static final int MAX_HANDSHAKE_BYTES = 10 << 10;
+
+    // The header of a record (RFC 5246, 6.2.1)
+    private static final int RECORD_HEADER_BYTES = 5;
+    private static final int RECORD_LENGTH = 3;
+    private static final int HANDSHAKE_TYPE = 22;
+
     private int withoutData;
+    private int handshakeBytes;
 
     RecordLimit(SSLEngine engine, Executor handshakes) {
       super(engine, handshakes);
@@ -143,13 +155,14 @@ public final class TlsDetector extends OptionalSslHandler {
         throws SSLException {
       int start = in.readerIndex();
       boolean isHandshake = !handshakeFuture().isDone();
-      boolean isTooLong = isHandshake && isLongHello(in);
+      boolean isTooLong = (isHandshake && isLongHello(in)) || isExcessHandshakeRecord(in);
       if (!isTooLong) {
         super.decode(context, in, out);
       }
       if (in.readerIndex() > start) {
         withoutData++;
         if (!handshakeFuture().isDone()) {
+          handshakeBytes += in.readerIndex() - start;
           UNFINISHED.charge(context.channel(), in.readerIndex() - start);
         }
       } else {
@@ -159,6 +172,15 @@ public final class TlsDetector extends OptionalSslHandler {
         in.skipBytes(in.readableBytes());
         var _ = context.close();
       }
+    }
+
+    /** The JDK would keep an incomplete handshake message even after the handshake. */
+    private boolean isExcessHandshakeRecord(ByteBuf in) {
+      int start = in.readerIndex();
+      return in.readableBytes() >= RECORD_HEADER_BYTES
+          && in.getByte(start) == HANDSHAKE_TYPE
+          && (handshakeFuture().isDone()
+              || handshakeBytes + in.getUnsignedShort(start + RECORD_LENGTH) > MAX_HANDSHAKE_BYTES);
     }
 
     private boolean isLongHello(ByteBuf in) {

@@ -51,7 +51,7 @@ final class SupportedRequests {
     }
 
     private static String first(String path) {
-      return path.substring(1).replaceFirst("/.*", "");
+      return path.replaceFirst("^/", "").replaceFirst("/.*", "");
     }
 
     @Override

@@ -12,12 +12,15 @@ import io.replog.replication.PeerMessage.HashResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiPredicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The comparison of all logs, with lost responses and a paused master. */
 class LogComparisonTest {
   private boolean withoutReports;
+  private BiPredicate<String, PeerMessage> isLost = (_, _) -> false;
   private final List<VerifyReport> reports = new ArrayList<>();
   private final SimClock clock = new SimClock(Trace.off());
   private final SimCluster cluster =
@@ -28,7 +31,8 @@ class LogComparisonTest {
             @Override
             public List<PeerMessage> intercept(
                 SimCluster network, String from, String to, PeerMessage message) {
-              return withoutReports && message instanceof HashResponse
+              return (withoutReports && message instanceof HashResponse)
+                      || isLost.test(from.startsWith("master") ? to : from, message)
                   ? List.of()
                   : List.of(message);
             }
@@ -74,6 +78,33 @@ class LogComparisonTest {
     clock.run(Duration.ofSeconds(5));
 
     assertThat(reports).extracting(VerifyReport::equal).containsExactly(true);
+  }
+
+  /** Secondary 0 is behind until it answers. Secondary 1 never answers, so the comparison lasts. */
+  @Test
+  void aSecondaryThatCatchesUpDuringAComparisonHasNotDiverged() {
+    AtomicBoolean behind = new AtomicBoolean(true);
+    isLost =
+        (secondary, message) -> {
+          if (secondary.equals("secondary-1")) {
+            return message instanceof HashResponse;
+          }
+          if (message instanceof HashResponse response && response.hash() == null) {
+            behind.set(false);
+          }
+          return behind.get() && message instanceof PeerMessage.Replicate;
+        };
+    var master = cluster.node("master-0").node();
+    master.append(
+        new AppendRequest(
+            List.of(new byte[1]), new WriteConcern.Majority(), true, null, null, null),
+        _ -> {});
+
+    for (int step = 0; step < 6000; step++) {
+      clock.run(Duration.ofMillis(10));
+      assertThat(master.cluster().nodes().toString()).doesNotContain("DIVERGED");
+    }
+    assertThat(behind).isFalse();
   }
 
   private void verify() {

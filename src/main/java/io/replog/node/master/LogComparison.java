@@ -39,6 +39,10 @@ final class LogComparison {
   private final List<Consumer<@Nullable VerifyReport>> waiting = new ArrayList<>();
   private final List<Consumer<@Nullable VerifyReport>> nextWaiting = new ArrayList<>();
   private final Map<PeerSession, Comparison> comparisons = new LinkedHashMap<>();
+
+  /** The secondaries whose logs were reconciled when the current comparison began. */
+  private List<SecondaryReplicator> reconciled = List.of();
+
   private long sequence;
 
   /**
@@ -70,8 +74,10 @@ final class LogComparison {
     }
     for (NodeReport node : report.nodes()) {
       Long difference = node.firstDifference();
-      if (difference != null && difference <= report.sequence()) {
+      // a secondary without a hash was behind, and may have caught up since
+      if (node.hash() != null && difference != null) {
         replicators.stream()
+            .filter(reconciled::contains)
             .filter(replicator -> replicator.node().equals(node.node()) && replicator.isStreaming())
             .filter(replicator -> replicator.progress().stored() >= report.sequence())
             .forEach(
@@ -97,6 +103,7 @@ final class LogComparison {
     NodeConfig config = context.config();
     heartbeatsLeft = 1 + config.unhealthyAfter().dividedBy(config.heartbeat());
     comparisons.clear();
+    reconciled = replicators.stream().filter(SecondaryReplicator::isStreaming).toList();
     for (PeerSession session : context.secondaries().all()) {
       comparisons.put(session, new Comparison());
       if (session.hasReported()) {

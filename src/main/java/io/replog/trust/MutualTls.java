@@ -47,6 +47,12 @@ public final class MutualTls {
           "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
+  /**
+   * Most bytes that a peer may send in a handshake: enough for four RSA certificates. The JDK's
+   * memory to parse a certificate can grow with the square of its length.
+   */
+  public static final int MAX_HANDSHAKE_BYTES = 10 << 10;
+
   /** The JDK would keep 20,480 sessions, each with the lists that an unknown client has sent. */
   private static final int MAX_CACHED_SESSIONS = 256;
 
@@ -57,6 +63,7 @@ public final class MutualTls {
   static {
     System.setProperty("jdk.tls.server.enableSessionTicketExtension", "false");
     System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
+    System.setProperty("jdk.tls.maxHandshakeMessageSize", String.valueOf(MAX_HANDSHAKE_BYTES));
   }
 
   private final SSLContext context;
@@ -110,7 +117,7 @@ public final class MutualTls {
   public boolean stillTrusts(SSLSession session) {
     try {
       X509Certificate[] chain = (X509Certificate[]) session.getPeerCertificates();
-      identity.get().nodes().checkClientTrusted(chain, "UNKNOWN");
+      new TrustedNodes(identity).checkClientTrusted(chain, "UNKNOWN");
       return true;
     } catch (SSLPeerUnverifiedException | CertificateException e) {
       return false;
@@ -178,12 +185,14 @@ public final class MutualTls {
   }
 
   /**
-   * Accepts nodes of this cluster at any address. Rejects certificates with long names before it
-   * searches a path to an authority: the JDK then compares normalized names, and its time to
-   * normalize a name grows with the square of the length, up to a second for one certificate.
+   * Accepts nodes of this cluster at any address.
+   *
+   * <p>Makes authentication mandatory for a client that has sent a certificate. While
+   * authentication is optional, the JDK accepts the alert {@code no_certificate} in place of the
+   * proof of the private key (CertificateVerify, RFC 5246, 7.4.8), and keeps the certificate.
+   * Anybody could then present a node's certificate, which is public.
    */
   private static final class TrustedNodes extends X509ExtendedTrustManager {
-    private static final int MAX_NAME_BYTES = 1024;
 
     private final Supplier<NodeIdentity> identity;
 
@@ -194,26 +203,15 @@ public final class MutualTls {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      checkNames(chain);
-      identity.get().nodes().checkServerTrusted(chain, type);
+      NodeIdentity own = identity.get();
+      own.nodes().checkServerTrusted(own.authenticPart(chain), type);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      checkNames(chain);
-      identity.get().nodes().checkClientTrusted(chain, type);
-    }
-
-    private static void checkNames(X509Certificate[] chain) throws CertificateException {
-      for (X509Certificate certificate : chain) {
-        int subject = certificate.getSubjectX500Principal().getEncoded().length;
-        int issuer = certificate.getIssuerX500Principal().getEncoded().length;
-        if (Math.max(subject, issuer) > MAX_NAME_BYTES) {
-          throw new CertificateException(
-              "a name in the peer's certificate has more than " + MAX_NAME_BYTES + " bytes");
-        }
-      }
+      NodeIdentity own = identity.get();
+      own.nodes().checkClientTrusted(own.authenticPart(chain), type);
     }
 
     @Override
@@ -232,6 +230,7 @@ public final class MutualTls {
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
       checkClientTrusted(chain, type);
+      engine.setNeedClientAuth(true);
       engine.getHandshakeSession().invalidate(); // no other connection can resume this session
     }
 
@@ -239,6 +238,7 @@ public final class MutualTls {
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
       checkClientTrusted(chain, type);
+      ((SSLSocket) socket).setNeedClientAuth(true);
       ((SSLSocket) socket).getHandshakeSession().invalidate();
     }
 

@@ -7,8 +7,14 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -21,6 +27,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 public record NodeIdentity(
     PrivateKey key, List<X509Certificate> chain, X509ExtendedTrustManager nodes) {
+  private static final Pattern COMMON_ALGORITHMS =
+      Pattern.compile("SHA(256|384|512)with(RSA|ECDSA)|Ed25519|Ed448");
 
   /**
    * Parses an identity from PEM texts.
@@ -42,8 +50,9 @@ public record NodeIdentity(
                 .formatted(authority.getSubjectX500Principal()));
       }
     }
+    NodeIdentity identity = new NodeIdentity(key, chain, nodes);
     try {
-      X509Certificate[] presented = chain.toArray(X509Certificate[]::new);
+      X509Certificate[] presented = identity.authenticPart(chain.toArray(X509Certificate[]::new));
       nodes.checkServerTrusted(presented, "UNKNOWN");
       nodes.checkClientTrusted(presented, "UNKNOWN");
     } catch (CertificateException e) {
@@ -55,7 +64,7 @@ public record NodeIdentity(
     if (!matches(key, own)) {
       throw new BadTrustFileException("the private key does not belong to the certificate");
     }
-    return new NodeIdentity(key, chain, nodes);
+    return identity;
   }
 
   /**
@@ -71,6 +80,55 @@ public record NodeIdentity(
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns the certificates of a peer that a trusted authority has signed, directly or through
+   * later certificates of the chain. Only these certificates may reach the JDK's path validation,
+   * which checks signatures last: before that, it caches every name of an algorithm and normalizes
+   * names in quadratic time. The caller must still validate the result with {@link #nodes}.
+   *
+   * @throws CertificateException if no trusted authority has signed the first certificate
+   */
+  X509Certificate[] authenticPart(X509Certificate[] presented) throws CertificateException {
+    List<X509Certificate> authorities = List.of(nodes.getAcceptedIssuers());
+    Set<X509Certificate> issuers = new HashSet<>(authorities);
+    SequencedSet<X509Certificate> authentic = new LinkedHashSet<>();
+    for (X509Certificate certificate : List.of(presented).reversed()) {
+      if (authorities.contains(certificate)
+          || (hasKnownAlgorithm(certificate)
+              && issuers.stream().anyMatch(issuer -> hasSigned(issuer, certificate)))) {
+        authentic.addFirst(certificate);
+        if (certificate.getBasicConstraints() >= 0) {
+          issuers.add(certificate);
+        }
+      }
+    }
+    if (authentic.isEmpty() || !authentic.getFirst().equals(presented[0])) {
+      throw new CertificateException(
+          "no authority of this cluster has signed the certificate; in a chain, each certificate"
+              + " must precede its issuer");
+    }
+    return authentic.toArray(X509Certificate[]::new);
+  }
+
+  /** The parameters of other algorithms, such as RSASSA-PSS, name further algorithms. */
+  private boolean hasKnownAlgorithm(X509Certificate certificate) {
+    return COMMON_ALGORITHMS.matcher(certificate.getSigAlgName()).matches()
+        || Stream.concat(chain.stream(), Stream.of(nodes.getAcceptedIssuers()))
+            .anyMatch(
+                own ->
+                    own.getSigAlgOID().equals(certificate.getSigAlgOID())
+                        && Arrays.equals(own.getSigAlgParams(), certificate.getSigAlgParams()));
+  }
+
+  private static boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
+    try {
+      certificate.verify(issuer.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
   }
 
   private static boolean matches(PrivateKey key, X509Certificate certificate) {

@@ -10,15 +10,17 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.connection.TlsDetector;
+import io.replog.trust.Impostor;
 import io.replog.trust.MutualTls;
 import io.replog.trust.NodeIdentity;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
+import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
@@ -32,11 +34,13 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a client cannot keep a node busy with TLS records that carry no data. */
 @Timeout(60)
 class TlsRecordsTest {
-  private static final int RECORD_HEADER_BYTES = 5;
+
   private static final String REQUEST = "GET /health/liveness HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
   private final MutualTls tls = TestIdentities.tls("ours");
@@ -109,7 +113,8 @@ class TlsRecordsTest {
     var _ =
         connection.closeFuture().addListener((ChannelFutureListener) _ -> identity.complete(own));
     connection.writeInbound(Unpooled.wrappedBuffer(hello()));
-    connection.writeInbound(Unpooled.wrappedBuffer(new byte[12 << 10]));
+    byte[] dataHeader = {23, 3, 3, 64, 0};
+    connection.writeInbound(Unpooled.wrappedBuffer(dataHeader, new byte[12 << 10]));
     assertThat(connection.isOpen()).isTrue();
     connection.writeInbound(Unpooled.wrappedBuffer(new byte[12 << 10]));
     assertThat(connection.isOpen()).isFalse();
@@ -141,24 +146,37 @@ class TlsRecordsTest {
     assertThat(connection.isOpen()).isFalse();
   }
 
-  /** The client sends its first message in records of one byte each. */
-  @Test
-  void aClientThatSendsManyRecordsWithoutDataIsDisconnected() throws Exception {
-    ByteBuffer hello = hello();
-    byte[] header = new byte[RECORD_HEADER_BYTES];
-    hello.get(header);
-    header[3] = 0;
-    header[4] = 1;
+  @ParameterizedTest
+  @CsvSource({"100, 22", "1000, -1"})
+  void aHelloWithALongListGetsNoResponse(int algorithms, int firstByte) throws Exception {
     try (Socket socket = api.connect()) {
-      socket.setSoTimeout(10_000);
-      assertThat(hello.remaining()).isGreaterThan(100);
-      while (hello.hasRemaining()) {
-        socket.getOutputStream().write(header);
-        socket.getOutputStream().write(hello.get());
-      }
-      assertThat(socket.getInputStream().readAllBytes()).isEmpty();
-    } catch (SocketException reset) {
-      // the node closed the connection while the client was still sending
+      socket.setSoTimeout(5_000);
+      socket.getOutputStream().write(Impostor.hello(algorithms));
+      assertThat(socket.getInputStream().read()).isEqualTo(firstByte);
+    }
+  }
+
+  /** The JDK would wait for more after each input. The handshake times out only after 10 s. */
+  @ParameterizedTest
+  @CsvSource({
+    "a certificate in single bytes, 16030300040b001000, 40",
+    "the alert no_certificate, 15030300020129, 0",
+    "the version of DTLS, 14fefd000101, 0"
+  })
+  void aClientThatSendsUnexpectedRecordsIsDisconnected(String name, String first, int further)
+      throws Exception {
+    try (Socket socket = api.connect()) {
+      socket.setSoTimeout(5_000);
+      socket.getOutputStream().write(Impostor.hello(1));
+      var in = new DataInputStream(socket.getInputStream());
+      in.skipNBytes(3);
+      in.skipNBytes(in.readUnsignedShort());
+
+      socket
+          .getOutputStream()
+          .write(HexFormat.of().parseHex(first + "160303000100".repeat(further)));
+
+      assertThat(in.readAllBytes()).as(name).isEmpty();
     }
   }
 

@@ -3,11 +3,15 @@ package io.replog.trust;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
+import com.sun.net.httpserver.HttpsServer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.KeyPair;
@@ -33,6 +37,8 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Timeout(30)
 class MutualTlsTest {
@@ -125,7 +131,7 @@ class MutualTlsTest {
 
   /** The JDK needs up to a second to compare long names. */
   @Test
-  void rejectsACertificateWithALongName() throws Exception {
+  void rejectsAForeignCertificateBeforePathValidation() throws Exception {
     KeyPair pair = KeyPairGenerator.getInstance("EC").generateKeyPair();
     X500Name name = new X500Name("CN=long" + ",CN=long".repeat(200));
     Date now = Date.from(Instant.EPOCH);
@@ -145,7 +151,8 @@ class MutualTlsTest {
           client.getSocketFactory().createSocket("localhost", listening.getLocalPort())) {
         assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(IOException.class);
       }
-      assertThatThrownBy(server::join).hasStackTraceContaining("more than 1024 bytes");
+      assertThatThrownBy(server::join)
+          .hasStackTraceContaining("no authority of this cluster has signed");
     }
   }
 
@@ -271,5 +278,29 @@ class MutualTlsTest {
     Certificates.clearCache();
 
     assertThat(factory.generateCertificate(new ByteArrayInputStream(encoded))).isNotSameAs(cached);
+  }
+
+  /** The JDK's HTTPS server uses an engine as a node does, but does not filter records. */
+  @ParameterizedTest
+  @EnumSource
+  void aCertificateWithoutItsKeyIsRejected(Impostor client) throws Exception {
+    HttpsServer server =
+        HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1);
+    server.setHttpsConfigurator(
+        new HttpsConfigurator(TestIdentities.tls("ours").context()) {
+          @Override
+          public void configure(HttpsParameters connection) {
+            SSLParameters parameters = getSSLContext().getDefaultSSLParameters();
+            parameters.setWantClientAuth(true);
+            connection.setSSLParameters(parameters);
+          }
+        });
+    server.start();
+    try {
+      assertThat(client.isAccepted(server.getAddress().getPort()))
+          .isEqualTo(client == Impostor.ANONYMOUS);
+    } finally {
+      server.stop(0);
+    }
   }
 }

@@ -2,7 +2,6 @@ package io.replog.http.connection;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
@@ -19,12 +18,9 @@ import io.netty.util.ReferenceCountUtil;
 import io.replog.http.problem.Problem;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.tenant.RoundRobinExecutor;
-import io.replog.trust.Certificates;
+import io.replog.replication.http.StrictSslHandler;
 import io.replog.trust.MutualTls;
-import java.util.List;
 import java.util.concurrent.Executor;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,111 +87,18 @@ public final class TlsDetector extends OptionalSslHandler {
   @Override
   protected SslHandler newSslHandler(ChannelHandlerContext context, SslContext tls) {
     Executor whileOpen = new ClientConnection(context.channel()).whileOpen(HANDSHAKES);
-    return new RecordLimit(
-        tls.newEngine(context.alloc()),
-        task ->
-            whileOpen.execute(
-                () -> {
-                  task.run();
-                  Certificates.clearCache();
-                }));
+    SslHandler handler =
+        new StrictSslHandler(
+            tls.newEngine(context.alloc()),
+            whileOpen,
+            bytes -> UNFINISHED.charge(context.channel(), bytes));
+    handler.handshakeFuture().addListener(_ -> UNFINISHED.release(context.channel()));
+    return handler;
   }
 
   @Override
   protected @Nullable ChannelHandler newNonSslHandler(ChannelHandlerContext context) {
     return required ? new PlainHttpRefusal() : null;
-  }
-
-  /**
-   * Closes the connection of a client that sends more than a handshake needs, or too many TLS
-   * records without application data. Such a record costs the client a few bytes, but the node as
-   * much time as an append. Netty keeps in memory what arrives while the node computes a handshake,
-   * and the JDK's time to normalize a server name grows with the square of its length.
-   */
-  private static final class RecordLimit extends SslHandler {
-    /** Largest first message. It has less than 2 KiB also with post-quantum key exchange. */
-    private static final int MAX_HELLO_BYTES = 4 << 10;
-
-    /** Position of the length of the first message (RFC 5246, 6.2.1 and 7.4). */
-    private static final int HELLO_LENGTH = 6;
-
-    /** More than the largest TLS record, which can arrive in parts (RFC 5246, 6.2.3). */
-    private static final int MAX_WAITING_BYTES = 20 << 10;
-
-    /** A handshake has at most five such records. */
-    private static final int MAX_RECORDS_WITHOUT_DATA = 32;
-
-    /**
-     * Enough for four RSA certificates. The JDK's memory to parse a certificate can grow with the
-     * square of its length.
-     */
-    private static final int MAX_HANDSHAKE_BYTES = 10 << 10;
-
-    // The header of a record (RFC 5246, 6.2.1)
-    private static final int RECORD_HEADER_BYTES = 5;
-    private static final int RECORD_LENGTH = 3;
-    private static final int HANDSHAKE_TYPE = 22;
-
-    private int withoutData;
-    private int handshakeBytes;
-
-    RecordLimit(SSLEngine engine, Executor handshakes) {
-      super(engine, handshakes);
-    }
-
-    @Override
-    public void handlerAdded(ChannelHandlerContext context) throws Exception {
-      super.handlerAdded(context);
-      context.pipeline().addAfter(context.name(), null, new DataCounter());
-      handshakeFuture().addListener(_ -> UNFINISHED.release(context.channel()));
-    }
-
-    @Override
-    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
-        throws SSLException {
-      int start = in.readerIndex();
-      boolean isHandshake = !handshakeFuture().isDone();
-      boolean isTooLong = (isHandshake && isLongHello(in)) || isExcessHandshakeRecord(in);
-      if (!isTooLong) {
-        super.decode(context, in, out);
-      }
-      if (in.readerIndex() > start) {
-        withoutData++;
-        if (!handshakeFuture().isDone()) {
-          handshakeBytes += in.readerIndex() - start;
-          UNFINISHED.charge(context.channel(), in.readerIndex() - start);
-        }
-      } else {
-        isTooLong |= isHandshake && in.readableBytes() > MAX_WAITING_BYTES;
-      }
-      if (isTooLong || withoutData > MAX_RECORDS_WITHOUT_DATA) {
-        in.skipBytes(in.readableBytes());
-        var _ = context.close();
-      }
-    }
-
-    /** The JDK would keep an incomplete handshake message even after the handshake. */
-    private boolean isExcessHandshakeRecord(ByteBuf in) {
-      int start = in.readerIndex();
-      return in.readableBytes() >= RECORD_HEADER_BYTES
-          && in.getByte(start) == HANDSHAKE_TYPE
-          && (handshakeFuture().isDone()
-              || handshakeBytes + in.getUnsignedShort(start + RECORD_LENGTH) > MAX_HANDSHAKE_BYTES);
-    }
-
-    private boolean isLongHello(ByteBuf in) {
-      return withoutData == 0
-          && in.readableBytes() >= HELLO_LENGTH + Integer.BYTES
-          && in.getUnsignedMedium(in.readerIndex() + HELLO_LENGTH) > MAX_HELLO_BYTES;
-    }
-
-    private final class DataCounter extends ChannelInboundHandlerAdapter {
-      @Override
-      public void channelRead(ChannelHandlerContext context, Object data) {
-        withoutData--;
-        context.fireChannelRead(data);
-      }
-    }
   }
 
   private static final class PlainHttpRefusal extends ChannelInboundHandlerAdapter {

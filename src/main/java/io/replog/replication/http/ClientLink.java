@@ -145,7 +145,8 @@ final class ClientLink extends HttpLink {
   private SslHandler sslHandler(MutualTls certificates) {
     SSLEngine engine = certificates.context().createSSLEngine(target.host(), target.port());
     engine.setUseClientMode(true);
-    return new SslHandler(engine);
+    return new StrictSslHandler(
+        engine, Thread.ofVirtual().name("replog-handshake")::start, _ -> {});
   }
 
   /** Returns false if a new handshake would now reject the peer's certificate. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class HandshakeLimitTest {
@@ -24,5 +25,15 @@ class HandshakeLimitTest {
     all.forEach(EmbeddedChannel::runPendingTasks);
 
     assertThat(all).extracting(EmbeddedChannel::isOpen).containsExactly(true, true, false, true);
+  }
+
+  @Test
+  void stalledHandshakesMakeRoomForALargerNewOne() {
+    List<EmbeddedChannel> stalled = Stream.generate(() -> begin(500)).limit(32).toList();
+    var observed = List.of(stalled.getFirst(), begin(1200));
+
+    observed.forEach(EmbeddedChannel::runPendingTasks);
+
+    assertThat(observed).extracting(EmbeddedChannel::isOpen).containsExactly(false, true);
   }
 }

@@ -1,0 +1,124 @@
+package io.replog.replication.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslHandler;
+import io.replog.trust.Certificates;
+import io.replog.trust.MutualTls;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+
+/**
+ * Passes only the expected TLS records to the JDK, on incoming connections and on outgoing
+ * replication streams. Closes the connection of a peer that sends more than a handshake needs, or
+ * too many records without application data. Such a record costs the peer a few bytes, but the node
+ * as much time as an append. Netty keeps in memory what arrives while the node computes a
+ * handshake.
+ *
+ * <p>On the event loop only.
+ */
+public final class StrictSslHandler extends SslHandler {
+  /** More than the largest TLS record, which can arrive in parts (RFC 5246, 6.2.3). */
+  private static final int MAX_WAITING_BYTES = 20 << 10;
+
+  /** A handshake has at most five such records. */
+  private static final int MAX_RECORDS_WITHOUT_DATA = 32;
+
+  // The header of a record (RFC 5246, 6.2.1)
+  private static final int RECORD_HEADER_BYTES = 5;
+  private static final int RECORD_LENGTH = 3;
+  private static final int MAJOR_VERSION = 3;
+  private static final int CHANGE_CIPHER_SPEC = 20;
+  private static final int ALERT = 21;
+  private static final int HANDSHAKE = 22;
+  private static final int APPLICATION_DATA = 23;
+
+  private final boolean isClient;
+  private final IntConsumer onHandshakeRecord;
+  private int withoutData;
+  private int handshakeBytes;
+
+  /**
+   * Creates the handler of one connection.
+   *
+   * @param handshakes computes keys and checks certificates outside the event loop
+   * @param onHandshakeRecord receives the bytes of each record of the unfinished handshake
+   */
+  public StrictSslHandler(SSLEngine engine, Executor handshakes, IntConsumer onHandshakeRecord) {
+    super(
+        engine,
+        task ->
+            handshakes.execute(
+                () -> {
+                  task.run();
+                  Certificates.clearCache();
+                }));
+    this.isClient = engine.getUseClientMode();
+    this.onHandshakeRecord = onHandshakeRecord;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) throws Exception {
+    super.handlerAdded(context);
+    context.pipeline().addAfter(context.name(), null, new DataCounter());
+  }
+
+  @Override
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
+      throws SSLException {
+    int start = in.readerIndex();
+    boolean isHandshake = !handshakeFuture().isDone();
+    boolean isRejected = in.readableBytes() >= RECORD_HEADER_BYTES && !isAllowedRecord(in);
+    if (!isRejected) {
+      super.decode(context, in, out);
+    }
+    if (in.readerIndex() > start) {
+      withoutData++;
+      if (!handshakeFuture().isDone()) {
+        handshakeBytes += in.readerIndex() - start;
+        onHandshakeRecord.accept(in.readerIndex() - start);
+      }
+    } else {
+      isRejected |= isHandshake && in.readableBytes() > MAX_WAITING_BYTES;
+    }
+    if (isRejected || withoutData > MAX_RECORDS_WITHOUT_DATA) {
+      in.skipBytes(in.readableBytes());
+      var _ = context.close();
+    }
+  }
+
+  private boolean isAllowedRecord(ByteBuf in) {
+    int start = in.readerIndex();
+    if (in.getByte(start + 1) != MAJOR_VERSION) {
+      return false; // Netty would read the length as in DTLS, and pass further records unchecked
+    }
+    int type = in.getByte(start);
+    if (handshakeFuture().isDone()) {
+      return type == APPLICATION_DATA || type == ALERT;
+    }
+    int length = in.getUnsignedShort(start + RECORD_LENGTH);
+    if (!isClient && handshakeBytes == 0) {
+      return type == HANDSHAKE
+          && !ClientHello.isInvalid(length, in.slice().skipBytes(RECORD_HEADER_BYTES));
+    }
+    return switch (type) {
+      case HANDSHAKE, CHANGE_CIPHER_SPEC ->
+          handshakeBytes + length <= MutualTls.MAX_HANDSHAKE_BYTES;
+      case ALERT -> isClient; // a client's alert can skip its authentication, see MutualTls
+      case APPLICATION_DATA -> true; // waits for the end of the handshake, or the JDK rejects it
+      default -> false;
+    };
+  }
+
+  private final class DataCounter extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object data) {
+      withoutData--;
+      context.fireChannelRead(data);
+    }
+  }
+}

@@ -142,7 +142,7 @@ ingress:
   className: ""
   # -- Host name. Empty: all hosts
   host: ""
-  # -- Name of an existing Secret with the certificate for `host`. Empty: no TLS
+  # -- Name of an existing Secret with the certificate for `host`. Empty: the controller's default certificate if clients need tokens, else no TLS
   tlsSecret: ""
   # -- Annotations of the Ingress
   annotations: {}

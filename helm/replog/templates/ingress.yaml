@@ -16,10 +16,12 @@ spec:
   {{- with .className }}
   ingressClassName: {{ . }}
   {{- end }}
-  {{- if .tlsSecret }}
+  {{- if or .tlsSecret (include "replog.tokens" $) }}
   tls:
     - hosts: {{ compact (list .host) | toJson }}
-      secretName: {{ .tlsSecret }}
+      {{- with .tlsSecret }}
+      secretName: {{ . }}
+      {{- end }}
   {{- end }}
   rules:
     - host: {{ .host | quote }}

@@ -39,6 +39,8 @@ public final class Settings {
   private static final String FIRST_MASTER = "master-0";
 
   private static final Pattern NUMBERED = Pattern.compile(".*-(\\d{1,4})");
+  private static final Pattern SECURITY_SETTING =
+      Pattern.compile("(?i)^replog.(auth|tls|ssl|tokens|secur|(cluster.)?secret)");
   private static final int MAX_QUOTED_LENGTH = 80;
 
   private final NodeKind kind;
@@ -127,6 +129,19 @@ public final class Settings {
         .toList();
   }
 
+  /** Returns warnings about settings that have no effect on a node. */
+  public List<String> warnings() {
+    Stream<String> ofClients =
+        Stream.of(AccessProperty.TOKEN, AccessProperty.TOKEN_FILE)
+            .filter(token -> isSet(token) && !isSet(AccessProperty.TOKENS_FILE))
+            .map(
+                token ->
+                    "%s is a setting of clients; this node requires no token until you set %s"
+                        .formatted(source(token), AccessProperty.TOKENS_FILE.name()));
+    return Stream.concat(unknown().stream().map("ignoring the unknown setting "::concat), ofClients)
+        .toList();
+  }
+
   /**
    * Returns the validated settings of a node.
    *
@@ -196,6 +211,12 @@ public final class Settings {
   }
 
   private NodeSettings.Trust trust() {
+    List<String> misspelled = unknown().stream().filter(SECURITY_SETTING.asPredicate()).toList();
+    if (!misspelled.isEmpty()) {
+      throw new InvalidSettingException(
+          "unknown security setting %s; the node would run without this protection. docs/configuration.md lists the settings"
+              .formatted(String.join(", ", misspelled)));
+    }
     Path tokens = find(AccessProperty.TOKENS_FILE).orElse(null);
     NodeSettings.Certificate certificate = certificate();
     if (tokens != null && certificate == null) {

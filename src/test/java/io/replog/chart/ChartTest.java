@@ -283,6 +283,12 @@ class ChartTest {
     assertThat(masterIngress(Map.of("security.allowAnonymous", true)).has("from")).isFalse();
   }
 
+  @Test
+  void anIngressForClientsWithTokensHasTls() {
+    var objects = Chart.objects(Map.of("security.enabled", true, "ingress.enabled", true));
+    assertThat(Chart.one(objects, "Ingress", "replog").has("spec.tls")).isTrue();
+  }
+
   private static Manifest masterIngress(Map<String, ?> set) {
     return Chart.one(Chart.objects(set), "NetworkPolicy", "replog-master")
         .parts("spec.ingress")

@@ -168,6 +168,7 @@ public class CommandsTest {
     "read --output xml, --output",
     "tail --from 0, --from",
     "at-risk, NODE",
+    "status --url a:1 --ca-file ca.pem, use --url https://a:1",
     "verify x --url http://a:1, --url",
     "status --sing, --sing",
     "export --output json, --file ./json",

@@ -341,6 +341,18 @@ class SettingsTest {
   }
 
   @Test
+  void aMisspelledSecuritySettingStopsTheStart() {
+    assertThatThrownBy(() -> master(Map.of("REPLOG_AUTH_TOKEN_FILE", "tokens")))
+        .hasMessageStartingWith("unknown security setting REPLOG_AUTH_TOKEN_FILE");
+    assertThat(
+            settings(NodeKind.MASTER, Map.of(), NOTHING, Map.of("REPLOG_TOKEN_FILE", "t"))
+                .warnings())
+        .singleElement()
+        .asString()
+        .contains("this node requires no token");
+  }
+
+  @Test
   void variablesOfKubernetesServicesAreNotSettings() {
     Settings settings =
         settings(

@@ -87,6 +87,19 @@ public final class ConnectionOptions {
   /** Returns the first URL whose node answers now, or the last one if none does. */
   public URI url() {
     List<URI> urls = Settings.urls(url);
+    boolean expectsTls =
+        caFile != null
+            || (url != null
+                && !url.contains("://")
+                && credentials().tls() != null
+                && credentials().token() != null);
+    for (URI one : urls) {
+      if (expectsTls && one.getScheme().equals("http")) {
+        throw new InvalidSettingException(
+            "a certificate authority is set, but %s is not encrypted; use --url https://%s"
+                .formatted(one, one.getRawAuthority()));
+      }
+    }
     return urls.stream()
         .limit(urls.size() - 1L)
         .filter(this::answers)

@@ -119,8 +119,8 @@ final class NodeServer {
     NodeSettings settings;
     NodeTrust trust;
     try {
-      all.unknown().forEach(name -> LOG.warn("ignoring the unknown setting {}", name));
       settings = all.node();
+      all.warnings().forEach(LOG::warn);
       trust = new NodeTrust(settings);
     } catch (InvalidSettingException | BadTrustFileException e) {
       System.err.println(e.getMessage());
@@ -345,13 +345,13 @@ final class NodeServer {
             .singletons(
                 new HttpSettings(
                     new AppendDefaults(appends.writeConcern(), appends.journal()),
+                    appends.maxWaiting(),
                     settings.faultsEnabled(),
                     settings.tracingEndpoint(),
                     ProcessLimits.check(settings.limits()),
                     allowedHosts(),
                     ProxyTimeouts.DEFAULT),
-                endpoint,
-                new PeerHttp(trust.tls()));
+                endpoint);
     registration().ifPresent(builder::singletons);
     trust.singletons().forEach(builder::singletons);
     Map<String, Object> properties = new LinkedHashMap<>();

@@ -8,6 +8,7 @@ import io.replog.evidence.KeyRing;
 import io.replog.evidence.NodeSigner;
 import io.replog.http.access.AccessSettings;
 import io.replog.node.evidence.EvidenceKeys;
+import io.replog.replication.http.PeerHttp;
 import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
 import io.replog.trust.ClusterAuthority;
@@ -118,9 +119,11 @@ final class NodeTrust {
   /** Beans for the HTTP server. */
   List<Object> singletons() {
     return tls == null
-        ? List.of()
+        ? List.of(new PeerHttp(null))
         : List.of(
-            tls, new AccessSettings(tokens, tls, settings.tlsRequired(), settings.openMetrics()));
+            new PeerHttp(tls),
+            tls,
+            new AccessSettings(tokens, tls, settings.tlsRequired(), settings.openMetrics()));
   }
 
   /** Micronaut properties. */

@@ -37,4 +37,11 @@ public record AppendRequest(
     }
     return size;
   }
+
+  /**
+   * Returns the memory of the messages in bytes, with 32 for each array header and list element.
+   */
+  public long memoryBytes() {
+    return size() + 32L * payloads.size();
+  }
 }

@@ -8,20 +8,23 @@ import io.micronaut.http.netty.channel.ChannelPipelineCustomizer;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslContext;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.append.DirectAppends;
 import io.replog.http.connection.HeaderCountLimit;
+import io.replog.http.connection.OutputLimit;
 import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.connection.TlsDetector;
 import io.replog.http.response.ClientConnection;
@@ -63,6 +66,7 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
   private final BeanProvider<DirectAppends> directAppends;
   private final MemoryLimit heldRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
   private final MemoryLimit begunRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
+  private final MemoryLimit output = new MemoryLimit(Runtime.getRuntime().maxMemory() / 3);
   private final Map<EventLoop, Map<Tenant, TimeSlice>> slices = new ConcurrentHashMap<>();
   final ConnectionLimit connections;
 
@@ -116,12 +120,20 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
       pipeline.replace(codec, codec, httpCodec());
       pipeline
-          .addFirst(queue, new FlushConsolidationHandler(MAX_PENDING_FLUSHES, true))
+          .addFirst(
+              new OutputLimit(output.newShare(queue::tenant)),
+              queue,
+              new FlushConsolidationHandler(MAX_PENDING_FLUSHES, true))
           .addAfter(
               codec,
               "replog-pipelining",
               new PipeliningHandler(
-                  limits, heldRequests, begunRequests, hosts, directAppends.get(), queue))
+                  limits,
+                  heldRequests.newShare(queue::tenant),
+                  begunRequests.newShare(queue::tenant),
+                  hosts,
+                  directAppends.get(),
+                  queue))
           .addAfter(codec, "replog-tenant", new TenantClassifier(queue));
       connections.admit(channel);
     }
@@ -145,12 +157,16 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
 
   /**
    * Finds the tenant of a connection from its requests. Checks a valid token again once a second,
-   * so that a revoked token loses its share.
+   * so that a revoked token loses its share. Charges a request that a node forwards to the tenant
+   * of its client.
    */
-  private final class TenantClassifier extends ChannelInboundHandlerAdapter {
+  private final class TenantClassifier extends ChannelDuplexHandler {
     private final FairQueueHandler queue;
     private Tenant tenant = Tenant.Unauthenticated.NEW;
     private long checkedNanos;
+
+    /** A proxy sends the requests of several clients over one connection. */
+    private int checkedToken;
 
     TenantClassifier(FairQueueHandler queue) {
       this.queue = queue;
@@ -160,13 +176,33 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
     public void channelRead(ChannelHandlerContext context, Object message) {
       if (message instanceof HttpRequest request
           && (tenant instanceof Tenant.Unauthenticated
+              || tokenHash(request) != checkedToken
               || System.nanoTime() - checkedNanos > TENANT_CHECK_INTERVAL_NANOS)) {
         checkedNanos = System.nanoTime();
+        checkedToken = tokenHash(request);
         tenant = tenantOf(request, context.channel());
         queue.assign(tenant);
         connections.assign(context.channel(), tenant);
       }
+      if (message instanceof HttpRequest request
+          && tenant instanceof Tenant.Nodes
+          && access != null) {
+        String client = request.headers().get(Tenant.HEADER);
+        queue.assign(client == null ? tenant : new Tenant.Client(client));
+      }
       context.fireChannelRead(message);
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+      if (message instanceof LastHttpContent && tenant instanceof Tenant.Nodes) {
+        queue.assign(tenant); // the node reuses the connection for other clients
+      }
+      var _ = context.write(message, promise);
+    }
+
+    private static int tokenHash(HttpRequest request) {
+      return request.headers().get(HttpHeaderNames.AUTHORIZATION, "").hashCode();
     }
 
     private Tenant tenantOf(HttpRequest request, Channel channel) {

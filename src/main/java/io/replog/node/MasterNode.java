@@ -350,7 +350,6 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   private void begin(
       AppendRequest request, Consumer<AppendOutcome> onResult, DeferredCancellation handle) {
-    appendQueue.leave(request);
     if (faults().delay().isZero()) {
       append(request, onResult, handle);
     } else {
@@ -360,6 +359,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   private void append(
       AppendRequest request, Consumer<AppendOutcome> onResult, DeferredCancellation handle) {
+    appendQueue.leave(request);
     try {
       handle.attach(phases.phase().append(request, onResult));
     } catch (StorageException failure) {

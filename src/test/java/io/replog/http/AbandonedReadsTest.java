@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.replog.http.response.ReaderThreads;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -73,9 +74,14 @@ class AbandonedReadsTest {
     var connections = api.bean(ServerPipeline.class).connections;
     List<CompletableFuture<Api.Answer>> busy = new ArrayList<>();
     CompletableFuture<Api.Answer> next;
+    var longReaders = api.threads(ReaderThreads.LONG_READERS);
+    CompletableFuture<Void> released = new CompletableFuture<>();
     long before = reads.bytes();
     reads.hold().lock();
     try {
+      for (int i = 0; i < longReaders.getCorePoolSize(); i++) {
+        longReaders.execute(released::join);
+      }
       int begun = reads.begun();
       for (int i = 0; i < THREADS; i++) {
         busy.add(api.later(api.request("/messages/" + (i + 1)).build()));
@@ -96,7 +102,9 @@ class AbandonedReadsTest {
       next = api.later(api.request("/messages/" + ENTRIES).build());
     } finally {
       reads.hold().unlock();
+      released.complete(null);
     }
+    await().until(() -> longReaders.getQueue().isEmpty() && longReaders.getActiveCount() == 0);
     assertThat(next.join().status()).isEqualTo(200);
     assertThat(busy).allMatch(answer -> answer.join().status() == 200);
     assertThat(reads.bytes() - before).isLessThan(100_000);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.micronaut.context.ApplicationContext;
+import io.micronaut.inject.qualifiers.Qualifiers;
 import io.micronaut.jackson.core.tree.JsonNodeTreeCodec;
 import io.micronaut.runtime.server.EmbeddedServer;
 import io.micronaut.web.router.Router;
@@ -41,6 +42,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.stream.Collectors;
 
 /**
@@ -86,6 +89,7 @@ final class Api implements AutoCloseable {
                 node,
                 new HttpSettings(
                     new AppendDefaults(new WriteConcern.All(), true),
+                    50_000,
                     faults,
                     tracing,
                     limits,
@@ -144,6 +148,11 @@ final class Api implements AutoCloseable {
 
   static Api withoutFaults() {
     return new Api(false, null);
+  }
+
+  ThreadPoolExecutor threads(String name) {
+    return (ThreadPoolExecutor)
+        server.getApplicationContext().getBean(ExecutorService.class, Qualifiers.byName(name));
   }
 
   <T> T bean(Class<T> type) {

@@ -10,6 +10,7 @@ import io.replog.http.request.BodyCollector;
 import io.replog.http.request.RequestBody;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.tenant.Tenant;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ class BodyCollectorTest {
     private boolean cancelled;
 
     Upload(long announced) {
-      body = new BodyCollector(memory.newShare(), announced);
+      body = new BodyCollector(memory.newShare(() -> new Tenant.Client("")), announced);
       whole = body.collect(subscriber -> subscriber.onSubscribe(this));
     }
 
@@ -58,7 +59,7 @@ class BodyCollectorTest {
   }
 
   private void assertAllMemoryIsFree() {
-    Share all = memory.newShare();
+    Share all = memory.newShare(() -> new Tenant.Client(""));
     assertThat(all.tryReserve(ALL)).isTrue();
     all.close();
   }
@@ -99,7 +100,7 @@ class BodyCollectorTest {
   void aBodyAboveTheMemoryLimitIsRejected() {
     Upload first = new Upload(ALL);
     first.receives(new byte[5 << 20]);
-    assertThat(memory.newShare().tryReserve((3 << 20) + 1)).isFalse();
+    assertThat(memory.newShare(() -> new Tenant.Client("")).tryReserve((3 << 20) + 1)).isFalse();
     Upload second = new Upload(-1);
     second.receives(new byte[RequestBody.MAX_UNCOUNTED_BYTES]);
     assertThat(second.whole).isNotDone();

@@ -328,4 +328,15 @@ class CrossSiteTest {
         .startsWith("HTTP/1.1 403 ");
     assertThat(send("GET /messages/1", "Host: [::ffff:7f00:1]")).startsWith("HTTP/1.1 421 ");
   }
+
+  @Test
+  void aPageOfAnotherLocalPortCannotTimeResponses() throws IOException {
+    assertThat(
+            send(
+                "GET /messages",
+                "Host: localhost",
+                "Sec-Fetch-Site: same-site",
+                "Sec-Fetch-Dest: image"))
+        .startsWith("HTTP/1.1 403 ");
+  }
 }

@@ -325,7 +325,7 @@ final class FakeNode implements Node, AutoCloseable {
         }
       };
     }
-    thread.execute(() -> onResult.accept(outcome.apply(request)));
+    via.execute(() -> thread.execute(() -> onResult.accept(outcome.apply(request))));
     return () -> {};
   }
 

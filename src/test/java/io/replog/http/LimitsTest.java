@@ -14,6 +14,7 @@ import io.replog.http.connection.ConnectionTimeoutsTest;
 import io.replog.http.request.RequestBody;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.tenant.Tenant;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -316,10 +317,15 @@ class LimitsTest {
   @Test
   void longBodiesShareAMemoryLimit() {
     MemoryLimit budget = new MemoryLimit(RequestBody.MAX_BYTES);
-    Share first = budget.newShare();
+    Share first = budget.newShare(() -> new Tenant.Client(""));
     assertThat(first.tryReserve(RequestBody.MAX_BYTES)).isTrue();
-    assertThat(budget.newShare().tryReserve(RequestBody.MAX_UNCOUNTED_BYTES + 1)).isFalse();
+    assertThat(
+            budget
+                .newShare(() -> new Tenant.Client(""))
+                .tryReserve(RequestBody.MAX_UNCOUNTED_BYTES + 1))
+        .isFalse();
     first.close();
-    assertThat(budget.newShare().tryReserve(RequestBody.MAX_BYTES)).isTrue();
+    assertThat(budget.newShare(() -> new Tenant.Client("")).tryReserve(RequestBody.MAX_BYTES))
+        .isTrue();
   }
 }

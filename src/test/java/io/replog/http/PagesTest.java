@@ -103,4 +103,11 @@ class PagesTest {
       }
     }
   }
+
+  @Test
+  void everyFileOfThePagesDirectoryIsServed() {
+    assertThat(Path.of("target/classes/pages").toFile().list())
+        .isNotEmpty()
+        .allSatisfy(name -> assertThat(api.get("/pages/" + name).status()).isEqualTo(200));
+  }
 }

@@ -27,6 +27,7 @@ import io.replog.config.HttpLimits;
 import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.settings.AllowedHosts;
+import io.replog.http.tenant.Tenant;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,8 +57,8 @@ class PipeliningHandlerTest {
   private PipeliningHandler handler(EmbeddedChannel on) {
     return new PipeliningHandler(
         HttpLimits.DEFAULT,
-        memory,
-        begunMemory,
+        memory.newShare(() -> new Tenant.Client("")),
+        begunMemory.newShare(() -> new Tenant.Client("")),
         AllowedHosts.loopback(),
         (request, channel, first) -> null,
         task -> {
@@ -132,7 +133,7 @@ class PipeliningHandlerTest {
   /** Otherwise appends that wait for their copies could fill the heap. */
   @Test
   void appendsWaitForEarlierOnesWhileOtherConnectionsUseTheMemory() {
-    MemoryLimit.Share others = begunMemory.newShare();
+    MemoryLimit.Share others = begunMemory.newShare(() -> new Tenant.Client(""));
     assertThat(others.tryReserve(999_000)).isTrue();
     ask(HttpMethod.POST, "1", "2", "3");
     assertThat(passedRequests()).containsExactly("1");

@@ -17,6 +17,7 @@ import io.replog.node.api.Node.ReceiptResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +31,7 @@ class ReceiptRouteTest {
     var votes = List.of(new Vote("master-0", Signature.of(new byte[Signature.BYTES])));
     Receipt receipt =
         new Receipt(FakeNode.CLUSTER, 7, 1, 1000, "key", "ü", HASH, HASH, HASH, 3, votes);
-    api.node.receipting = new ReceiptResult.Given(receipt);
+    api.node.receipting = new ReceiptResult.Given(() -> Optional.of(receipt));
 
     Api.Answer answer = api.get("/messages/7/receipt");
 

@@ -16,6 +16,7 @@ import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.tenant.Tenant;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -51,7 +52,7 @@ class SlowStreamsTest {
         new EntryListFormat.Lines(),
         end,
         node.log().lastSequence(),
-        memory.newShare());
+        memory.newShare(() -> new Tenant.Client("")));
   }
 
   /** Appends batches, single messages, and a message that is much longer in JSON. */
@@ -119,7 +120,7 @@ class SlowStreamsTest {
   void aListIsCompleteIfEveryChunkReadsTheLogAgain() throws Exception {
     fill();
     String expected = rest(lines(5, node.log().lastSequence()));
-    Share other = memory.newShare();
+    Share other = memory.newShare(() -> new Tenant.Client(""));
     other.setUsed(MAX);
     EntryListSource list = lines(5, node.log().lastSequence());
 
@@ -135,11 +136,12 @@ class SlowStreamsTest {
   @Test
   void chunksAreLongWhileMemoryIsFree() throws Exception {
     MemoryLimit ample = new MemoryLimit(32 << 20);
-    Share other = ample.newShare();
+    Share other = ample.newShare(() -> new Tenant.Client(""));
     other.setUsed(16 << 20);
-    assertThat(ample.newShare().maxChunkBytes()).isEqualTo(MemoryLimit.MAX_CHUNK_BYTES);
+    assertThat(ample.newShare(() -> new Tenant.Client("")).maxChunkBytes())
+        .isEqualTo(MemoryLimit.MAX_CHUNK_BYTES);
     other.setUsed(31 << 20);
-    assertThat(ample.newShare().maxChunkBytes()).isEqualTo(16 << 10);
+    assertThat(ample.newShare(() -> new Tenant.Client("")).maxChunkBytes()).isEqualTo(16 << 10);
     other.close();
     other.setUsed(1);
     assertThat(ample.usedBytes()).isZero();
@@ -157,7 +159,7 @@ class SlowStreamsTest {
             new EntryListFormat.Page(1, 3001, 3000, 3000),
             3000,
             3000,
-            memory.newShare());
+            memory.newShare(() -> new Tenant.Client("")));
     StringBuilder all = new StringBuilder();
     int chunks = 0;
     long before = node.reads.bytes();
@@ -245,14 +247,14 @@ class SlowStreamsTest {
 
   @Test
   void aBufferedResponseIsRejectedAboveTheLimit() {
-    Share one = memory.newShare();
+    Share one = memory.newShare(() -> new Tenant.Client(""));
     assertThat(one.tryReserve(2 * MAX)).as("a single response always fits").isTrue();
-    Share other = memory.newShare();
+    Share other = memory.newShare(() -> new Tenant.Client(""));
     assertThat(other.tryReserve(1)).isFalse();
     assertThat(memory.usedBytes()).isEqualTo(2L * MAX);
     one.close();
     assertThat(other.tryReserve(MAX / 2)).isTrue();
-    assertThat(memory.newShare().tryReserve(MAX)).isFalse();
+    assertThat(memory.newShare(() -> new Tenant.Client("")).tryReserve(MAX)).isFalse();
     other.close();
     assertThat(memory.usedBytes()).isZero();
   }

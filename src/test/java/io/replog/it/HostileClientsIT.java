@@ -3,20 +3,26 @@ package io.replog.it;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.trust.Impostor;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Attacks a node that requires tokens, as a holder of a token and as another user of the machine.
@@ -25,12 +31,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class HostileClientsIT {
   private static final String TOKEN = "token-of-an-honest-client";
   private static final String LEAKED = "a-token-that-has-leaked";
-  private static final String KEPT_LINE = "web append " + TOKEN + "\n";
+  private static final String GREEDY = "token-of-a-greedy-client";
+  private static final String KEPT_LINE =
+      "web append " + TOKEN + "\ngreedy append " + GREEDY + "\n";
 
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
 
   private static TestNode node;
   private static Path tokens;
+
+  private final List<Socket> held = new ArrayList<>();
 
   @BeforeAll
   static void start() throws IOException {
@@ -45,11 +55,58 @@ class HostileClientsIT {
                 "REPLOG_CLUSTER_SECRET_FILE",
                 Files.writeString(files.resolve("secret"), "secret" + "-".repeat(32)).toString())
             .setting("REPLOG_TLS_REQUIRED", "false")
+            .setting("REPLOG_MAX_WAITING_APPENDS", "200")
+            .setting("REPLOG_LIMITS_STREAMS", "8")
             .make()
             .master();
     node.start();
     node.awaitReady();
     append("\033]0;title\007");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aNodesCertificateIsWorthlessWithoutItsKey(Impostor client) throws Exception {
+    assertThat(client.isAccepted(node.port())).isEqualTo(client == Impostor.ANONYMOUS);
+  }
+
+  @AfterEach
+  void closeSockets() throws IOException {
+    for (Socket socket : held) {
+      socket.close();
+    }
+  }
+
+  @Test
+  void aTokenCannotTakeAllStreams() throws IOException {
+    do {
+      held.add(send("GET /cluster/events", GREEDY, "Accept: text/event-stream", ""));
+    } while (status(held.getLast()).endsWith("200"));
+
+    held.add(send("GET /cluster/events", TOKEN, "Accept: text/event-stream", ""));
+    assertThat(status(held.getLast())).endsWith("200");
+  }
+
+  /** The node has no second copy. The rejected bodies together are larger than its heap. */
+  @Test
+  void aTokenCannotFillTheNodeWithWaitingAppendsOrWithRequestsBehindThem() throws IOException {
+    String json = "Content-Type: application/json";
+    String waiting = "{\"message\":\"a\",\"w\":2}";
+    String invalid = text("POST /messages", GREEDY, json, "[".repeat(16_000)).repeat(60);
+    for (int i = 0; i < 200; i++) {
+      held.add(send("POST /messages", GREEDY, json, waiting));
+      try {
+        held.getLast().getOutputStream().write(invalid.getBytes(UTF_8));
+      } catch (SocketException closed) {
+        // the responses that wait have exceeded the token's quota
+      }
+    }
+    for (int i = 0; i < 200; i++) {
+      held.add(send("POST /messages", GREEDY, json, waiting));
+    }
+
+    assertThat(status(held.getLast())).endsWith("503");
+    append("of another token");
   }
 
   @Test
@@ -137,17 +194,19 @@ class HostileClientsIT {
       throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port());
     socket.setSoTimeout(60_000);
-    String text =
-        String.join(
-            "\r\n",
-            request + " HTTP/1.1",
-            "Host: localhost",
-            "Authorization: Bearer " + token,
-            header,
-            "Content-Length: " + body.length(),
-            "",
-            body);
-    socket.getOutputStream().write(text.getBytes(UTF_8));
+    socket.getOutputStream().write(text(request, token, header, body).getBytes(UTF_8));
     return socket;
+  }
+
+  private static String text(String request, String token, String header, String body) {
+    return String.join(
+        "\r\n",
+        request + " HTTP/1.1",
+        "Host: localhost",
+        "Authorization: Bearer " + token,
+        header,
+        "Content-Length: " + body.length(),
+        "",
+        body);
   }
 }

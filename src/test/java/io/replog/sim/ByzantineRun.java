@@ -279,7 +279,8 @@ final class ByzantineRun {
               sequence,
               PATIENCE,
               result -> {
-                if (result instanceof ReceiptResult.Given(var receipt)) {
+                if (result instanceof ReceiptResult.Given(var source)) {
+                  var receipt = source.get().orElseThrow();
                   audit.given(node.id(), receipt);
                 }
               });

@@ -391,7 +391,7 @@ class CertifiedAppendTest {
     master().node().receipt(sequence, Duration.ofSeconds(10), answer::set);
     assertThat(until(() -> answer.get() != null)).isTrue();
     assertThat(answer.get()).isInstanceOf(ReceiptResult.Given.class);
-    return ((ReceiptResult.Given) answer.get()).receipt();
+    return ((ReceiptResult.Given) answer.get()).receipt().get().orElseThrow();
   }
 
   private void run(Duration time) {

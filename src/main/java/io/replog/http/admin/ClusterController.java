@@ -17,6 +17,8 @@ import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.Node;
@@ -26,7 +28,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 
 /** Serves the status of the cluster as this node knows it. */
 @Controller("/cluster")
@@ -45,7 +46,7 @@ final class ClusterController {
   /** The node keeps such a request until the comparison ends, even if the client has left. */
   private static final int MAX_WAITING_COMPARISONS = 256;
 
-  private final Semaphore comparisons = new Semaphore(MAX_WAITING_COMPARISONS);
+  private final Quota comparisons = new Quota(MAX_WAITING_COMPARISONS);
   private final Node node;
   private final JsonMapper mapper;
   private final TailStreams tails;
@@ -84,16 +85,15 @@ final class ClusterController {
   @Get("/verify")
   CompletableFuture<HttpResponse<?>> verify(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
-    if (!comparisons.tryAcquire()) {
+    Tenant tenant = ClientConnection.of(request).tenant();
+    if (!comparisons.tryAcquire(tenant, 1)) {
       throw new ProblemException(
-          new Problem(
-              Problem.Kind.OVERLOADED,
-              MAX_WAITING_COMPARISONS + " requests already wait for a comparison of the logs"));
+          comparisons.exceeded(tenant, "requests that wait for a comparison of the logs"));
     }
     AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
     node.verify(
         report -> {
-          comparisons.release();
+          comparisons.release(tenant, 1);
           pending.answer(() -> report == null ? notMaster() : HttpResponse.ok(report));
         });
     return pending.response();

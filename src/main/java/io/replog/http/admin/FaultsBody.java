@@ -22,6 +22,9 @@ public final class FaultsBody {
       List.of("delayMs", "errorRate", "errorPhase", "drop", "partitionedFrom", "diskFull");
   private static final Duration MAX_DELAY = Duration.ofHours(1);
 
+  private static final int MAX_NODES = 1000;
+  private static final int MAX_ID_LENGTH = 253;
+
   private FaultsBody() {}
 
   /**
@@ -90,7 +93,12 @@ public final class FaultsBody {
     }
     Set<String> nodes = new LinkedHashSet<>();
     while (value.next() != JsonToken.END_ARRAY) {
-      nodes.add(value.text());
+      String id = value.text();
+      nodes.add(id);
+      if (nodes.size() > MAX_NODES || id.length() > MAX_ID_LENGTH) {
+        throw value.invalidValue(
+            "may have at most %d node ids of %d characters".formatted(MAX_NODES, MAX_ID_LENGTH));
+      }
     }
     return Set.copyOf(nodes);
   }

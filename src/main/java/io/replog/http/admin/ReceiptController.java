@@ -2,20 +2,29 @@ package io.replog.http.admin;
 
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MediaType;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.PathVariable;
+import io.replog.evidence.Receipt;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
+import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.ReaderThreads;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.ReceiptResult;
+import jakarta.inject.Named;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 
 /** Serves receipts. A receipt proves offline that a quorum has signed an entry. */
 @Controller
@@ -24,8 +33,16 @@ final class ReceiptController {
   private static final long DEFAULT_TIMEOUT_MILLIS = 5_000;
 
   private final Node node;
+  private final BufferedResponses responses;
+  private final ExecutorService readers;
+  private final Quota waiting = new Quota(ReceiptResult.MAX_WAITING);
 
-  ReceiptController(Node node) {
+  ReceiptController(
+      Node node,
+      BufferedResponses responses,
+      @Named(ReaderThreads.LONG_READERS) ExecutorService readers) {
+    this.responses = responses;
+    this.readers = readers;
     this.node = node;
   }
 
@@ -35,15 +52,39 @@ final class ReceiptController {
     QueryParameters query = QueryParameters.of(request, List.of(TIMEOUT));
     long wanted = QueryParameters.parse("a sequence", sequence, 1, Long.MAX_VALUE);
     Duration timeout = query.maxWait(TIMEOUT, DEFAULT_TIMEOUT_MILLIS);
-    AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
+    ClientConnection connection = ClientConnection.of(request);
+    Tenant tenant = connection.tenant();
+    if (!waiting.tryAcquire(tenant, 1)) {
+      throw new ProblemException(waiting.exceeded(tenant, "requests that wait for receipts"));
+    }
+    AsyncResponse pending = new AsyncResponse(connection);
+    pending.closeWhenDone(() -> waiting.release(tenant, 1));
     pending.closeWhenDone(
-        node.receipt(wanted, timeout, outcome -> pending.answer(() -> response(outcome, wanted))));
+        node.receipt(
+            wanted,
+            timeout,
+            outcome ->
+                pending.answerAsync(
+                    () ->
+                        CompletableFuture.supplyAsync(
+                            () -> response(outcome, wanted, connection),
+                            connection.whileOpen(readers)))));
     return pending.response();
   }
 
-  private static HttpResponse<?> response(ReceiptResult outcome, long sequence) {
+  /** Runs on a reader thread, because the entry's frame can have megabytes. */
+  private HttpResponse<?> response(
+      ReceiptResult outcome, long sequence, ClientConnection connection) {
     return switch (outcome) {
-      case ReceiptResult.Given given -> HttpResponse.ok(Json.bytes(given.receipt()::write));
+      case ReceiptResult.Given(var source) -> {
+        Receipt receipt = source.get().orElse(null);
+        yield receipt == null
+            ? Problem.trimmed(sequence, node.log().firstSequence()).response()
+            : responses.of(
+                HttpResponse.ok().contentType(MediaType.APPLICATION_JSON),
+                Json.bytes(receipt::write),
+                connection);
+      }
       case ReceiptResult.NoEvidence(String why) ->
           Problem.invalid("this cluster issues no receipts: " + why).response();
       case ReceiptResult.NotFound(long last) ->

@@ -18,6 +18,10 @@ import java.util.regex.Pattern;
 public record SecondaryBody(String id, String url) {
   private static final List<String> MEMBERS = List.of("id", "url");
   private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,127}");
+  private static final int MAX_PORT = 65_535;
+
+  /** Enough for the longest host name. The master stores the URL and sends it to all nodes. */
+  private static final int MAX_URL_LENGTH = 300;
 
   /**
    * Parses a request body.
@@ -47,6 +51,9 @@ public record SecondaryBody(String id, String url) {
 
   private static String url(StrictJsonReader value) throws IOException {
     String text = value.text();
+    if (text.length() > MAX_URL_LENGTH) {
+      throw value.invalidValue("may have at most " + MAX_URL_LENGTH + " characters");
+    }
     if (!isBaseUrl(text)) {
       throw value.invalidValue("must be a URL such as http://localhost:8081");
     }
@@ -58,6 +65,8 @@ public record SecondaryBody(String id, String url) {
       URI uri = new URI(text);
       return ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))
           && uri.getHost() != null
+          && uri.getPort() != 0
+          && uri.getPort() <= MAX_PORT
           && (uri.getRawPath().isEmpty() || uri.getRawPath().equals("/"))
           && uri.getRawQuery() == null
           && uri.getRawFragment() == null

@@ -100,19 +100,14 @@ public final class AppendBodyReader {
           readBody(
               bytes, bytes.length > 0 && bytes[0] == '{' ? AppendFormat.OBJECT : AppendFormat.TEXT);
       case TEXT -> {
-        requireUtf8(bytes);
+        RequestBody.requireUtf8(bytes);
         payloads.add(StrictJsonReader.limited(bytes));
       }
       case LINES -> {
-        requireUtf8(bytes);
+        RequestBody.requireUtf8(bytes);
         readLines(bytes);
       }
     }
-  }
-
-  /** Messages are returned as JSON strings, so they must be UTF-8. */
-  private static void requireUtf8(byte[] bytes) {
-    var _ = RequestBody.text(bytes);
   }
 
   private void readLines(byte[] bytes) {

@@ -45,6 +45,7 @@ final class AppendController {
   private static final int CREATED = HttpStatus.CREATED.getCode();
 
   private final Node node;
+  private final AppendScheduler scheduler;
   private final AppendDefaults defaults;
   private final RequestBody bodies;
   private final ListResponses lists;
@@ -54,6 +55,7 @@ final class AppendController {
 
   AppendController(
       Node node,
+      AppendScheduler scheduler,
       HttpSettings settings,
       RequestBody bodies,
       ListResponses lists,
@@ -61,6 +63,7 @@ final class AppendController {
       AppendTraces traces,
       BeanProvider<Forwarder> forwarder) {
     this.node = node;
+    this.scheduler = scheduler;
     this.defaults = settings.appendDefaults();
     this.bodies = bodies;
     this.lists = lists;
@@ -125,7 +128,7 @@ final class AppendController {
                   "an injected fault partitions this node from the node that forwarded the append")
               .response());
     }
-    Runnable release = bodyToForward == null ? () -> {} : bodies.reserve(bodyToForward);
+    Runnable release = bodyToForward == null ? () -> {} : bodies.reserve(bodyToForward, connection);
     AsyncResponse pending = new AsyncResponse(connection);
     AppendTraces.Traced trace = traces.start(headers);
     // the callback below must not keep the messages in memory while the append waits
@@ -162,9 +165,7 @@ final class AppendController {
                 });
           }
         };
-    // the node appends after the event loop has read all requests that have arrived, so that they
-    // form one batch
-    pending.closeWhenDone(node.append(received.append(), onResult, connection::execute));
+    pending.closeWhenDone(scheduler.append(received.append(), onResult, connection));
     return pending.response().whenComplete((response, failure) -> release.run());
   }
 

@@ -62,13 +62,19 @@ public final class DirectAppends implements Exchange.Factory {
           AsciiString.cached(AppendHeaders.IDEMPOTENCY_KEY));
 
   private final Node node;
+  private final AppendScheduler scheduler;
   private final AppendDefaults defaults;
   private final AppendMetrics metrics;
   private final @Nullable AccessSettings access;
 
   DirectAppends(
-      Node node, HttpSettings settings, AppendMetrics metrics, @Nullable AccessSettings access) {
+      Node node,
+      AppendScheduler scheduler,
+      HttpSettings settings,
+      AppendMetrics metrics,
+      @Nullable AccessSettings access) {
     this.node = node;
+    this.scheduler = scheduler;
     this.defaults = settings.appendDefaults();
     this.metrics = metrics;
     this.access = access;
@@ -96,7 +102,7 @@ public final class DirectAppends implements Exchange.Factory {
     }
     long length = HttpUtil.getContentLength(request, 0L);
     Refusal.Overloaded refusal = node.overloaded();
-    if (refusal != null) {
+    if (refusal != null && !new ClientConnection(channel).isAnonymous()) {
       return length > RequestBody.MAX_BYTES ? null : new Rejection(refusal);
     }
     return frameworkIdle
@@ -106,7 +112,7 @@ public final class DirectAppends implements Exchange.Factory {
             && hasOnlyCommonHeaders(headers)
             && node.role() == NodeRole.MASTER
             && isAllowed(headers, channel)
-        ? new Append(headers, (int) length)
+        ? new Append(new ClientConnection(channel), headers, (int) length)
         : null;
   }
 
@@ -137,6 +143,7 @@ public final class DirectAppends implements Exchange.Factory {
     protected void answer(EventLoop loop, Runnable onResponse) {
       metrics.recordShed(System.nanoTime() - began);
       respond(Problem.overloaded(refusal.limit()).response());
+      onResponse.run();
     }
   }
 
@@ -144,13 +151,15 @@ public final class DirectAppends implements Exchange.Factory {
   private final class Append extends Exchange {
     private static final byte[] EMPTY = {};
 
+    private final ClientConnection connection;
     private List<String> keys;
     private byte[] body;
     private int received;
     private @Nullable Cancellable waiting;
     private boolean cancelled;
 
-    Append(HttpHeaders headers, int length) {
+    Append(ClientConnection connection, HttpHeaders headers, int length) {
+      this.connection = connection;
       this.keys = headers.getAll(AppendHeaders.IDEMPOTENCY_KEY);
       this.body = new byte[length];
     }
@@ -172,15 +181,18 @@ public final class DirectAppends implements Exchange.Factory {
                 .request(defaults, key);
       } catch (ProblemException invalid) {
         respond(invalid.problem().response());
+        onResponse.run();
         return;
+      } finally {
+        // the exchange may wait long, for copies or for earlier responses
+        body = EMPTY;
+        keys = List.of();
       }
-      // do not keep the messages in memory while the append waits
-      body = EMPTY;
       int count = append.payloads().size();
       long size = append.size();
       long began = System.nanoTime();
       waiting =
-          node.append(
+          scheduler.append(
               append,
               outcome -> {
                 long took = System.nanoTime() - began;
@@ -193,7 +205,7 @@ public final class DirectAppends implements Exchange.Factory {
                       }
                     });
               },
-              loop);
+              connection);
     }
 
     @Override

@@ -13,6 +13,8 @@ import io.replog.http.request.AppendHeaders;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.OpenResponses;
 import io.replog.http.settings.HttpSettings;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
 import io.replog.node.api.Node;
@@ -36,7 +38,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Flow;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -82,7 +83,7 @@ final class Forwarder {
   private final OpenResponses openResponses;
   private final PeerHttp peers;
   private final Supplier<HttpClient> client;
-  private final Semaphore permits = new Semaphore(MAX_APPENDS);
+  private final Quota permits = new Quota(MAX_APPENDS);
 
   /** URL of the master to which the last forwarded append failed; empty if it was answered. */
   private volatile String unreachable = "";
@@ -135,14 +136,15 @@ final class Forwarder {
     for (String name : REQUEST_HEADERS) {
       headers.getAll(name).forEach(value -> request.header(name, value));
     }
+    Tenant tenant = connection.tenant();
+    if (tenant instanceof Tenant.Client(String name)) {
+      request.header(Tenant.HEADER, name);
+    }
     HttpRequest complete = request.build();
-    if (!permits.tryAcquire()) {
+    if (!permits.tryAcquire(tenant, 1)) {
       return CompletableFuture.completedFuture(
-          new Problem(
-                  Kind.OVERLOADED,
-                  "this standby already forwards "
-                      + MAX_APPENDS
-                      + " appends; send appends to the active master")
+          permits
+              .exceeded(tenant, "forwarded appends (the active master takes more)")
               .with("active", active)
               .response());
     }
@@ -165,11 +167,11 @@ final class Forwarder {
           shutdownListener.close();
           masterChangeListener.close();
           if (received == null) {
-            permits.release();
+            permits.release(tenant, 1);
             return failed(failure, active);
           }
           if (!connection.channel().isActive()) {
-            permits.release();
+            permits.release(tenant, 1);
             // nobody reads this response, but the connection to the master is free only after it
             received.body().subscribe(BodySubscribers.discarding());
             return HttpResponse.status(HttpStatus.valueOf(received.statusCode()));
@@ -180,7 +182,7 @@ final class Forwarder {
           var _ =
               ended.thenRun(
                   () -> {
-                    permits.release();
+                    permits.release(tenant, 1);
                     readerCloseListener.close();
                   });
           return response(received, ended);

@@ -14,6 +14,7 @@ import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import io.replog.http.problem.Problem;
+import io.replog.http.response.MemoryLimit.Share;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -41,6 +42,7 @@ public class Exchange {
   private static volatile long dateSecond;
 
   private @Nullable FullHttpResponse response;
+  private long reservedBytes;
 
   /**
    * Decides which requests are answered in front of the framework. {@code DirectAppends} implements
@@ -79,13 +81,32 @@ public class Exchange {
    *
    * @param loop the connection's event loop. It runs a new task after it has read all requests that
    *     have arrived, so appends that are submitted through it form one batch
-   * @param onResponse sends the response; to be called after {@link #respond}, unless this method
-   *     itself responds
+   * @param onResponse sends the response; to be called after {@link #respond}
    */
   protected void answer(EventLoop loop, Runnable onResponse) {}
 
   /** Stops waiting for the response, because the client has disconnected. */
   protected void cancel() {}
+
+  /**
+   * Reserves the memory of a response that waits for earlier ones. Returns whether the response
+   * fits.
+   */
+  final boolean tryReserve(Share memory) {
+    long bytes = MessageSize.of(Objects.requireNonNull(response));
+    reservedBytes = memory.tryReserve(bytes) ? bytes : 0;
+    return reservedBytes > 0;
+  }
+
+  final long reservedBytes() {
+    return reservedBytes;
+  }
+
+  final void release(Share memory) {
+    if (reservedBytes > 0) {
+      memory.release(reservedBytes);
+    }
+  }
 
   final @Nullable FullHttpResponse response() {
     return response;

@@ -23,7 +23,6 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.request.AppendHeaders;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.MemoryLimit.Share;
 import io.replog.http.settings.AllowedHosts;
 import java.time.Duration;
@@ -159,14 +158,14 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
    */
   public PipeliningHandler(
       HttpLimits limits,
-      MemoryLimit memory,
-      MemoryLimit begunMemory,
+      Share memory,
+      Share begunMemory,
       AllowedHosts hosts,
       Exchange.Factory exchanges,
       Executor turns) {
     this.limits = limits;
-    this.memory = memory.newShare();
-    this.begun = begunMemory.newShare();
+    this.memory = memory;
+    this.begun = begunMemory;
     this.check = new RequestCheck(hosts);
     this.exchanges = exchanges;
     this.turns = turns;
@@ -300,7 +299,8 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       }
       ReferenceCountUtil.release(message);
       if (!receiving) {
-        newest.answer(context.channel().eventLoop(), () -> writeResponses(context));
+        Exchange answered = newest;
+        answered.answer(context.channel().eventLoop(), () -> onResponse(context, answered));
       }
       writeResponses(context);
     } else if (bodyless && !(message instanceof HttpRequest)) {
@@ -357,11 +357,20 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     }
   }
 
+  private void onResponse(ChannelHandlerContext context, Exchange answered) {
+    if (answered.equals(unanswered.peek()) || answered.tryReserve(memory)) {
+      writeResponses(context);
+    } else {
+      discardInput = true;
+      var _ = context.close();
+    }
+  }
+
   /** Writes the responses that are next in order. Then continues with held requests or input. */
   private void writeResponses(ChannelHandlerContext context) {
     Exchange next = unanswered.peek();
     while (next != null && next.response() != null) {
-      unanswered.remove();
+      unanswered.remove().release(memory);
       ticksWaited = 0;
       var _ = context.writeAndFlush(next.response());
       next = unanswered.peek();
@@ -397,7 +406,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       passed = true;
     }
     if (passed) {
-      memory.setUsed(heldBytes());
+      memory.setUsed(heldBytes() + unanswered.stream().mapToLong(Exchange::reservedBytes).sum());
       context.fireChannelReadComplete();
       writeResponses(context);
     }

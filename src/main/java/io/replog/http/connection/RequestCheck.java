@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestCheck {
   private static final AsciiString FETCH_SITE = AsciiString.cached("Sec-Fetch-Site");
   private static final String CROSS_SITE = "cross-site";
+  private static final String SAME_SITE = "same-site"; // such as another port of localhost
   private static final AsciiString FETCH_DESTINATION = AsciiString.cached("Sec-Fetch-Dest");
   private static final String DOCUMENT = "document";
 
@@ -99,7 +100,8 @@ final class RequestCheck {
     if (HttpMethod.GET.equals(request.method()) || HttpMethod.HEAD.equals(request.method())) {
       // a page that embeds or fetches a response learns its success or its duration
       boolean isLink = DOCUMENT.equals(headers.get(FETCH_DESTINATION, DOCUMENT));
-      return isCrossSite && !isLink && (origin == null || foreign)
+      boolean isOtherOrigin = isCrossSite || SAME_SITE.equalsIgnoreCase(headers.get(FETCH_SITE));
+      return isOtherOrigin && !isLink && (origin == null || foreign)
           ? new Problem(
               Kind.CROSS_SITE,
               "a web page of another site may not embed or fetch responses of this node")

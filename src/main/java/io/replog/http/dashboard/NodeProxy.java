@@ -16,6 +16,8 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.response.OpenResponses;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
@@ -61,7 +63,7 @@ public final class NodeProxy {
   private final BufferedResponses bufferedResponses;
   private final ProxyTimeouts timeouts;
   private final PeerHttp peers;
-  private final Semaphore permits = new Semaphore(MAX_REQUESTS);
+  private final Quota permits = new Quota(MAX_REQUESTS);
   private final Semaphore largePermits = new Semaphore(BoundedBodySubscriber.MAX_LARGE);
   private final Supplier<HttpClient> client;
 
@@ -101,12 +103,11 @@ public final class NodeProxy {
   private CompletableFuture<HttpResponse<?>> send(
       HttpRequest<?> request, String id, String path, String method, byte[] json, long waitMillis) {
     URI target = target(request, id, path);
-    if (!permits.tryAcquire()) {
+    ClientConnection connection = ClientConnection.of(request);
+    Tenant tenant = connection.tenant();
+    if (!permits.tryAcquire(tenant, 1)) {
       return CompletableFuture.completedFuture(
-          new Problem(
-                  Kind.OVERLOADED,
-                  "already waiting for " + MAX_REQUESTS + " responses from other nodes")
-              .response());
+          permits.exceeded(tenant, "requests to other nodes").response());
     }
     Duration timeout = timeouts.answer().plusMillis(waitMillis);
     java.net.http.HttpRequest.Builder builder =
@@ -123,12 +124,15 @@ public final class NodeProxy {
     if (role != null) {
       builder.header(RequestAuthenticator.ON_BEHALF_OF, role);
     }
+    if (tenant instanceof Tenant.Client(String name)) {
+      builder.header(Tenant.HEADER, name);
+    }
     if (json.length > 0) {
       builder.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
     }
     BoundedBodySubscriber body = new BoundedBodySubscriber(largePermits, MAX_RESPONSE_BYTES);
     var sent = client.get().sendAsync(builder.build(), head -> body);
-    ClientConnection connection = ClientConnection.of(request);
+
     Cancellable stopping = openResponses.add(() -> sent.cancel(true));
     // the timeout completes a copy: "sent" stays incomplete, so that cancelling it ends the
     // exchange
@@ -136,7 +140,7 @@ public final class NodeProxy {
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .handle(
             (received, failure) -> {
-              permits.release();
+              permits.release(tenant, 1);
               stopping.close();
               body.release();
               if (received == null) {

@@ -15,9 +15,8 @@ import java.io.UncheckedIOException;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
@@ -39,8 +38,30 @@ final class PageFiles {
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
           + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-  /** Has no slash, so that a request can only name a file of the directory. */
-  private static final Pattern NAME = Pattern.compile("[a-z][a-z.-]*\\.(html|js|css|svg)");
+  /**
+   * The class loader must not see names from requests: it caches every name that it does not find.
+   */
+  private static final Set<String> NAMES =
+      Set.of(
+          "api.html",
+          "api.js",
+          "append.js",
+          "chart.umd.min.js",
+          "cluster.js",
+          "dashboard.js",
+          "dom.js",
+          "faults.js",
+          "icon.svg",
+          "index.html",
+          "logs.js",
+          "nodes.js",
+          "picture.js",
+          "plots.js",
+          "style.css",
+          "swagger-ui-bundle.js",
+          "swagger-ui.css",
+          "timeline.js",
+          "token.js");
 
   private static final Map<String, String> TYPES =
       Map.of(
@@ -68,8 +89,7 @@ final class PageFiles {
    */
   static HttpResponse<?> response(
       HttpRequest<?> request, String name, BufferedResponses responses) {
-    Matcher matcher = NAME.matcher(name);
-    if (!matcher.matches() || PageFiles.class.getResource("/pages/" + name) == null) {
+    if (!NAMES.contains(name)) {
       throw new ProblemException(Problem.notFound("no page or file has this name"));
     }
     PageFile file = file("/pages/" + name);
@@ -78,7 +98,9 @@ final class PageFiles {
         known
             ? HttpResponse.notModified()
             : responses.ofCached(
-                HttpResponse.ok().contentType(MediaType.of(TYPES.get(matcher.group(1)))),
+                HttpResponse.ok()
+                    .contentType(
+                        MediaType.of(TYPES.get(name.substring(name.lastIndexOf('.') + 1)))),
                 file.bytes(),
                 ClientConnection.of(request));
     return response

@@ -133,7 +133,8 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
 
   /** Rejects an append because {@code limit} appends are already waiting. */
   public static Problem overloaded(int limit) {
-    return new Problem(Kind.OVERLOADED, limit + " appends are already waiting, the maximum")
+    return new Problem(
+            Kind.OVERLOADED, limit + " appends may wait, and no place is left for this client")
         .with("limit", limit);
   }
 

@@ -35,7 +35,7 @@ final class FramesController {
   FramesController(
       Node node,
       BufferedResponses responses,
-      @Named(ReaderThreads.READERS) ExecutorService readers) {
+      @Named(ReaderThreads.LONG_READERS) ExecutorService readers) {
     this.node = node;
     this.responses = responses;
     this.readers = readers;

@@ -43,7 +43,7 @@ public final class ListResponses {
       MutableHttpResponse<?> response,
       ClientConnection connection,
       Function<Share, EntryListSource> list) {
-    EntryListSource chunks = list.apply(memory.newShare());
+    EntryListSource chunks = list.apply(memory.newShare(connection::tenant));
     chunks.allowLongReads(false);
     return CompletableFuture.supplyAsync(() -> firstChunk(chunks), connection.whileOpen(readers))
         .thenApply(first -> response.body(body(first, chunks, connection)));

@@ -3,7 +3,6 @@ package io.replog.http.read;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
 import io.replog.core.ReadConcern;
-import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.response.ChunkPublisher;
@@ -14,13 +13,14 @@ import io.replog.http.response.OpenResponses;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.response.ServerSentEvents;
 import io.replog.http.settings.HttpSettings;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +35,8 @@ public final class TailStreams {
   private final CursorLocator cursors;
   private final OpenResponses openResponses;
   private final MemoryLimit memory;
-  private final int maxStreams;
-  private final AtomicInteger openStreams = new AtomicInteger();
+
+  private final Quota openStreams;
   private final ExecutorService readers;
   private final ExecutorService longReaders;
 
@@ -50,7 +50,8 @@ public final class TailStreams {
       @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders) {
     this.node = node;
     this.cursors = cursors;
-    this.maxStreams = settings.limits().streams();
+
+    this.openStreams = new Quota(settings.limits().streams());
     this.openResponses = openResponses;
     this.memory = memory;
     this.readers = readers;
@@ -70,7 +71,7 @@ public final class TailStreams {
             query,
             location,
             visibleUpTo(query.concern()),
-            memory.newShare(),
+            memory.newShare(connection::tenant),
             connection),
         connection);
   }
@@ -81,16 +82,16 @@ public final class TailStreams {
    * @throws ProblemException 503, if the maximum number of streams is open
    */
   public HttpResponse<?> events(ChunkSource events, ClientConnection connection) {
-    if (openStreams.get() >= maxStreams) {
-      throw new ProblemException(
-          new Problem(
-              Problem.Kind.OVERLOADED, maxStreams + " live streams are already open, the maximum"));
+    Tenant tenant = connection.tenant();
+    if (!openStreams.tryAcquire(tenant, 1)) {
+      throw new ProblemException(openStreams.exceeded(tenant, "open live streams"));
     }
-    openStreams.incrementAndGet();
+
     ChunkPublisher stream =
         new ChunkPublisher(
             null,
-            new ServerSentEvents(events, connection, openResponses, openStreams::decrementAndGet),
+            new ServerSentEvents(
+                events, connection, openResponses, () -> openStreams.release(tenant, 1)),
             connection,
             readers,
             longReaders);

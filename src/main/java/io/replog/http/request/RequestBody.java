@@ -6,6 +6,8 @@ import io.micronaut.http.ServerHttpRequest;
 import io.micronaut.http.body.AvailableByteBody;
 import io.micronaut.http.exceptions.BufferLengthExceededException;
 import io.micronaut.http.exceptions.ContentLengthExceededException;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -13,10 +15,9 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.MemoryLimit.Share;
 import io.replog.http.response.ReaderThreads;
+import io.replog.http.tenant.Quota;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -42,17 +43,14 @@ public final class RequestBody {
   /** Bodies of at least this many bytes are parsed on a reader thread, not on the event loop. */
   private static final int MIN_BYTES_FOR_READER_THREAD = 64 << 10;
 
-  /** The character that Java substitutes for invalid UTF-8. */
-  private static final char REPLACEMENT = '\uFFFD';
-
   private final ExecutorService readers;
 
   /**
-   * Limits the memory of all long bodies to an eighth of the heap, because parsing holds up to four
-   * copies of a body. At least one body always fits.
+   * Limits the memory of all long bodies to an eighth of the heap, because parsing holds up to
+   * three copies of a body. At least one body always fits.
    */
   private final MemoryLimit memory =
-      new MemoryLimit(Math.max(MAX_BYTES, Runtime.getRuntime().maxMemory() / 8));
+      new MemoryLimit(Math.max(Quota.limitFor(MAX_BYTES), Runtime.getRuntime().maxMemory() / 8));
 
   RequestBody(@Named(ReaderThreads.READERS) ExecutorService readers) {
     this.readers = readers;
@@ -83,7 +81,8 @@ public final class RequestBody {
         && request.byteBody() instanceof AvailableByteBody available) {
       return parsed(request, CompletableFuture.completedFuture(available.toByteArray()), parser);
     }
-    BodyCollector collector = new BodyCollector(memory.newShare(), length);
+    BodyCollector collector =
+        new BodyCollector(memory.newShare(ClientConnection.of(request)::tenant), length);
     return parsed(request, collector.collect(request.byteBody().toReadBufferPublisher()), parser)
         .whenComplete((value, failure) -> collector.release());
   }
@@ -94,8 +93,8 @@ public final class RequestBody {
    * @return a task that releases the memory; the controller must run it exactly once
    * @throws ProblemException 503, if long bodies already use all memory allowed for them
    */
-  public Runnable reserve(byte[] body) {
-    Share share = memory.newShare();
+  public Runnable reserve(byte[] body, ClientConnection connection) {
+    Share share = memory.newShare(connection::tenant);
     if (body.length > MAX_UNCOUNTED_BYTES && !share.tryReserve(body.length)) {
       throw tooManyLongBodies();
     }
@@ -153,19 +152,12 @@ public final class RequestBody {
   }
 
   /**
-   * Decodes UTF-8. The slower strict decoder runs only if the text contains a replacement
-   * character.
+   * Checks the encoding without a copy of the body. Responses contain messages as JSON strings.
    *
    * @throws ProblemException 400, if the body is not UTF-8
    */
-  public static String text(byte[] body) {
-    String text = new String(body, StandardCharsets.UTF_8);
-    if (text.indexOf(REPLACEMENT) < 0) {
-      return text;
-    }
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(body)).toString();
-    } catch (CharacterCodingException e) {
+  public static void requireUtf8(byte[] body) {
+    if (!ByteBufUtil.isText(Unpooled.wrappedBuffer(body), StandardCharsets.UTF_8)) {
       throw ProblemException.invalid("the body is not UTF-8");
     }
   }

@@ -10,7 +10,9 @@ import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -49,7 +51,8 @@ public final class StrictJsonReader {
     if (bytes.length == 0) {
       throw ProblemException.invalid("the body is empty; it must be a JSON object");
     }
-    try (JsonParser parser = Json.factory().createParser(RequestBody.text(bytes))) {
+    RequestBody.requireUtf8(bytes);
+    try (JsonParser parser = parser(bytes)) {
       new StrictJsonReader(parser).object(allowed, members);
     } catch (StreamConstraintsException e) {
       throw ProblemException.invalid("a member name or number in the body is too long");
@@ -60,6 +63,15 @@ public final class StrictJsonReader {
     } catch (IOException e) {
       throw new UncheckedIOException("reading from memory failed", e);
     }
+  }
+
+  /** Decodes a long body in parts, because the whole text would take several times its length. */
+  private static JsonParser parser(byte[] utf8) throws IOException {
+    return utf8.length <= RequestBody.MAX_UNCOUNTED_BYTES
+        ? Json.factory().createParser(new String(utf8, StandardCharsets.UTF_8))
+        : Json.factory()
+            .createParser(
+                new InputStreamReader(new ByteArrayInputStream(utf8), StandardCharsets.UTF_8));
   }
 
   /** Returns the value of a field. The reader is at the first token of the value. */
@@ -109,7 +121,12 @@ public final class StrictJsonReader {
 
   public String text() throws IOException {
     expect(JsonToken.VALUE_STRING, "a string");
-    String text = parser.getText();
+    String text;
+    try {
+      text = parser.getText();
+    } catch (StreamConstraintsException e) {
+      throw tooLarge("; a string in \"" + member + "\" has more");
+    }
     for (int i = 0; i < text.length(); i++) {
       if (Character.isSurrogate(text.charAt(i))) {
         if (!Character.isSurrogatePair(
@@ -134,14 +151,17 @@ public final class StrictJsonReader {
    */
   public static byte[] limited(byte[] payload) {
     if (payload.length > FrameCodec.MAX_PAYLOAD) {
-      throw new ProblemException(
-          new Problem(
-                  Kind.TOO_LARGE,
-                  "a message may have at most %d bytes of UTF-8, not %d"
-                      .formatted(FrameCodec.MAX_PAYLOAD, payload.length))
-              .with("allowed", FrameCodec.MAX_PAYLOAD));
+      throw tooLarge(", not " + payload.length);
     }
     return payload;
+  }
+
+  private static ProblemException tooLarge(String detail) {
+    return new ProblemException(
+        new Problem(
+                Kind.TOO_LARGE,
+                "a message may have at most " + FrameCodec.MAX_PAYLOAD + " bytes of UTF-8" + detail)
+            .with("allowed", FrameCodec.MAX_PAYLOAD));
   }
 
   public boolean bool() throws IOException {

@@ -37,7 +37,7 @@ public final class BufferedResponses {
     if (body.length <= MemoryLimit.MIN_CHUNK_BYTES) {
       return response.body(body);
     }
-    Share share = memory.newShare();
+    Share share = memory.newShare(connection::tenant);
     if (connection.isNode()) { // slow clients must not keep nodes from repairing their logs
       share.setUsed(body.length);
     } else if (!share.tryReserve(body.length)) {

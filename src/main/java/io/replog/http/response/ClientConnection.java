@@ -81,6 +81,27 @@ public final class ClientConnection {
   }
 
   /**
+   * Runs a task on the event loop that hands work to the node, and charges this work to the tenant.
+   * From any thread.
+   *
+   * @param costNanos the node's estimated time for the work
+   * @param inTurn whether the task waits for the tenant's next time slice
+   */
+  public void handOver(Runnable task, long costNanos, boolean inTurn) {
+    FairQueueHandler turns = queue;
+    if (turns == null) {
+      execute(task);
+    } else if (!channel.eventLoop().inEventLoop()) {
+      execute(() -> handOver(task, costNanos, inTurn));
+    } else if (inTurn) {
+      turns.execute(() -> handOver(task, costNanos, false));
+    } else {
+      turns.charge(costNanos);
+      execute(task);
+    }
+  }
+
+  /**
    * Wraps an executor so that it charges tasks to the connection's tenant, and skips tasks that
    * start after the connection has closed.
    */
@@ -98,7 +119,8 @@ public final class ClientConnection {
     return tenant().equals(Tenant.Unauthenticated.ANONYMOUS);
   }
 
-  private Tenant tenant() {
+  /** Returns the party to which the server charges this connection now. From any thread. */
+  public Tenant tenant() {
     return queue == null ? Tenant.Unauthenticated.NEW : queue.tenant();
   }
 

@@ -1,8 +1,10 @@
 package io.replog.http.response;
 
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * Limits the memory that several connections use together. The injected instance is for streamed
@@ -24,7 +26,7 @@ public final class MemoryLimit {
   private static final int FREE_MEMORY_DIVISOR = 64;
 
   private final long maxBytes;
-  private final AtomicLong used = new AtomicLong();
+  private final Quota quota;
 
   /** Sets the limit to an eighth of the heap. */
   @Inject
@@ -34,16 +36,22 @@ public final class MemoryLimit {
 
   public MemoryLimit(long maxBytes) {
     this.maxBytes = maxBytes;
+    this.quota = new Quota(maxBytes);
   }
 
   /** Returns how many bytes all shares use now. */
   public long usedBytes() {
-    return used.get();
+    return quota.used();
   }
 
-  /** Returns a new share. Its user must close it. */
-  public Share newShare() {
-    return new Share();
+  /**
+   * Returns a new share. Its user must close it.
+   *
+   * @param owner returns the tenant whose {@link Quota} the share uses; asked whenever the share is
+   *     empty
+   */
+  public Share newShare(Supplier<Tenant> owner) {
+    return new Share(owner);
   }
 
   /**
@@ -51,12 +59,18 @@ public final class MemoryLimit {
    * body, or the held requests of a connection.
    */
   public final class Share {
+    private final Supplier<Tenant> owner;
+    private Tenant charged = Tenant.Unauthenticated.NEW;
     private long usedByStream;
     private boolean closed;
 
+    private Share(Supplier<Tenant> owner) {
+      this.owner = owner;
+    }
+
     /** Returns the maximum length of the next chunk, in bytes. */
     public int maxChunkBytes() {
-      long free = maxBytes - used.get();
+      long free = maxBytes - quota.used();
       return Math.clamp(free / FREE_MEMORY_DIVISOR, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
     }
 
@@ -66,14 +80,12 @@ public final class MemoryLimit {
      * the limit is reserved for the chunks.
      */
     public synchronized boolean mayCache(long bytes) {
-      return used.get() - usedByStream + bytes <= maxBytes / 2;
+      return quota.used() - usedByStream + bytes <= maxBytes / 2;
     }
 
     /** Reserves memory if the limit allows it. Always succeeds if no share uses memory. */
     public synchronized boolean tryReserve(long bytes) {
-      long usedBefore = used.getAndAdd(bytes);
-      if (usedBefore > 0 && usedBefore + bytes > maxBytes) {
-        used.addAndGet(-bytes);
+      if (closed || !quota.tryAcquire(tenant(), bytes)) {
         return false;
       }
       usedByStream += bytes;
@@ -83,7 +95,7 @@ public final class MemoryLimit {
     /** Sets how many bytes this stream uses from now on. Has no effect after {@link #close}. */
     public synchronized void setUsed(long bytes) {
       if (!closed) {
-        used.addAndGet(bytes - usedByStream);
+        quota.add(tenant(), bytes - usedByStream);
         usedByStream = bytes;
       }
     }
@@ -97,6 +109,13 @@ public final class MemoryLimit {
     public synchronized void close() {
       setUsed(0);
       closed = true;
+    }
+
+    private Tenant tenant() {
+      if (usedByStream == 0) {
+        charged = owner.get();
+      }
+      return charged;
     }
   }
 }

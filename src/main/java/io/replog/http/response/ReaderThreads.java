@@ -5,7 +5,6 @@ import io.micronaut.context.annotation.Context;
 import io.micronaut.context.annotation.Factory;
 import io.replog.http.tenant.RoundRobinExecutor;
 import jakarta.inject.Named;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 
 /**
@@ -13,6 +12,9 @@ import java.util.concurrent.ThreadPoolExecutor;
  * bodies and read the dashboard's files. They are platform threads and never interrupted, because
  * an interrupt closes the {@code FileChannel} for all readers. Each stream queues at most one task,
  * so the connection limit bounds the queue.
+ *
+ * <p>The beans do not have the type {@code ExecutorService}: Micronaut would wrap each task, which
+ * hides the tenant of the task.
  */
 @Factory
 public final class ReaderThreads {
@@ -37,19 +39,19 @@ public final class ReaderThreads {
   @Context
   @Named(READERS)
   @Bean(preDestroy = "shutdown")
-  ExecutorService readers() {
+  ThreadPoolExecutor readers() {
     return start(THREADS, "reader-");
   }
 
   @Context
   @Named(LONG_READERS)
   @Bean(preDestroy = "shutdown")
-  ExecutorService longReaders() {
+  ThreadPoolExecutor longReaders() {
     int processors = Runtime.getRuntime().availableProcessors();
     return start(Math.clamp(processors / 2, 1, MAX_LONG_READER_THREADS), "long-reader-");
   }
 
-  private static ExecutorService start(int threads, String name) {
+  private static ThreadPoolExecutor start(int threads, String name) {
     ThreadPoolExecutor readers =
         new RoundRobinExecutor(threads, Thread.ofPlatform().name(name, 0).daemon(true).factory());
     readers.prestartAllCoreThreads();

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Settings of the HTTP server. {@code NodeServer} creates them from the settings of the node.
  *
  * @param appendDefaults defaults for append requests
+ * @param maxWaitingAppends most appends that wait for copies, at least 1
  * @param faultsEnabled whether the fault injection API {@code /faults} is enabled
  * @param tracing URL of the OpenTelemetry collector, null without tracing
  * @param limits limits for clients
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record HttpSettings(
     AppendDefaults appendDefaults,
+    int maxWaitingAppends,
     boolean faultsEnabled,
     @Nullable URI tracing,
     HttpLimits limits,

@@ -52,6 +52,13 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
     return tenant;
   }
 
+  /** Charges the tenant for work that the node will do on the event loop. */
+  public void charge(long nanos) {
+    if (!(tenant instanceof Tenant.Nodes)) {
+      slice.charge(nanos);
+    }
+  }
+
   /** Runs a task of this connection in a later slice. */
   @Override
   public void execute(Runnable task) {

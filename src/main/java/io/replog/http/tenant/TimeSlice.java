@@ -23,6 +23,10 @@ public final class TimeSlice {
   private final LongSupplier nanoClock;
   private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
   private long usedNanos;
+
+  /** Work that the tenant has handed to the node. Each renewal pays one slice of this debt. */
+  private long debtNanos;
+
   private boolean renewalScheduled;
 
   /**
@@ -44,7 +48,7 @@ public final class TimeSlice {
 
   /** Returns whether the tenant has time left and no earlier task waits. */
   boolean isAvailable() {
-    return usedNanos < LENGTH_NANOS && queue.isEmpty();
+    return usedNanos + debtNanos < LENGTH_NANOS && queue.isEmpty();
   }
 
   /** Runs a task now and charges its duration. */
@@ -52,6 +56,14 @@ public final class TimeSlice {
     long began = nanoClock.getAsLong();
     task.run();
     usedNanos += nanoClock.getAsLong() - began;
+  }
+
+  /**
+   * Charges work that runs outside the slice. The tenant skips as many slices (deficit
+   * round-robin).
+   */
+  void charge(long nanos) {
+    debtNanos += nanos;
   }
 
   /** Runs a task in a later slice, after the tasks that already wait. */
@@ -69,8 +81,9 @@ public final class TimeSlice {
 
   private void renew() {
     usedNanos = 0;
+    debtNanos = Math.max(0, debtNanos - LENGTH_NANOS);
     try {
-      for (int due = queue.size(); due > 0 && usedNanos < LENGTH_NANOS; due--) {
+      for (int due = queue.size(); due > 0 && usedNanos + debtNanos < LENGTH_NANOS; due--) {
         run(queue.remove());
       }
     } finally {

@@ -12,9 +12,11 @@ import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -199,7 +201,16 @@ public interface Node extends MasterApi {
 
   /** Result of {@link #receipt}. */
   sealed interface ReceiptResult {
-    record Given(Receipt receipt) implements ReceiptResult {}
+    /** Most requests that wait for receipts at the same time. */
+    int MAX_WAITING = 256;
+
+    /**
+     * A quorum has signed the entry.
+     *
+     * @param receipt reads the entry from the log, so the node's thread must not call it; empty if
+     *     the entry was trimmed meanwhile
+     */
+    record Given(Supplier<Optional<Receipt>> receipt) implements ReceiptResult {}
 
     /** This node cannot certify entries. {@code why} says which keys are missing. */
     record NoEvidence(String why) implements ReceiptResult {}

@@ -1,6 +1,5 @@
 package io.replog.node.evidence;
 
-import io.replog.core.Frame;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.LogHead;
 import io.replog.evidence.NodeSigner;
@@ -144,16 +143,11 @@ public final class Attestor {
   }
 
   private void attest(NodeSigner key, LogHead head) {
-    Frame frame = localLog.log().frameAt(head.sequence()).orElse(null);
-    if (frame != null) {
+    long epoch = localLog.log().epochAt(head.sequence());
+    if (epoch != 0) {
       out.accept(
           key.sign(
-              new Attestation(
-                  key.node(),
-                  head.cluster(),
-                  head.sequence(),
-                  frame.first().epoch(),
-                  head.hash())));
+              new Attestation(key.node(), head.cluster(), head.sequence(), epoch, head.hash())));
     }
   }
 }

@@ -25,9 +25,6 @@ public final class AppendQueueLimit {
    */
   private static final int MAX_UNCOUNTED_BYTES = 16 << 10;
 
-  /** Memory that a message takes in addition to its text: the array header and the list element. */
-  private static final int BYTES_PER_MESSAGE = 32;
-
   /**
    * Minimum of the memory limit, so that the longest allowed append always fits: 8 MiB of text, or
    * 100,000 messages.
@@ -87,7 +84,7 @@ public final class AppendQueueLimit {
   }
 
   private static long weight(AppendRequest request) {
-    long weight = request.size() + (long) BYTES_PER_MESSAGE * request.payloads().size();
+    long weight = request.memoryBytes();
     return weight <= MAX_UNCOUNTED_BYTES ? 0 : weight;
   }
 }

@@ -2,7 +2,6 @@ package io.replog.node.master;
 
 import io.replog.core.CommitTracker;
 import io.replog.core.Entry;
-import io.replog.core.Frame;
 import io.replog.core.Hash;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.KeyRing;
@@ -27,6 +26,8 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -48,9 +49,6 @@ final class Certification {
 
   /** Maximum number of entries that are certified at the same time for receipts; others wait. */
   static final int MAX_FOR_RECEIPTS = 1;
-
-  /** Maximum number of receipt requests that wait at the same time. */
-  static final int MAX_RECEIPTS = 256;
 
   /** Maximum number of certificates kept in memory. */
   private static final int MAX_CERTIFICATES = 1024;
@@ -177,11 +175,7 @@ final class Certification {
 
   private void complete(long sequence, Round round) {
     List<Signed<Attestation>> signatures = List.copyOf(round.attested.values());
-    if (requests.containsKey(sequence)) {
-      // This reads the log. If the log is damaged, it throws, the requests stay, and failPending()
-      // answers them.
-      answerAll(sequence, buildReceipt(sequence, signatures));
-    }
+    answerAll(sequence, buildReceipt(sequence, signatures));
     rounds.remove(sequence);
     certificates.put(sequence, signatures);
     scheduleEvaluation.run();
@@ -238,7 +232,9 @@ final class Certification {
     } else if (sequence > localLog.committedSequence()) {
       return new ReceiptResult.NotCommitted(localLog.committedSequence());
     }
-    return waitingRequests >= MAX_RECEIPTS ? new ReceiptResult.Overloaded(MAX_RECEIPTS) : null;
+    return waitingRequests >= ReceiptResult.MAX_WAITING
+        ? new ReceiptResult.Overloaded(ReceiptResult.MAX_WAITING)
+        : null;
   }
 
   /** Signs a head for an entry and asks all nodes to attest it, unless this was done before. */
@@ -247,14 +243,14 @@ final class Certification {
     if (rounds.containsKey(sequence) || rounds.size() >= MAX_ROUNDS || signer == null) {
       return;
     }
-    Frame frame = context.localLog().log().frameAt(sequence).orElse(null);
-    if (frame == null) {
+    long epoch = context.localLog().log().epochAt(sequence);
+    if (epoch == 0) {
       answerAll(sequence, new ReceiptResult.Trimmed(context.localLog().log().firstSequence()));
       scheduleEvaluation.run(); // starts the next receipt
       return;
     }
     Signed<LogHead> head = signHead(signer, sequence);
-    Round round = new Round(head, frame.first().epoch());
+    Round round = new Round(head, epoch);
     rounds.put(sequence, round);
     CertifyRequest certify = new CertifyRequest(mastership, head);
     replicators.stream()
@@ -279,20 +275,19 @@ final class Certification {
   }
 
   private ReceiptResult buildReceipt(long sequence, List<Signed<Attestation>> signatures) {
-    KeyRing ring = context.keys().ring();
-    LocalLog localLog = context.localLog();
-    Entry entry =
-        localLog.log().frameAt(sequence).stream()
-            .flatMap(frame -> frame.entries().stream())
-            .filter(one -> one.sequence() == sequence)
-            .findFirst()
-            .orElse(null);
-    if (entry == null || ring == null) {
-      return new ReceiptResult.Trimmed(localLog.log().firstSequence());
-    }
-    Hash previous = localLog.hashAt(sequence - 1);
+    KeyRing ring = Objects.requireNonNull(context.keys().ring());
+    var log = context.localLog().log();
     return new ReceiptResult.Given(
-        Receipt.of(mastership.clusterId(), entry, previous, ring, signatures));
+        () -> {
+          Optional<Hash> previous = log.hashAt(sequence - 1);
+          Optional<Entry> entry =
+              log.frameAt(sequence)
+                  .map(frame -> frame.entries().get((int) (sequence - frame.first().sequence())));
+          return previous.flatMap(
+              hash ->
+                  entry.map(
+                      one -> Receipt.of(mastership.clusterId(), one, hash, ring, signatures)));
+        });
   }
 
   private void timedOut(long sequence, ReceiptRequest request) {

@@ -15,7 +15,9 @@ import java.util.TreeMap;
  */
 public final class ManualEntries {
   private static final int MAX_ENTRIES = 10_000;
-  private static final int MAX_BYTES = 16 << 20;
+
+  /** Enough for the longest message. Each read copies all entries. */
+  private static final int MAX_BYTES = 1 << 20;
 
   private final TreeMap<Long, byte[]> held = new TreeMap<>();
   private final List<byte[]> contiguous = new ArrayList<>();

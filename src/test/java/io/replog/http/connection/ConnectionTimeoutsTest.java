@@ -18,6 +18,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.replog.config.HttpLimits;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.settings.AllowedHosts;
+import io.replog.http.tenant.Tenant;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -41,8 +42,8 @@ public class ConnectionTimeoutsTest {
         .addLast(
             new PipeliningHandler(
                 new HttpLimits(1, 1, LIMIT, LIMIT, LIMIT),
-                new MemoryLimit(1),
-                new MemoryLimit(1),
+                new MemoryLimit(1).newShare(Tenant.Nodes::new),
+                new MemoryLimit(1).newShare(Tenant.Nodes::new),
                 AllowedHosts.loopback(),
                 (request, channel, first) -> null,
                 channel.eventLoop()));

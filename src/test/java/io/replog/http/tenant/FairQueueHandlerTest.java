@@ -105,4 +105,16 @@ class FairQueueHandlerTest {
     nextIteration.remove().run();
     assertThat(served).containsExactly(1, 2);
   }
+
+  @Test
+  void aTenantSkipsSlicesForTheWorkThatItHandsToTheNode() {
+    connect(FLOOD).pipeline().get(FairQueueHandler.class).charge(12_000_000);
+    send(FLOOD, 1);
+    send(new Tenant.Client("web"), "web");
+    nextIteration.remove().run();
+    assertThat(served).containsExactly("web");
+
+    nextIteration.remove().run();
+    assertThat(served).containsExactly("web", 1);
+  }
 }

@@ -1,0 +1,130 @@
+package io.replog.http.append;
+
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
+import io.replog.core.NodeRole;
+import io.replog.core.Refusal;
+import io.replog.http.response.ClientConnection;
+import io.replog.http.settings.HttpSettings;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
+import io.replog.node.api.Node;
+import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.Node.Watermarks;
+import jakarta.inject.Singleton;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/**
+ * Passes the appends of {@link DirectAppends} and {@link AppendController} to the node, fairly
+ * among tenants (docs/adr/0022). The node's mailbox is first in, first out, and also carries timers
+ * and acknowledgements. So a long batch waits in the queue of its tenant, and a token gets only a
+ * {@link Quota} of the node's limits.
+ *
+ * <p>An append that needs a majority waits for all entries before it. So a token also has a quota
+ * of bytes that are not committed yet, like {@code MaxUncommittedEntriesSize} in etcd's Raft.
+ * Thread-safe.
+ */
+@Singleton
+final class AppendScheduler {
+  // The node's estimated time to hash, store and replicate
+  private static final long NANOS_PER_MESSAGE = 2_000;
+  private static final long NANOS_PER_BYTE = 4;
+
+  /** An append that takes this much memory waits for its tenant's turn. */
+  private static final long MIN_LONG_BYTES = 64 << 10;
+
+  /** Shorter appends cost the master more than a secondary, so they build up no backlog. */
+  private static final long MIN_COUNTED_BYTES = 4 << 10;
+
+  /** The bytes of an append that the node has taken, and the lowest sequence that it can get. */
+  private record Uncommitted(long sequence, Runnable release) {}
+
+  private final Node node;
+  private final int maxWaiting;
+  private final long maxQueuedBytes = Runtime.getRuntime().maxMemory() / 8;
+  private final Quota waiting;
+  private final Quota queuedBytes = new Quota(maxQueuedBytes);
+  private final Queue<Uncommitted> uncommitted = new ConcurrentLinkedQueue<>();
+
+  AppendScheduler(Node node, HttpSettings settings) {
+    this.node = node;
+    this.maxWaiting = settings.maxWaitingAppends();
+    this.waiting = new Quota(maxWaiting);
+  }
+
+  /**
+   * Appends like {@link Node#append}. The node begins after the event loop has read all requests
+   * that have arrived, so that these requests form one batch.
+   */
+  Cancellable append(
+      AppendRequest request, Consumer<AppendOutcome> onResult, ClientConnection connection) {
+    long costNanos =
+        NANOS_PER_MESSAGE * request.payloads().size() + NANOS_PER_BYTE * request.size();
+    long bytes = request.memoryBytes();
+    Executor inTurn = task -> connection.handOver(task, costNanos, bytes >= MIN_LONG_BYTES);
+    Tenant tenant = connection.tenant();
+    if (!tenant.hasToken()) {
+      return node.append(request, onResult, inTurn);
+    }
+    if (!waiting.tryAcquire(tenant, 1)) {
+      return reject(onResult, new Refusal.Overloaded(maxWaiting));
+    }
+    Consumer<AppendOutcome> releasing =
+        outcome -> {
+          waiting.release(tenant, 1);
+          onResult.accept(outcome);
+        };
+    return bytes < MIN_COUNTED_BYTES
+        ? node.append(request, releasing, inTurn)
+        : appendCounted(request, releasing, inTurn, tenant);
+  }
+
+  private Cancellable appendCounted(
+      AppendRequest request, Consumer<AppendOutcome> onResult, Executor inTurn, Tenant tenant) {
+    releaseCommitted();
+    AtomicLong bytes = new AtomicLong(request.memoryBytes());
+    if (!queuedBytes.tryAcquire(tenant, bytes.get())) {
+      return reject(onResult, new Refusal.AppendQueueFull(maxQueuedBytes));
+    }
+    Runnable release = () -> queuedBytes.release(tenant, bytes.getAndSet(0));
+    return node.append(
+        request,
+        outcome -> {
+          if (outcome instanceof AppendOutcome.Refused) {
+            uncommitted.removeIf(one -> one.release().equals(release));
+            release.run();
+          }
+          onResult.accept(outcome);
+        },
+        task ->
+            inTurn.execute(
+                () -> {
+                  uncommitted.add(new Uncommitted(node.watermarks().lastSequence() + 1, release));
+                  task.run();
+                }));
+  }
+
+  private void releaseCommitted() {
+    Watermarks marks = node.watermarks();
+    // also ends appends that the node has deduplicated or truncated
+    boolean all =
+        marks.committedSequence() >= marks.lastSequence() || node.role() != NodeRole.MASTER;
+    for (var each = uncommitted.iterator(); each.hasNext(); ) {
+      Uncommitted oldest = each.next();
+      if (!all && oldest.sequence() > marks.committedSequence()) {
+        return;
+      }
+      each.remove();
+      oldest.release().run();
+    }
+  }
+
+  private static Cancellable reject(Consumer<AppendOutcome> onResult, Refusal why) {
+    onResult.accept(new AppendOutcome.Refused(why));
+    return () -> {};
+  }
+}

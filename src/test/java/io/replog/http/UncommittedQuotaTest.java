@@ -1,0 +1,65 @@
+package io.replog.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.core.AppendOutcome;
+import io.replog.core.Refusal;
+import io.replog.http.access.AccessSettings;
+import io.replog.trust.TestIdentities;
+import io.replog.trust.Tokens;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the limit on a token's appends that the node has answered but not committed. */
+@Timeout(60)
+class UncommittedQuotaTest {
+  private static final String BULK = "token-of-a-bulk-loader";
+  private static final String WEB = "token-of-a-web-server";
+  private static final byte[] MESSAGE = "a".repeat(1 << 20).getBytes(UTF_8);
+  private static final long BEYOND_LIMIT = Runtime.getRuntime().maxMemory() / 8 / MESSAGE.length;
+
+  private final Tokens tokens = Tokens.parse("bulk append " + BULK + "\nweb append " + WEB);
+
+  @AutoClose
+  private final Api api =
+      Api.guarded(new AccessSettings(() -> tokens, TestIdentities.tls("ours"), false, false));
+
+  private int append(String token) {
+    api.node.appends.clear();
+    return api.post("/messages?w=1", "text/plain", MESSAGE, "Authorization", "Bearer " + token)
+        .status();
+  }
+
+  private int lastOfManyAppends() {
+    for (int i = 0; i < BEYOND_LIMIT; i++) {
+      append(BULK);
+    }
+    return append(BULK);
+  }
+
+  @Test
+  void aTokenThatOutrunsTheMajorityIsRejectedUntilItsEntriesAreCommitted() {
+    api.node.appendUncommitted("a");
+    api.node.outcome =
+        request ->
+            new AppendOutcome.Appended(
+                1, 1, 1, request.concern(), false, true, false, false, List.of());
+    assertThat(lastOfManyAppends()).isEqualTo(503);
+    assertThat(append(WEB)).isEqualTo(201);
+
+    api.node.append("committed");
+    api.node.appendUncommitted("b");
+    assertThat(append(BULK)).isEqualTo(201);
+  }
+
+  @Test
+  void rejectedAppendsDoNotCount() {
+    api.node.appendUncommitted("a");
+    api.node.outcome = _ -> new AppendOutcome.Refused(new Refusal.SequenceMismatch(1, 2));
+    int mismatch = append(BULK);
+    assertThat(lastOfManyAppends()).isEqualTo(mismatch).isNotEqualTo(503);
+  }
+}

@@ -45,6 +45,7 @@
         <configuration>
           <includes>
             <include>io/replog/client/**</include>
+            <include>io/replog/tls/**</include>
           </includes>
         </configuration>
       </plugin>
@@ -54,6 +55,7 @@
         <configuration>
           <includes>
             <include>io/replog/client/**</include>
+            <include>io/replog/tls/**</include>
           </includes>
         </configuration>
         <executions>

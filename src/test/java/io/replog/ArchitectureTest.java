@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.net.http.HttpClient;
 import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
@@ -37,6 +38,7 @@ class ArchitectureTest {
   static final ArchRule replicationKnowsNoNode =
       mayUse(
           "replication",
+          "tls",
           "core",
           "storage",
           "cluster",
@@ -76,14 +78,36 @@ class ArchitectureTest {
           "evidence");
 
   /** The client uses only the HTTP API, like any user's program. It can also verify receipts. */
-  @ArchTest static final ArchRule clientKnowsOnlyTheApi = mayUse("client", "evidence");
+  @ArchTest static final ArchRule clientKnowsOnlyTheApi = mayUse("client", "evidence", "tls");
 
   /** Commands use the client. Some commands read a data directory without a node. */
   @ArchTest
   static final ArchRule commandsUseTheClient =
-      mayUse("cli", "client", "config", "core", "storage", "observability", "trust", "evidence");
+      mayUse(
+          "cli",
+          "client",
+          "tls",
+          "config",
+          "core",
+          "storage",
+          "observability",
+          "trust",
+          "evidence");
 
-  @ArchTest static final ArchRule trustKnowsNoPart = mayUse("trust");
+  @ArchTest static final ArchRule trustKnowsOnlyTls = mayUse("trust", "tls");
+
+  @ArchTest static final ArchRule tlsKnowsNoPart = mayUse("tls");
+
+  /** These two classes give their clients a {@code StrictSslContext}. */
+  @ArchTest
+  static final ArchRule everyHttpClientChecksItsServer =
+      noClasses()
+          .that()
+          .haveNameNotMatching(".*[.](Transport|PeerHttp)")
+          .should()
+          .callMethod(HttpClient.class, "newBuilder")
+          .orShould()
+          .callMethod(HttpClient.class, "newHttpClient");
 
   /** Every holder of evidence can verify it without a node. */
   @ArchTest static final ArchRule evidenceKnowsOnlyTheRules = mayUse("evidence", "core");

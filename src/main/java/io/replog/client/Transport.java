@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import io.replog.tls.StrictSslContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -40,10 +41,7 @@ final class Transport implements AutoCloseable {
     this.credentials = credentials;
     HttpClient.Builder builder =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
-    if (credentials.tls() != null) {
-      builder.sslContext(credentials.tls());
-    }
-    this.http = builder.build();
+    this.http = builder.sslContext(StrictSslContext.of(credentials.tls())).build();
   }
 
   URI url() {

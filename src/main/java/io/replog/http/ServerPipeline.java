@@ -195,10 +195,13 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+
       if (message instanceof LastHttpContent && tenant instanceof Tenant.Nodes) {
-        queue.assign(tenant); // the node reuses the connection for other clients
+        // the node reuses the connection for other clients
+        var _ = context.write(message, promise.unvoid()).addListener(_ -> queue.assign(tenant));
+      } else {
+        var _ = context.write(message, promise);
       }
-      var _ = context.write(message, promise);
     }
 
     private static int tokenHash(HttpRequest request) {

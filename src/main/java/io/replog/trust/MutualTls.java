@@ -1,5 +1,6 @@
 package io.replog.trust;
 
+import io.replog.tls.StrictSslContext;
 import java.net.Socket;
 import java.net.URI;
 import java.security.GeneralSecurityException;
@@ -75,11 +76,12 @@ public final class MutualTls {
   public MutualTls(Supplier<NodeIdentity> identity) {
     this.identity = identity;
     try {
-      context = SSLContext.getInstance(VERSION);
-      context.init(
+      SSLContext ofJdk = SSLContext.getInstance(VERSION);
+      ofJdk.init(
           new KeyManager[] {new CurrentIdentity(identity)},
           new TrustManager[] {new TrustedNodes(identity)},
           null);
+      context = StrictSslContext.of(ofJdk);
       context.getServerSessionContext().setSessionCacheSize(MAX_CACHED_SESSIONS);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK does not support " + VERSION, e);
@@ -218,6 +220,7 @@ public final class MutualTls {
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
       checkServerTrusted(chain, type);
+      engine.getHandshakeSession().invalidate();
     }
 
     @Override

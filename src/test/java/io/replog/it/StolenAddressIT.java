@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.replication.http.PeerHttp;
+import io.replog.trust.Impostor;
 import io.replog.trust.TestIdentities;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -214,5 +215,18 @@ class StolenAddressIT {
     }
     HttpResponse<String> stream = send(cluster.secondary(0), "POST", "/replicate", "");
     assertThat(stream.statusCode()).isIn(400, 403);
+  }
+
+  @Test
+  void aListenerCannotSkipItsAuthentication() throws Exception {
+    TestNode stopped = cluster.secondary(0);
+    stopped.process().kill();
+    try (var listening = new ServerSocket(stopped.port(), 50, InetAddress.getLoopbackAddress())) {
+      assertThat(Impostor.isTrustedAt(listening, List.of(), 4096)).isFalse();
+      assertThat(
+              Impostor.isTrustedAt(
+                  listening, TestIdentities.identity("old").chain().subList(0, 1), 4096))
+          .isFalse();
+    }
   }
 }

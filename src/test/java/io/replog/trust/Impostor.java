@@ -7,13 +7,16 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import javax.crypto.Cipher;
 import javax.crypto.Mac;
@@ -66,6 +69,44 @@ public enum Impostor {
       } catch (SocketException reset) {
         return false;
       }
+    }
+  }
+
+  /**
+   * Poses as a server: sends an unsigned key exchange, and only then the certificates. Returns
+   * whether the next client continues the handshake.
+   *
+   * @param recordBytes length of the records into which the impostor splits its messages
+   */
+  public static boolean isTrustedAt(
+      ServerSocket listening, List<X509Certificate> certificates, int recordBytes)
+      throws IOException, GeneralSecurityException {
+    byte[] flight =
+        concatenate(
+            message(2, concatenate(hex("0303"), RANDOM, hex("00c02b000005ff01000100"))),
+            message(12, hex("03001d2009" + "00".repeat(31))));
+    for (X509Certificate certificate : certificates) {
+      flight =
+          concatenate(flight, message(CERTIFICATE, vector(3, vector(3, certificate.getEncoded()))));
+    }
+    flight = concatenate(flight, message(14, new byte[0]));
+    listening.setSoTimeout(20_000);
+    try (Socket socket = listening.accept()) {
+      socket.setSoTimeout(20_000);
+      var in = new DataInputStream(socket.getInputStream());
+      in.skipNBytes(3);
+      in.skipNBytes(in.readUnsignedShort());
+      for (int at = 0; at < flight.length; at += recordBytes) {
+        socket
+            .getOutputStream()
+            .write(
+                record(
+                    HANDSHAKE,
+                    Arrays.copyOfRange(flight, at, Math.min(flight.length, at + recordBytes))));
+      }
+      return in.read() == HANDSHAKE;
+    } catch (SocketException reset) {
+      return false;
     }
   }
 

@@ -6,11 +6,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslHandler;
 import io.replog.client.Credentials;
+import io.replog.tls.StrictSslContext;
 import java.net.URI;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Locale;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
@@ -162,19 +161,12 @@ public record BenchLoad(
 
   /** Returns a TLS handler that verifies the host name of the URL. */
   SslHandler newTlsHandler() {
-    SSLEngine engine = tls().createSSLEngine(url.getHost(), port());
+    SSLEngine engine =
+        StrictSslContext.of(credentials.tls()).createSSLEngine(url.getHost(), port());
     engine.setUseClientMode(true);
     SSLParameters parameters = engine.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     engine.setSSLParameters(parameters);
     return new SslHandler(engine);
-  }
-
-  private SSLContext tls() {
-    try {
-      return credentials.tls() == null ? SSLContext.getDefault() : credentials.tls();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has TLS", e);
-    }
   }
 }

@@ -21,7 +21,13 @@ final class ApiPing implements BeanCreatedEventListener<ApiClient> {
   @Override
   public ApiClient onCreated(BeanCreatedEvent<ApiClient> event) {
     ApiClient client = event.getBean();
-    client.setHttpClient(client.getHttpClient().newBuilder().pingInterval(EVERY).build());
+    client.setHttpClient(
+        client
+            .getHttpClient()
+            .newBuilder()
+            .connectionSpecs(KubernetesApi.CONNECTIONS)
+            .pingInterval(EVERY)
+            .build());
     return client;
   }
 }

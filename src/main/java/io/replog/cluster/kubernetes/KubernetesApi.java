@@ -13,7 +13,10 @@ import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Function;
+import okhttp3.ConnectionSpec;
+import okhttp3.TlsVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,14 @@ import org.jspecify.annotations.Nullable;
  * new one. Not thread-safe. Calls block for at most about the timeout.
  */
 final class KubernetesApi {
+  /** Excludes TLS 1.2, in which the JDK's sockets accept a server without a key (docs/adr/0019). */
+  static final List<ConnectionSpec> CONNECTIONS =
+      List.of(
+          new ConnectionSpec.Builder(ConnectionSpec.MODERN_TLS)
+              .tlsVersions(TlsVersion.TLS_1_3)
+              .build(),
+          ConnectionSpec.CLEARTEXT);
+
   static final Duration LIMIT = Duration.ofSeconds(2);
 
   /** The result of a call. */
@@ -108,6 +119,7 @@ final class KubernetesApi {
           created
               .getHttpClient()
               .newBuilder()
+              .connectionSpecs(CONNECTIONS)
               .connectTimeout(limit)
               .readTimeout(limit)
               .writeTimeout(limit)

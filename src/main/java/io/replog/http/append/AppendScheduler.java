@@ -34,6 +34,9 @@ final class AppendScheduler {
   private static final long NANOS_PER_MESSAGE = 2_000;
   private static final long NANOS_PER_BYTE = 4;
 
+  /** Keeps the appends of a token's time slice below the 1024 places of the node's queue. */
+  private static final long NANOS_PER_APPEND = 6_000;
+
   /** An append that takes this much memory waits for its tenant's turn. */
   private static final long MIN_LONG_BYTES = 64 << 10;
 
@@ -62,11 +65,18 @@ final class AppendScheduler {
    */
   Cancellable append(
       AppendRequest request, Consumer<AppendOutcome> onResult, ClientConnection connection) {
-    long costNanos =
-        NANOS_PER_MESSAGE * request.payloads().size() + NANOS_PER_BYTE * request.size();
-    long bytes = request.memoryBytes();
-    Executor inTurn = task -> connection.handOver(task, costNanos, bytes >= MIN_LONG_BYTES);
     Tenant tenant = connection.tenant();
+    long costNanos =
+        (tenant.hasToken() ? NANOS_PER_APPEND : 0)
+            + NANOS_PER_MESSAGE * request.payloads().size()
+            + NANOS_PER_BYTE * request.size();
+    long bytes = request.memoryBytes();
+    // On the event loop a client has its turn already, and its pipelined appends must stay in
+    // order.
+    boolean waits =
+        bytes >= MIN_LONG_BYTES
+            && (!connection.channel().eventLoop().inEventLoop() || connection.isNode());
+    Executor inTurn = task -> connection.handOver(task, costNanos, waits);
     if (!tenant.hasToken()) {
       return node.append(request, onResult, inTurn);
     }

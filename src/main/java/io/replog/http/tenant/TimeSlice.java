@@ -13,7 +13,8 @@ import java.util.function.LongSupplier;
  * the slice. An otherwise idle loop renews the slice at once.
  *
  * <p>On the event loop only. A connection queues one input, one pipelined request and the chunks
- * that its client is ready for, so the connection limit bounds the queue.
+ * that its client is ready for, so the connection limit bounds the queue. Long appends also wait
+ * here, within the limit of the node's append queue.
  */
 public final class TimeSlice {
   /** Long enough to parse a thousand small appends, and far below the interval of heartbeats. */

@@ -1,5 +1,6 @@
 package io.replog.replication.http;
 
+import io.replog.tls.StrictSslContext;
 import io.replog.trust.MutualTls;
 import io.replog.trust.NodeIdentity;
 import java.net.URI;
@@ -28,16 +29,13 @@ public record PeerHttp(@Nullable MutualTls tls) {
    * the event loops.
    */
   public HttpClient client(Duration connectTimeout) {
-    HttpClient.Builder builder =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .proxy(HttpClient.Builder.NO_PROXY)
-            .connectTimeout(connectTimeout)
-            .executor(executor());
-    if (tls != null) {
-      builder.sslContext(tls.context());
-    }
-    return builder.build();
+    return HttpClient.newBuilder()
+        .version(HttpClient.Version.HTTP_1_1)
+        .proxy(HttpClient.Builder.NO_PROXY)
+        .connectTimeout(connectTimeout)
+        .executor(executor())
+        .sslContext(StrictSslContext.of(tls == null ? null : tls.context()))
+        .build();
   }
 
   /**

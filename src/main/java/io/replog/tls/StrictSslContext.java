@@ -1,0 +1,85 @@
+package io.replog.tls;
+
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLContextSpi;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLServerSocketFactory;
+import javax.net.ssl.SSLSessionContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A TLS context whose engines reject a server that does not authenticate itself. In TLS 1.2, the
+ * JDK (25.0.3) checks no signature of a key exchange that arrives before the server's certificate,
+ * so anybody on the network can pose as any server (docs/adr/0019).
+ *
+ * <p>The JDK's {@code HttpClient} and Netty use engines. The sockets of this context lack the
+ * check. Thread-safe.
+ */
+public final class StrictSslContext extends SSLContext {
+  private StrictSslContext(SSLContext inner) {
+    super(new Spi(inner), inner.getProvider(), inner.getProtocol());
+  }
+
+  /**
+   * Adds the check to a context.
+   *
+   * @param context an initialized context; null: the JDK's default
+   */
+  public static SSLContext of(@Nullable SSLContext context) {
+    try {
+      return context instanceof StrictSslContext
+          ? context
+          : new StrictSslContext(context == null ? getDefault() : context);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("cannot create the JDK's default TLS context", e);
+    }
+  }
+
+  private static final class Spi extends SSLContextSpi {
+    private final SSLContext inner;
+
+    Spi(SSLContext inner) {
+      this.inner = inner;
+    }
+
+    @Override
+    protected SSLEngine engineCreateSSLEngine() {
+      return new StrictSslEngine(inner.createSSLEngine());
+    }
+
+    @Override
+    protected SSLEngine engineCreateSSLEngine(String host, int port) {
+      return new StrictSslEngine(inner.createSSLEngine(host, port));
+    }
+
+    @Override
+    protected void engineInit(KeyManager[] keys, TrustManager[] trust, SecureRandom random) {
+      throw new IllegalStateException("the context is initialized already");
+    }
+
+    @Override
+    protected SSLSocketFactory engineGetSocketFactory() {
+      return inner.getSocketFactory();
+    }
+
+    @Override
+    protected SSLServerSocketFactory engineGetServerSocketFactory() {
+      return inner.getServerSocketFactory();
+    }
+
+    @Override
+    protected SSLSessionContext engineGetServerSessionContext() {
+      return inner.getServerSessionContext();
+    }
+
+    @Override
+    protected SSLSessionContext engineGetClientSessionContext() {
+      return inner.getClientSessionContext();
+    }
+  }
+}

@@ -67,6 +67,7 @@ class ArchitectureTest {
   static final ArchRule httpKnowsNoCommand =
       mayUse(
           "http",
+          "tls",
           "node",
           "core",
           "storage",

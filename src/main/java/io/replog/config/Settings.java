@@ -39,8 +39,12 @@ public final class Settings {
   private static final String FIRST_MASTER = "master-0";
 
   private static final Pattern NUMBERED = Pattern.compile(".*-(\\d{1,4})");
+
+  /** Excludes the variables that Kubernetes sets for a Service such as {@code replog-tls}. */
   private static final Pattern SECURITY_SETTING =
-      Pattern.compile("(?i)^replog.(auth|tls|ssl|tokens|secur|(cluster.)?secret)");
+      Pattern.compile(
+          "(?i)^replog.(auth|tls|ssl|tokens|secur|(cluster.)?secret)(?!.*_(SERVICE_|PORT))");
+
   private static final int MAX_QUOTED_LENGTH = 80;
 
   private final NodeKind kind;

@@ -165,8 +165,11 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
     private Tenant tenant = Tenant.Unauthenticated.NEW;
     private long checkedNanos;
 
-    /** A proxy sends the requests of several clients over one connection. */
-    private int checkedToken;
+    /**
+     * The last valid {@code Authorization}. A proxy sends several clients' tokens over one
+     * connection.
+     */
+    private @Nullable String credentials;
 
     TenantClassifier(FairQueueHandler queue) {
       this.queue = queue;
@@ -176,10 +179,10 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
     public void channelRead(ChannelHandlerContext context, Object message) {
       if (message instanceof HttpRequest request
           && (tenant instanceof Tenant.Unauthenticated
-              || tokenHash(request) != checkedToken
+              || hasOtherCredentials(request)
               || System.nanoTime() - checkedNanos > TENANT_CHECK_INTERVAL_NANOS)) {
         checkedNanos = System.nanoTime();
-        checkedToken = tokenHash(request);
+
         tenant = tenantOf(request, context.channel());
         queue.assign(tenant);
         connections.assign(context.channel(), tenant);
@@ -204,8 +207,9 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       }
     }
 
-    private static int tokenHash(HttpRequest request) {
-      return request.headers().get(HttpHeaderNames.AUTHORIZATION, "").hashCode();
+    private boolean hasOtherCredentials(HttpRequest request) {
+      return credentials != null
+          && !credentials.equals(request.headers().get(HttpHeaderNames.AUTHORIZATION));
     }
 
     private Tenant tenantOf(HttpRequest request, Channel channel) {
@@ -220,7 +224,14 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       if (access == null || access.tokens() == null) {
         return new Tenant.Client("");
       }
-      Tokens.Holder holder = access.holder(request.headers().get(HttpHeaderNames.AUTHORIZATION));
+      String given = request.headers().get(HttpHeaderNames.AUTHORIZATION);
+      Tokens.Holder holder = access.holder(given);
+      if (holder == null) {
+        // a pipelined request without a token must not free the earlier ones from their quotas
+        holder = access.holder(credentials);
+      } else {
+        credentials = given;
+      }
       return holder == null ? Tenant.Unauthenticated.ANONYMOUS : new Tenant.Client(holder.name());
     }
   }

@@ -59,8 +59,11 @@ final class StrictSslEngine extends SSLEngine {
   @Override
   public SSLEngineResult unwrap(ByteBuffer source, ByteBuffer[] targets, int offset, int length)
       throws SSLException {
-    requireValidOrder();
     int start = source.position();
+    if (finalRecords > 0 && source.hasRemaining() && source.get(start) == HANDSHAKE) {
+      failed = true; // before the JDK completes a handshake, after which another thread could send
+    }
+    requireValidOrder();
     SSLEngineResult result = inner.unwrap(source, targets, offset, length);
     if (result.bytesConsumed() > 0 && inner.getUseClientMode()) {
       failed = !areValidRecords(source.slice(start, result.bytesConsumed()));

@@ -15,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -106,7 +107,35 @@ class HostileClientsIT {
     }
 
     assertThat(status(held.getLast())).endsWith("503");
+    String anonymous = text("GET /health", "none", json, "");
+    Socket disguised =
+        connect(
+            anonymous
+                + text("POST /messages", GREEDY, json, "{\"message\":\"a\",\"w\":1}")
+                + text("GET /health", "none", "Connection: close", ""));
+    held.add(disguised);
+    assertThat(new String(disguised.getInputStream().readAllBytes(), UTF_8)).contains("overloaded");
     append("of another token");
+  }
+
+  @Test
+  void aShortAppendDoesNotOvertakeALongOneOfItsConnection() throws IOException {
+    String type = "Content-Type: text/plain";
+    held.add(
+        connect(
+            (text("POST /messages", TOKEN, type, "a".repeat(70_000))
+                        + text("POST /messages", TOKEN, type, "b"))
+                    .repeat(5)
+                + text("GET /health", TOKEN, "Connection: close", "")));
+    String responses = new String(held.getLast().getInputStream().readAllBytes(), UTF_8);
+
+    assertThat(
+            Pattern.compile("\"sequence\":(\\d+)")
+                .matcher(responses)
+                .results()
+                .map(found -> Long.valueOf(found.group(1))))
+        .hasSize(10)
+        .isSorted();
   }
 
   @Test
@@ -192,9 +221,13 @@ class HostileClientsIT {
 
   private static Socket send(String request, String token, String header, String body)
       throws IOException {
+    return connect(text(request, token, header, body));
+  }
+
+  private static Socket connect(String requests) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port());
     socket.setSoTimeout(60_000);
-    socket.getOutputStream().write(text(request, token, header, body).getBytes(UTF_8));
+    socket.getOutputStream().write(requests.getBytes(UTF_8));
     return socket;
   }
 

@@ -17,6 +17,8 @@ import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.node.api.Node.EntryTimeline;
+import io.replog.tls.StrictSslContext;
+import io.replog.trust.Certificates;
 import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -79,7 +81,11 @@ final class SpanExporter implements AutoCloseable {
             .setResource(resource)
             .addSpanProcessor(
                 BatchSpanProcessor.builder(
-                        OtlpHttpSpanExporter.builder().setEndpoint(base + "/v1/traces").build())
+                        OtlpHttpSpanExporter.builder()
+                            .setEndpoint(base + "/v1/traces")
+                            .setSslContext(
+                                StrictSslContext.of(null), Certificates.trustingPublicAuthorities())
+                            .build())
                     .build())
             .build();
     tracer = provider.get("io.replog");

@@ -41,7 +41,7 @@ public final class RequestBody {
   public static final int MAX_UNCOUNTED_BYTES = 16 << 10;
 
   /** Bodies of at least this many bytes are parsed on a reader thread, not on the event loop. */
-  private static final int MIN_BYTES_FOR_READER_THREAD = 64 << 10;
+  public static final int MIN_BYTES_FOR_READER_THREAD = 64 << 10;
 
   private final ExecutorService readers;
 

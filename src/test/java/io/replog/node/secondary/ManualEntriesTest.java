@@ -8,13 +8,13 @@ class ManualEntriesTest {
   @Test
   void entriesBeyondTheMemoryLimitAreDropped() {
     ManualEntries entries = new ManualEntries();
-    byte[] megabyte = new byte[1 << 20];
+    byte[] message = new byte[64 << 10];
     for (int i = 1; i <= 20; i++) {
-      entries.put(i, megabyte);
+      entries.put(i, message);
     }
     assertThat(entries.lastSequence()).isEqualTo(16);
     entries.clear();
-    entries.put(1, megabyte);
+    entries.put(1, message);
     assertThat(entries.lastSequence()).isEqualTo(1);
   }
 }

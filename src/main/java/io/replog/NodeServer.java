@@ -119,8 +119,8 @@ final class NodeServer {
     NodeSettings settings;
     NodeTrust trust;
     try {
-      settings = all.node();
       all.warnings().forEach(LOG::warn);
+      settings = all.node();
       trust = new NodeTrust(settings);
     } catch (InvalidSettingException | BadTrustFileException e) {
       System.err.println(e.getMessage());

@@ -232,6 +232,16 @@ public final class Settings {
                   AccessProperty.SECRET_FILE.name(),
                   AccessProperty.CERTIFICATE_FILE.name()));
     }
+    if (certificate == null
+        && isSet(AccessProperty.TLS_REQUIRED)
+        && get(AccessProperty.TLS_REQUIRED)) {
+      throw new InvalidSettingException(
+          "%s requires %s or %s; without a certificate the node serves plain HTTP"
+              .formatted(
+                  source(AccessProperty.TLS_REQUIRED),
+                  AccessProperty.SECRET_FILE.name(),
+                  AccessProperty.CERTIFICATE_FILE.name()));
+    }
     Path ring = find(AccessProperty.EVIDENCE_RING).orElse(null);
     Path key = find(AccessProperty.EVIDENCE_KEY).orElse(null);
     if (key != null && ring == null) {

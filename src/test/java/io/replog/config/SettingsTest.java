@@ -353,6 +353,12 @@ class SettingsTest {
   }
 
   @Test
+  void requiredTlsNeedsACertificate() {
+    assertThatThrownBy(() -> master(Map.of("REPLOG_TLS_REQUIRED", "true")))
+        .hasMessageStartingWith("REPLOG_TLS_REQUIRED requires");
+  }
+
+  @Test
   void variablesOfKubernetesServicesAreNotSettings() {
     Settings settings =
         settings(

@@ -198,6 +198,21 @@ public class CommandsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "--token t, http://node.invalid:1, true",
+    "--token t, https://node.invalid:1, false",
+    "--token t, http://[::1]:1, false",
+    "--limit 1, http://node.invalid:1, false"
+  })
+  void aCommandWarnsIfItsTokenCanCrossTheNetworkInClearText(
+      String option, String fallback, boolean warns) {
+    node.answers(200, JSON, "{\"status\":\"UP\"}");
+    replog("read %s --url %s,%s".formatted(option, node.url(), fallback).split(" "));
+
+    assertThat(err.toString().contains("can read the token")).as("%s", err).isEqualTo(warns);
+  }
+
+  @ParameterizedTest
   @ValueSource(
       strings = {
         "append",

@@ -7,6 +7,7 @@ import io.replog.client.LostAnswerException;
 import io.replog.client.ReplogClient;
 import io.replog.client.UnreachableException;
 import io.replog.config.AccessProperty;
+import io.replog.config.HostNames;
 import io.replog.config.InvalidSettingException;
 import io.replog.config.NodeKind;
 import io.replog.config.Property;
@@ -76,6 +77,8 @@ public final class ConnectionOptions {
               + " REPLOG_TLS_CA_FILE, else the JDK's trust store.")
   private @Nullable String caFile;
 
+  private boolean hasWarned;
+
   public boolean hasUrl() {
     return url != null;
   }
@@ -84,7 +87,10 @@ public final class ConnectionOptions {
     return new ReplogClient(url(), credentials());
   }
 
-  /** Returns the first URL whose node answers now, or the last one if none does. */
+  /**
+   * Returns the first URL whose node answers now, or the last one if none does. Warns once if a
+   * token would cross the network in clear text.
+   */
   public URI url() {
     List<URI> urls = Settings.urls(url);
     boolean expectsTls =
@@ -94,12 +100,14 @@ public final class ConnectionOptions {
                 && credentials().tls() != null
                 && credentials().token() != null);
     for (URI one : urls) {
-      if (expectsTls && one.getScheme().equals("http")) {
+      if ((expectsTls && one.getScheme().equals("http"))
+          || (exposesToken(one) && credentials().tls() != null)) {
         throw new InvalidSettingException(
             "a certificate authority is set, but %s is not encrypted; use --url https://%s"
                 .formatted(one, one.getRawAuthority()));
       }
     }
+    urls.stream().filter(this::exposesToken).findFirst().ifPresent(this::warnOfClearText);
     return urls.stream()
         .limit(urls.size() - 1L)
         .filter(this::answers)
@@ -107,15 +115,31 @@ public final class ConnectionOptions {
         .orElse(urls.getLast());
   }
 
+  private boolean exposesToken(URI one) {
+    return one.getScheme().equals("http")
+        && !HostNames.isLoopback(one.getHost())
+        && credentials().token() != null;
+  }
+
+  private void warnOfClearText(URI one) {
+    if (!hasWarned) {
+      hasWarned = true;
+      warn(
+          "%s is not encrypted, so others on the network can read the token; use https://%s"
+              .formatted(one, one.getRawAuthority()));
+    }
+  }
+
+  private void warn(String text) {
+    Objects.requireNonNull(command).commandLine().getErr().println("replog: " + text);
+  }
+
   private boolean answers(URI one) {
     try (ReplogClient client = new ReplogClient(one, PROBE_LIMITS, credentials())) {
       client.health();
       return true;
     } catch (UnreachableException | LostAnswerException e) {
-      Objects.requireNonNull(command)
-          .commandLine()
-          .getErr()
-          .println("replog: " + e.getMessage() + "; trying the next URL");
+      warn(e.getMessage() + "; trying the next URL");
       return false;
     } catch (ClientException e) {
       return true; // the command reports what is wrong with the answer

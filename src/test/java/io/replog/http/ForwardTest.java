@@ -1,6 +1,7 @@
 package io.replog.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.replog.core.AppendOutcome.Refused;
@@ -203,6 +204,61 @@ class ForwardTest {
   void aCompleteResponseMakesRoomForAnotherAppend() {
     for (int i = 0; i < 300; i++) {
       assertThat(standby.post("/messages", "{\"message\":\"a\"}").status()).isEqualTo(201);
+    }
+  }
+
+  @Test
+  void standbyDoesNotDownloadTheLogForAClientThatHasLeft() throws IOException {
+    abandonAStreamedResponse(0);
+  }
+
+  /** Otherwise a client could make the standby open new connections to the master without pause. */
+  @Test
+  void anAbandonedStreamCountsTowardTheLimitForAWhile() throws IOException {
+    master.node.answers = false;
+    List<Socket> clients = new ArrayList<>();
+    for (int i = 0; i < 255; i++) {
+      clients.add(sendAppends(1));
+    }
+    await().until(() -> master.node.waiting() == 255);
+    long began = System.nanoTime();
+    abandonAStreamedResponse(255);
+    master.node.answers = true;
+    active("http://127.0.0.1:" + master.port());
+
+    await().until(() -> standby.post("/messages", "{\"message\":\"a\"}").status() == 201);
+
+    assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(3));
+    for (Socket client : clients) {
+      client.close();
+    }
+  }
+
+  /** Answers a client that has left with a long stream, and asserts that the standby cancels it. */
+  private void abandonAStreamedResponse(int otherConnections) throws IOException {
+    try (var listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      active("http://127.0.0.1:" + listening.getLocalPort());
+      listening.setSoTimeout(20_000);
+      try (Socket client = sendAppends(1);
+          Socket forwarded = listening.accept()) {
+        client.shutdownOutput();
+        var connections = standby.bean(ServerPipeline.class).connections;
+        await().until(() -> connections.open() == otherConnections);
+        var out = forwarded.getOutputStream();
+        out.write(
+            "HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n"
+                .getBytes(StandardCharsets.UTF_8));
+        byte[] megabyte =
+            ("100000\r\n" + "a".repeat(1 << 20) + "\r\n").getBytes(StandardCharsets.UTF_8);
+
+        assertThatIOException()
+            .isThrownBy(
+                () -> {
+                  for (int i = 0; i < 64; i++) {
+                    out.write(megabyte);
+                  }
+                });
+      }
     }
   }
 }

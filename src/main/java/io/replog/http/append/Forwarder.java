@@ -56,6 +56,8 @@ import reactor.core.publisher.Flux;
  * <p>A client that disconnects costs little, but a new TLS connection to the master costs both
  * nodes some milliseconds. So the forwarder limits the appends that it forwards at the same time,
  * and gives an append of a client that has left some time to complete, which keeps the connection.
+ * If the forwarder has to close the connection, the append counts toward the limit for the same
+ * time, which bounds the rate of new connections.
  */
 @Singleton
 final class Forwarder {
@@ -149,7 +151,7 @@ final class Forwarder {
               .response());
     }
     var sent = client.get().sendAsync(complete, BodyHandlers.ofPublisher());
-    Cancellable clientCloseListener = connection.onClose(() -> cancelLater(sent));
+    Cancellable clientCloseListener = connection.onClose(() -> later(() -> sent.cancel(true)));
     // a master that is paused (SIGSTOP) or partitioned would never respond: cancel when another
     // master takes over
     Cancellable masterChangeListener =
@@ -171,14 +173,13 @@ final class Forwarder {
             return failed(failure, active);
           }
           if (!connection.channel().isActive()) {
-            permits.release(tenant, 1);
-            // nobody reads this response, but the connection to the master is free only after it
-            received.body().subscribe(BodySubscribers.discarding());
+            discard(received, () -> permits.release(tenant, 1));
             return HttpResponse.status(HttpStatus.valueOf(received.statusCode()));
           }
           // a slow reader keeps the connection to the master until the body ends
           CompletableFuture<Void> ended = new CompletableFuture<>();
-          Cancellable readerCloseListener = connection.onClose(() -> ended.complete(null));
+          Cancellable readerCloseListener =
+              connection.onClose(() -> later(() -> ended.complete(null)));
           var _ =
               ended.thenRun(
                   () -> {
@@ -189,9 +190,25 @@ final class Forwarder {
         });
   }
 
-  private static void cancelLater(CompletableFuture<?> sent) {
+  /**
+   * Reads a response of known length, which frees the connection to the master. Cancels a streamed
+   * response, which can contain the whole log.
+   */
+  private static void discard(
+      java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received,
+      Runnable releasePermit) {
+    if (received.headers().firstValue(HttpHeaders.CONTENT_LENGTH).isPresent()) {
+      received.body().subscribe(BodySubscribers.discarding());
+      releasePermit.run();
+    } else {
+      Flux.from(FlowAdapters.toPublisher(received.body())).next().onErrorComplete().subscribe();
+      later(releasePermit);
+    }
+  }
+
+  private static void later(Runnable task) {
     CompletableFuture.delayedExecutor(TIME_AFTER_DISCONNECT.toMillis(), TimeUnit.MILLISECONDS)
-        .execute(() -> sent.cancel(true));
+        .execute(task);
   }
 
   private HttpResponse<?> response(
@@ -209,7 +226,8 @@ final class Forwarder {
             new StreamBody(
                 Flux.from(FlowAdapters.toPublisher(received.body()))
                     .map(Forwarder::joined)
-                    .doFinally(_ -> ended.complete(null))));
+                    .doOnCancel(() -> later(() -> ended.complete(null)))
+                    .doOnTerminate(() -> ended.complete(null))));
   }
 
   private static ReadBuffer joined(List<ByteBuffer> buffers) {

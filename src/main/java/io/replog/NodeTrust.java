@@ -159,7 +159,6 @@ final class NodeTrust {
           nextWarning = now.plus(WARNING_INTERVAL);
         }
         Thread.sleep(CHECK_INTERVAL);
-        Certificates.clearCache(); // of the servers to which this node has connected
         for (WatchedFile<?> file : watched) {
           if (file.reloadIfChanged()) {
             onChanged.run();

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * check. Thread-safe.
  */
 public final class StrictSslContext extends SSLContext {
-  private StrictSslContext(SSLContext inner) {
-    super(new Spi(inner), inner.getProvider(), inner.getProtocol());
+  private StrictSslContext(SSLContext inner, @Nullable CertificateFilter filter) {
+    super(new Spi(inner, filter), inner.getProvider(), inner.getProtocol());
   }
 
   /**
@@ -34,27 +34,39 @@ public final class StrictSslContext extends SSLContext {
     try {
       return context instanceof StrictSslContext
           ? context
-          : new StrictSslContext(context == null ? getDefault() : context);
+          : new StrictSslContext(context == null ? getDefault() : context, null);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("cannot create the JDK's default TLS context", e);
     }
   }
 
+  /**
+   * Adds the check to a context, and a filter for the certificates of servers and clients.
+   *
+   * @param context an initialized context for TLS 1.2, in which certificates are not encrypted. Its
+   *     servers must request a certificate
+   */
+  public static SSLContext filtering(SSLContext context, CertificateFilter filter) {
+    return new StrictSslContext(context, filter);
+  }
+
   private static final class Spi extends SSLContextSpi {
     private final SSLContext inner;
+    private final @Nullable CertificateFilter filter;
 
-    Spi(SSLContext inner) {
+    Spi(SSLContext inner, @Nullable CertificateFilter filter) {
       this.inner = inner;
+      this.filter = filter;
     }
 
     @Override
     protected SSLEngine engineCreateSSLEngine() {
-      return new StrictSslEngine(inner.createSSLEngine());
+      return new StrictSslEngine(inner.createSSLEngine(), filter);
     }
 
     @Override
     protected SSLEngine engineCreateSSLEngine(String host, int port) {
-      return new StrictSslEngine(inner.createSSLEngine(host, port));
+      return new StrictSslEngine(inner.createSSLEngine(host, port), filter);
     }
 
     @Override

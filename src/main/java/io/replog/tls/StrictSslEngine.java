@@ -1,8 +1,12 @@
 package io.replog.tls;
 
 import java.nio.ByteBuffer;
+import java.security.cert.CertificateException;
+import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
@@ -10,127 +14,108 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engine of a {@link StrictSslContext}. In client mode it follows the server's unencrypted
- * handshake messages (RFC 5246, 7.3), and fails before the client answers an invalid order.
- *
- * <ol>
- *   <li>Only ServerHello and NewSessionTicket may precede Certificate. A resumed session and TLS
- *       1.3 show no further messages.
- *   <li>Only one handshake record may follow ChangeCipherSpec: Finished, or the ServerHello after a
- *       HelloRetryRequest. This rule forbids a second, encrypted handshake.
- * </ol>
- *
- * <p>One thread at a time may unwrap.
+ * The engine of a {@link StrictSslContext}. It fails the handshake of a peer that breaks a rule of
+ * {@link PeerHandshake}. The JDK parses certificates in a delegated task, so the engine runs the
+ * {@link CertificateFilter} at the start of each task. Thread-safe.
  */
 final class StrictSslEngine extends SSLEngine {
-  // Records (RFC 5246, 6.2.1)
-  private static final int RECORD_HEADER_BYTES = 5;
-  private static final int RECORD_LENGTH = 3;
-  private static final int CHANGE_CIPHER_SPEC = 20;
-  private static final int ALERT = 21;
-  private static final int HANDSHAKE = 22;
-  private static final int APPLICATION_DATA = 23;
+  private static final String INVALID_ORDER =
+      "the peer's TLS handshake has an invalid order; the peer may be an impostor";
 
-  // Handshake messages (RFC 5246, 7.4)
-  private static final int MESSAGE_HEADER_BYTES = 4;
-  private static final int SERVER_HELLO = 2;
-  private static final int NEW_SESSION_TICKET = 4;
-  private static final int CERTIFICATE = 11;
-
-  private static final int MAX_RECORDS_WITHOUT_DATA = 64;
+  /** A record with the fatal alert certificate_unknown (RFC 5246, 7.2). */
+  private static final byte[] CERTIFICATE_UNKNOWN = {21, 3, 3, 0, 2, 2, 46};
 
   private final SSLEngine inner;
-  private int withoutData;
-  private boolean hasCertificate;
-  private boolean hasChangedCipher;
-  private int finalRecords;
+  private final @Nullable CertificateFilter filter;
 
-  /** The position in the current handshake message, which can span records. */
-  private int messagePosition;
+  /** Also the lock that keeps a task from starting between an unwrap and its check. */
+  private final PeerHandshake peer;
 
-  private int messageLength;
-  private volatile boolean failed;
+  private volatile @Nullable String failure;
 
-  StrictSslEngine(SSLEngine inner) {
+  /** Like the JDK's engine, this engine first throws its failure and then wraps the alert. */
+  private volatile boolean hasThrown;
+
+  private volatile boolean owesAlert;
+
+  StrictSslEngine(SSLEngine inner, @Nullable CertificateFilter filter) {
     super(inner.getPeerHost(), inner.getPeerPort());
     this.inner = inner;
+    this.filter = filter;
+    this.peer = new PeerHandshake(filter != null);
   }
 
   @Override
   public SSLEngineResult unwrap(ByteBuffer source, ByteBuffer[] targets, int offset, int length)
       throws SSLException {
-    int start = source.position();
-    if (finalRecords > 0 && source.hasRemaining() && source.get(start) == HANDSHAKE) {
-      failed = true; // before the JDK completes a handshake, after which another thread could send
+    synchronized (peer) {
+      if (peer.beginsAgain(source)) {
+        // before the JDK completes a handshake, after which another thread could send
+        failure = INVALID_ORDER;
+      }
+      throwIfFailed();
+      int start = source.position();
+      SSLEngineResult result = inner.unwrap(source, targets, offset, length);
+      if ((filter != null || inner.getUseClientMode())
+          && !peer.accept(source.slice(start, result.bytesConsumed()))) {
+        failure = INVALID_ORDER;
+      }
+      throwIfFailed();
+      return result;
     }
-    requireValidOrder();
-    SSLEngineResult result = inner.unwrap(source, targets, offset, length);
-    if (result.bytesConsumed() > 0 && inner.getUseClientMode()) {
-      failed = !areValidRecords(source.slice(start, result.bytesConsumed()));
-      requireValidOrder();
-    }
-    return result;
   }
 
   @Override
   public SSLEngineResult wrap(ByteBuffer[] sources, int offset, int length, ByteBuffer target)
       throws SSLException {
-    requireValidOrder();
+    if (owesAlert && hasThrown && target.remaining() >= CERTIFICATE_UNKNOWN.length) {
+      owesAlert = false;
+      target.put(CERTIFICATE_UNKNOWN);
+      return new SSLEngineResult(
+          Status.CLOSED, HandshakeStatus.NOT_HANDSHAKING, 0, CERTIFICATE_UNKNOWN.length);
+    }
+    throwIfFailed();
     return inner.wrap(sources, offset, length, target);
-  }
-
-  private void requireValidOrder() throws SSLException {
-    if (failed) {
-      throw new SSLHandshakeException(
-          "the server's TLS handshake has an invalid order; the server may be an impostor");
-    }
-  }
-
-  private boolean areValidRecords(ByteBuffer records) {
-    int start = 0;
-    while (start + RECORD_HEADER_BYTES <= records.limit()) {
-      int body = start + RECORD_HEADER_BYTES;
-      int length = records.getChar(start + RECORD_LENGTH);
-      if (body + length > records.limit()
-          || !isValidRecord(records.get(start), records.slice(body, length))) {
-        return false;
-      }
-      start = body + length;
-    }
-    return start == records.limit();
-  }
-
-  private boolean isValidRecord(int type, ByteBuffer body) {
-    hasChangedCipher |= type == CHANGE_CIPHER_SPEC;
-    return type == APPLICATION_DATA
-        || (++withoutData <= MAX_RECORDS_WITHOUT_DATA
-            && switch (type) {
-              case HANDSHAKE -> hasChangedCipher ? ++finalRecords == 1 : areValidMessages(body);
-              case CHANGE_CIPHER_SPEC, ALERT -> true;
-              default -> false;
-            });
-  }
-
-  private boolean areValidMessages(ByteBuffer part) {
-    while (part.hasRemaining() && !hasCertificate) {
-      int next = Byte.toUnsignedInt(part.get());
-      if (messagePosition == 0) {
-        hasCertificate = next == CERTIFICATE;
-        if (!hasCertificate && next != SERVER_HELLO && next != NEW_SESSION_TICKET) {
-          return false;
-        }
-        messageLength = 0;
-      } else if (messagePosition < MESSAGE_HEADER_BYTES) {
-        messageLength = (messageLength << Byte.SIZE) | next;
-      }
-      messagePosition = (messagePosition + 1) % (MESSAGE_HEADER_BYTES + messageLength);
-    }
-    return true;
   }
 
   @Override
   public @Nullable Runnable getDelegatedTask() {
-    return inner.getDelegatedTask();
+    Runnable task = inner.getDelegatedTask();
+    return task == null ? null : () -> runIfAllowed(task);
+  }
+
+  @Override
+  public HandshakeStatus getHandshakeStatus() {
+    // the caller learns of a task's failure from its next wrap
+    return failure == null ? inner.getHandshakeStatus() : HandshakeStatus.NEED_WRAP;
+  }
+
+  private void runIfAllowed(Runnable task) {
+    try {
+      List<byte[]> chain;
+      synchronized (peer) {
+        chain = peer.takeChain();
+        if (filter != null && peer.hasChangedCipher()) {
+          failure = INVALID_ORDER; // Finished needs no task, and the filter sees no other message
+        }
+      }
+      if (filter != null && failure == null && !chain.isEmpty()) {
+        filter.check(chain);
+      }
+    } catch (CertificateException e) {
+      owesAlert = true;
+      failure = "rejected the peer's certificate: " + e.getMessage();
+    }
+    if (failure == null) {
+      task.run();
+    }
+  }
+
+  private void throwIfFailed() throws SSLException {
+    if (failure != null) {
+      hasThrown = true;
+      throw new SSLHandshakeException(failure);
+    }
   }
 
   @Override
@@ -196,11 +181,6 @@ final class StrictSslEngine extends SSLEngine {
   @Override
   public void beginHandshake() throws SSLException {
     inner.beginHandshake();
-  }
-
-  @Override
-  public SSLEngineResult.HandshakeStatus getHandshakeStatus() {
-    return inner.getHandshakeStatus();
   }
 
   @Override

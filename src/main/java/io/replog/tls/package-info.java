@@ -1,5 +1,3 @@
-/**
- * Checks that the JDK omits on outgoing TLS connections. For nodes, commands and the Java client.
- */
+/** Checks TLS handshakes where the JDK does not, for nodes, commands and the Java client. */
 @org.jspecify.annotations.NullMarked
 package io.replog.tls;

@@ -11,7 +11,6 @@ import java.security.PrivateKey;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertStore;
-import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CollectionCertStoreParameters;
 import java.security.cert.PKIXBuilderParameters;
@@ -163,17 +162,5 @@ public final class Certificates {
       }
     }
     throw new IllegalStateException("this JDK has no trust manager for certificates");
-  }
-
-  /**
-   * Empties the JDK's cache of parsed certificates. The cache keeps 750 certificates of peers, also
-   * rejected ones, which can fill the heap. The JDK offers only one way: to parse {@code null}.
-   */
-  public static void clearCache() {
-    try {
-      CertificateFactory.getInstance("X.509").generateCertificate(null);
-    } catch (CertificateException expected) {
-      // the JDK reports the missing input after it has emptied the cache
-    }
   }
 }

@@ -8,11 +8,13 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECKey;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
@@ -48,11 +50,10 @@ public final class MutualTls {
           "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
-  /**
-   * Most bytes that a peer may send in a handshake: enough for four RSA certificates. The JDK's
-   * memory to parse a certificate can grow with the square of its length.
-   */
+  /** Most bytes that a peer may send in a handshake: enough for four RSA certificates. */
   public static final int MAX_HANDSHAKE_BYTES = 10 << 10;
+
+  private static final int FAST_CURVE_BITS = 256;
 
   /** The JDK would keep 20,480 sessions, each with the lists that an unknown client has sent. */
   private static final int MAX_CACHED_SESSIONS = 256;
@@ -81,7 +82,9 @@ public final class MutualTls {
           new KeyManager[] {new CurrentIdentity(identity)},
           new TrustManager[] {new TrustedNodes(identity)},
           null);
-      context = StrictSslContext.of(ofJdk);
+      context =
+          StrictSslContext.filtering(
+              ofJdk, chain -> identity.get().requireSignedByAuthority(chain));
       context.getServerSessionContext().setSessionCacheSize(MAX_CACHED_SESSIONS);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK does not support " + VERSION, e);
@@ -96,6 +99,19 @@ public final class MutualTls {
   /** TLS context for incoming and outgoing connections. */
   public SSLContext context() {
     return context;
+  }
+
+  /**
+   * Keeps clients from choosing a key exchange that costs a server several times the usual time.
+   * Has no effect if the node's own key is on such a curve, which TLS 1.2 must then allow.
+   */
+  public void allowOnlyFastCurves(SSLEngine server) {
+    if (!(identity().key() instanceof ECKey key)
+        || key.getParams().getCurve().getField().getFieldSize() <= FAST_CURVE_BITS) {
+      SSLParameters parameters = server.getSSLParameters();
+      parameters.setNamedGroups(new String[] {"x25519", "secp256r1"});
+      server.setSSLParameters(parameters);
+    }
   }
 
   /**
@@ -205,15 +221,13 @@ public final class MutualTls {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      NodeIdentity own = identity.get();
-      own.nodes().checkServerTrusted(own.authenticPart(chain), type);
+      identity.get().nodes().checkServerTrusted(chain, type);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      NodeIdentity own = identity.get();
-      own.nodes().checkClientTrusted(own.authenticPart(chain), type);
+      identity.get().nodes().checkClientTrusted(chain, type);
     }
 
     @Override

@@ -1,20 +1,18 @@
 package io.replog.trust;
 
+import java.io.ByteArrayInputStream;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.SequencedSet;
-import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -27,8 +25,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 public record NodeIdentity(
     PrivateKey key, List<X509Certificate> chain, X509ExtendedTrustManager nodes) {
-  private static final Pattern COMMON_ALGORITHMS =
-      Pattern.compile("SHA(256|384|512)with(RSA|ECDSA)|Ed25519|Ed448");
+  /** The JDK accepts no longer chain either. */
+  private static final int MAX_CHAIN_LENGTH = 10;
 
   /**
    * Parses an identity from PEM texts.
@@ -52,7 +50,8 @@ public record NodeIdentity(
     }
     NodeIdentity identity = new NodeIdentity(key, chain, nodes);
     try {
-      X509Certificate[] presented = identity.authenticPart(chain.toArray(X509Certificate[]::new));
+      identity.requireSignedByAuthority(encoded(chain));
+      X509Certificate[] presented = chain.toArray(X509Certificate[]::new);
       nodes.checkServerTrusted(presented, "UNKNOWN");
       nodes.checkClientTrusted(presented, "UNKNOWN");
     } catch (CertificateException e) {
@@ -83,52 +82,53 @@ public record NodeIdentity(
   }
 
   /**
-   * Returns the certificates of a peer that a trusted authority has signed, directly or through
-   * later certificates of the chain. Only these certificates may reach the JDK's path validation,
-   * which checks signatures last: before that, it caches every name of an algorithm and normalizes
-   * names in quadratic time. The caller must still validate the result with {@link #nodes}.
+   * Checks that a trusted authority has signed each certificate of a peer, directly or through
+   * later certificates of the chain. Only such certificates may reach the JDK, which checks
+   * signatures last: before that, it parses nested algorithms in exponential time, caches their
+   * names, and normalizes names in quadratic time. The caller must still validate the chain with
+   * {@link #nodes}.
    *
-   * @throws CertificateException if no trusted authority has signed the first certificate
+   * @throws CertificateException if a certificate is neither signed so, nor an authority, nor an
+   *     issuer in this node's own chain
    */
-  X509Certificate[] authenticPart(X509Certificate[] presented) throws CertificateException {
-    List<X509Certificate> authorities = List.of(nodes.getAcceptedIssuers());
-    Set<X509Certificate> issuers = new HashSet<>(authorities);
-    SequencedSet<X509Certificate> authentic = new LinkedHashSet<>();
-    for (X509Certificate certificate : List.of(presented).reversed()) {
-      if (authorities.contains(certificate)
-          || (hasKnownAlgorithm(certificate)
-              && issuers.stream().anyMatch(issuer -> hasSigned(issuer, certificate)))) {
-        authentic.addFirst(certificate);
+  void requireSignedByAuthority(List<byte[]> presented) throws CertificateException {
+    if (presented.size() > MAX_CHAIN_LENGTH) {
+      throw new CertificateException("a chain may have " + MAX_CHAIN_LENGTH + " certificates");
+    }
+    List<X509Certificate> issuers = new ArrayList<>(List.of(nodes.getAcceptedIssuers()));
+    for (byte[] encoded : presented.reversed()) {
+      if (contains(issuers, encoded)) {
+        continue;
+      }
+      SignedCertificate signed = new SignedCertificate(encoded);
+      if (issuers.stream().anyMatch(issuer -> signed.isSignedBy(issuer.getPublicKey()))) {
+        X509Certificate certificate =
+            (X509Certificate)
+                CertificateFactory.getInstance("X.509")
+                    .generateCertificate(new ByteArrayInputStream(encoded));
         if (certificate.getBasicConstraints() >= 0) {
           issuers.add(certificate);
         }
+      } else if (!contains(chain.subList(1, chain.size()), encoded)) {
+        throw new CertificateException(
+            "no authority of this cluster has signed the certificate; in a chain, each certificate"
+                + " must precede its issuer");
       }
     }
-    if (authentic.isEmpty() || !authentic.getFirst().equals(presented[0])) {
-      throw new CertificateException(
-          "no authority of this cluster has signed the certificate; in a chain, each certificate"
-              + " must precede its issuer");
-    }
-    return authentic.toArray(X509Certificate[]::new);
   }
 
-  /** The parameters of other algorithms, such as RSASSA-PSS, name further algorithms. */
-  private boolean hasKnownAlgorithm(X509Certificate certificate) {
-    return COMMON_ALGORITHMS.matcher(certificate.getSigAlgName()).matches()
-        || Stream.concat(chain.stream(), Stream.of(nodes.getAcceptedIssuers()))
-            .anyMatch(
-                own ->
-                    own.getSigAlgOID().equals(certificate.getSigAlgOID())
-                        && Arrays.equals(own.getSigAlgParams(), certificate.getSigAlgParams()));
+  private static boolean contains(List<X509Certificate> known, byte[] certificate)
+      throws CertificateException {
+    return encoded(known).stream().anyMatch(one -> Arrays.equals(one, certificate));
   }
 
-  private static boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
-    try {
-      certificate.verify(issuer.getPublicKey());
-      return true;
-    } catch (GeneralSecurityException e) {
-      return false;
+  private static List<byte[]> encoded(List<X509Certificate> certificates)
+      throws CertificateException {
+    List<byte[]> all = new ArrayList<>();
+    for (X509Certificate certificate : certificates) {
+      all.add(certificate.getEncoded());
     }
+    return all;
   }
 
   private static boolean matches(PrivateKey key, X509Certificate certificate) {

@@ -26,7 +26,7 @@ import org.bouncycastle.math.ec.rfc7748.X25519;
 
 /**
  * A TLS 1.2 client (RFC 5246) that presents the server's own certificate without its private key.
- * No library sends such handshakes.
+ * {@link #isTrustedAt} plays a server without a key. No library sends such handshakes.
  */
 public enum Impostor {
   /** The control: presents no certificate, so the server must complete the handshake. */
@@ -81,15 +81,71 @@ public enum Impostor {
   public static boolean isTrustedAt(
       ServerSocket listening, List<X509Certificate> certificates, int recordBytes)
       throws IOException, GeneralSecurityException {
-    byte[] flight =
-        concatenate(
-            message(2, concatenate(hex("0303"), RANDOM, hex("00c02b000005ff01000100"))),
-            message(12, hex("03001d2009" + "00".repeat(31))));
+    byte[] flight = concatenate(serverHello(), message(12, hex("03001d2009" + "00".repeat(31))));
     for (X509Certificate certificate : certificates) {
-      flight =
-          concatenate(flight, message(CERTIFICATE, vector(3, vector(3, certificate.getEncoded()))));
+      flight = concatenate(flight, certificates(certificate.getEncoded()));
     }
-    flight = concatenate(flight, message(14, new byte[0]));
+    return firstReplyTo(listening, concatenate(flight, message(14, new byte[0])), recordBytes)
+        == HANDSHAKE;
+  }
+
+  /** Returns an algorithm identifier that the JDK parses in 2^60 steps: ecdsa-with-Specified. */
+  static byte[] nestedAlgorithm() {
+    byte[] algorithm = hex("300b0609608648016503040201");
+    for (int i = 0; i < 60; i++) {
+      algorithm = sequence(concatenate(hex("06072a8648ce3d0403"), algorithm));
+    }
+    return algorithm;
+  }
+
+  /** Returns a DER sequence. */
+  static byte[] sequence(byte[] content) {
+    int lengthBytes = content.length < 256 ? 1 : 2;
+    String header = content.length < 128 ? "30" : "308" + lengthBytes;
+    return concatenate(hex(header), vector(lengthBytes, content));
+  }
+
+  private static byte[] certificateBomb() {
+    return certificates(
+        sequence(concatenate(hex("3003020101"), nestedAlgorithm(), hex("03020000"))));
+  }
+
+  /** Sends a server a certificate with nested algorithms. Returns whether an alert follows. */
+  public static boolean serverRejectsABomb(int port) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout(20_000);
+      socket.getOutputStream().write(hello(1));
+      var in = new DataInputStream(socket.getInputStream());
+      readServerMessages(in, new ByteArrayOutputStream());
+      socket.getOutputStream().write(record(HANDSHAKE, certificateBomb()));
+      return in.read() == ALERT;
+    }
+  }
+
+  /** Prefers secp521r1 (25) to secp256r1 (23). Returns the curve that the server chooses. */
+  public static int curveOfKeyExchange(Socket socket) throws IOException {
+    String hello = HexFormat.of().formatHex(hello(1)).replace("001d0017", "00190017");
+    socket.getOutputStream().write(hex(hello));
+    var in = new DataInputStream(socket.getInputStream());
+    return readServerMessages(in, new ByteArrayOutputStream()).get(12)[2];
+  }
+
+  /** Sends such a certificate to the next client. Returns whether the client ends the handshake. */
+  public static boolean clientRejectsABomb(ServerSocket listening) throws IOException {
+    return firstReplyTo(listening, concatenate(serverHello(), certificateBomb()), 100) != HANDSHAKE;
+  }
+
+  private static byte[] serverHello() {
+    return message(2, concatenate(hex("0303"), RANDOM, hex("00c02b000005ff01000100")));
+  }
+
+  private static byte[] certificates(byte[] certificate) {
+    return message(CERTIFICATE, vector(3, vector(3, certificate)));
+  }
+
+  /** Answers the next client's hello. Returns the type of its next record; -1 if it disconnects. */
+  private static int firstReplyTo(ServerSocket listening, byte[] flight, int recordBytes)
+      throws IOException {
     listening.setSoTimeout(20_000);
     try (Socket socket = listening.accept()) {
       socket.setSoTimeout(20_000);
@@ -104,9 +160,9 @@ public enum Impostor {
                     HANDSHAKE,
                     Arrays.copyOfRange(flight, at, Math.min(flight.length, at + recordBytes))));
       }
-      return in.read() == HANDSHAKE;
+      return in.read();
     } catch (SocketException reset) {
-      return false;
+      return -1;
     }
   }
 

@@ -6,22 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.security.KeyPair;
-import java.security.KeyPairGenerator;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.Date;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -31,10 +22,6 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
-import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -127,33 +114,6 @@ class MutualTlsTest {
 
     assertThatThrownBy(() -> isNode(theirs.context(), ours)).isInstanceOf(IOException.class);
     assertThatThrownBy(() -> isNode(ours.context(), theirs)).isInstanceOf(IOException.class);
-  }
-
-  /** The JDK needs up to a second to compare long names. */
-  @Test
-  void rejectsAForeignCertificateBeforePathValidation() throws Exception {
-    KeyPair pair = KeyPairGenerator.getInstance("EC").generateKeyPair();
-    X500Name name = new X500Name("CN=long" + ",CN=long".repeat(200));
-    Date now = Date.from(Instant.EPOCH);
-    X509Certificate certificate =
-        new JcaX509CertificateConverter()
-            .getCertificate(
-                new JcaX509v3CertificateBuilder(
-                        name, BigInteger.ONE, now, now, name, pair.getPublic())
-                    .build(
-                        new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate())));
-    NodeIdentity ours = TestIdentities.identity("ours");
-    NodeIdentity theirs = new NodeIdentity(pair.getPrivate(), List.of(certificate), ours.nodes());
-    try (SSLServerSocket listening = listen(new MutualTls(() -> ours))) {
-      var server = CompletableFuture.runAsync(() -> handshake(listening));
-      SSLContext client = new MutualTls(() -> theirs).context();
-      try (Socket socket =
-          client.getSocketFactory().createSocket("localhost", listening.getLocalPort())) {
-        assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(IOException.class);
-      }
-      assertThatThrownBy(server::join)
-          .hasStackTraceContaining("no authority of this cluster has signed");
-    }
   }
 
   /**
@@ -266,18 +226,6 @@ class MutualTlsTest {
   private static String key(NodeIdentity identity) {
     return "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n"
         .formatted(java.util.Base64.getMimeEncoder().encodeToString(identity.key().getEncoded()));
-  }
-
-  /** Fails if a new JDK no longer empties its cache in this way. */
-  @Test
-  void theCacheOfParsedCertificatesCanBeEmptied() throws Exception {
-    byte[] encoded = TestIdentities.identity("ours").chain().getFirst().getEncoded();
-    CertificateFactory factory = CertificateFactory.getInstance("X.509");
-    var cached = factory.generateCertificate(new ByteArrayInputStream(encoded));
-
-    Certificates.clearCache();
-
-    assertThat(factory.generateCertificate(new ByteArrayInputStream(encoded))).isNotSameAs(cached);
   }
 
   /** The JDK's HTTPS server uses an engine as a node does, but does not filter records. */

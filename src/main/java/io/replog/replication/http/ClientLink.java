@@ -273,7 +273,7 @@ final class ClientLink extends HttpLink {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
       endWithReason(
-          cause.getCause() instanceof SSLException failure
+          (cause instanceof SSLException ? cause : cause.getCause()) instanceof SSLException failure
               ? "the two nodes do not accept each other's certificates: " + failure.getMessage()
               : "connection lost: " + cause.getMessage());
     }

@@ -1,0 +1,109 @@
+package io.replog.trust;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.bouncycastle.util.Arrays.concatenate;
+
+import io.replog.replication.http.PeerHttp;
+import java.math.BigInteger;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Date;
+import java.util.List;
+import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests which certificates of a peer reach the JDK's parser. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class NodeIdentityTest {
+  private final NodeIdentity ours = TestIdentities.identity("ours");
+  private final X509Certificate genuine = TestIdentities.identity("ours").chain().getFirst();
+
+  private static X509Certificate issue(
+      KeyPair subject, KeyPair issuer, String algorithm, boolean isAuthority) throws Exception {
+    X500Name name = new X500Name("CN=test");
+    Date date = Date.from(Instant.EPOCH);
+    return new JcaX509CertificateConverter()
+        .getCertificate(
+            new JcaX509v3CertificateBuilder(
+                    name, BigInteger.ONE, date, date, name, subject.getPublic())
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(isAuthority))
+                .build(new JcaContentSignerBuilder(algorithm).build(issuer.getPrivate())));
+  }
+
+  private static void assertRejected(NodeIdentity node, byte[]... chain) {
+    assertThatThrownBy(() -> node.requireSignedByAuthority(List.of(chain)))
+        .isInstanceOf(CertificateException.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"EC, SHA384withECDSA", "RSA, SHA256withRSA", "Ed25519, Ed25519"})
+  void onlyAuthoritiesMaySignInAChain(String keyType, String algorithm) throws Exception {
+    KeyPairGenerator keys = KeyPairGenerator.getInstance(keyType);
+    KeyPair root = keys.generateKeyPair();
+    KeyPair middle = keys.generateKeyPair();
+    X509Certificate leaf = issue(keys.generateKeyPair(), middle, algorithm, false);
+    byte[] intermediate = issue(middle, root, algorithm, true).getEncoded();
+    X509Certificate authority = issue(root, root, algorithm, true);
+    var node =
+        new NodeIdentity(ours.key(), List.of(leaf), Certificates.trusting(List.of(authority)));
+
+    assertThatCode(
+            () ->
+                node.requireSignedByAuthority(
+                    List.of(leaf.getEncoded(), intermediate, authority.getEncoded())))
+        .doesNotThrowAnyException();
+    assertRejected(node, leaf.getEncoded());
+    assertRejected(node, intermediate, leaf.getEncoded());
+    assertRejected(node, leaf.getEncoded(), issue(middle, root, algorithm, false).getEncoded());
+    assertRejected(node, leaf.getEncoded(), intermediate, genuine.getEncoded());
+  }
+
+  /** The signature does not cover the algorithm that stands between content and signature. */
+  @Test
+  void aGenuineSignatureDoesNotAdmitNestedAlgorithms() throws Exception {
+    byte[] signature = new DERBitString(genuine.getSignature()).getEncoded();
+    assertRejected(
+        ours,
+        Impostor.sequence(
+            concatenate(genuine.getTBSCertificate(), Impostor.nestedAlgorithm(), signature)));
+  }
+
+  @Test
+  void everyChangeOfACertificateIsRejected() throws Exception {
+    byte[] encoded = genuine.getEncoded();
+    ours.requireSignedByAuthority(List.of(encoded));
+    for (int at = 0; at < encoded.length; at++) {
+      byte[] changed = encoded.clone();
+      changed[at] ^= (byte) 0x81;
+      assertRejected(ours, changed);
+      assertRejected(ours, Arrays.copyOf(encoded, at));
+    }
+    assertRejected(ours, concatenate(encoded, new byte[1]));
+    assertRejected(ours, Collections.nCopies(11, encoded).toArray(byte[][]::new));
+  }
+
+  /** TLS 1.3 encrypts certificates, which would hide them from the check. */
+  @Test
+  void aNodeOffersOnlyTls12() {
+    try (var client = new PeerHttp(new MutualTls(() -> ours)).client(Duration.ofSeconds(1))) {
+      assertThat(client.sslParameters().getProtocols()).containsExactly(MutualTls.VERSION);
+    }
+  }
+}

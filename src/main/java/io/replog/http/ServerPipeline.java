@@ -16,14 +16,18 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslContext;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.append.DirectAppends;
+import io.replog.http.connection.Exchange;
 import io.replog.http.connection.HeaderCountLimit;
+import io.replog.http.connection.InputCompactor;
 import io.replog.http.connection.OutputLimit;
 import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.connection.TlsDetector;
@@ -114,11 +118,13 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       FairQueueHandler queue =
           new FairQueueHandler(tenant -> ofLoop.computeIfAbsent(tenant, _ -> new TimeSlice(loop)));
       ChannelPipeline pipeline = channel.pipeline();
-      if (tls != null) {
-        pipeline.addFirst(new TlsDetector(tls, access != null && access.tlsRequired()));
+      if (tls != null && access != null) {
+        pipeline.addFirst(new TlsDetector(tls, access.tls(), access.tlsRequired()));
       }
       String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
       pipeline.replace(codec, codec, httpCodec());
+      int maxLineBytes = Math.max(server.getMaxInitialLineLength(), server.getMaxHeaderSize());
+      pipeline.addBefore(codec, "replog-compactor", new InputCompactor(maxLineBytes));
       pipeline
           .addFirst(
               new OutputLimit(output.newShare(queue::tenant)),
@@ -164,6 +170,7 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
     private final FairQueueHandler queue;
     private Tenant tenant = Tenant.Unauthenticated.NEW;
     private long checkedNanos;
+    private int unanswered;
 
     /**
      * The last valid {@code Authorization}. A proxy sends several clients' tokens over one
@@ -182,7 +189,6 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
               || hasOtherCredentials(request)
               || System.nanoTime() - checkedNanos > TENANT_CHECK_INTERVAL_NANOS)) {
         checkedNanos = System.nanoTime();
-
         tenant = tenantOf(request, context.channel());
         queue.assign(tenant);
         connections.assign(context.channel(), tenant);
@@ -193,13 +199,18 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
         String client = request.headers().get(Tenant.HEADER);
         queue.assign(client == null ? tenant : new Tenant.Client(client));
       }
+      unanswered += message instanceof HttpRequest ? 1 : 0;
       context.fireChannelRead(message);
     }
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-
-      if (message instanceof LastHttpContent && tenant instanceof Tenant.Nodes) {
+      boolean endsResponse =
+          message instanceof LastHttpContent
+              && !(message instanceof HttpResponse response
+                  && response.status().codeClass() == HttpStatusClass.INFORMATIONAL);
+      unanswered -= endsResponse ? 1 : 0;
+      if (endsResponse && tenant instanceof Tenant.Nodes) {
         // the node reuses the connection for other clients
         var _ = context.write(message, promise.unvoid()).addListener(_ -> queue.assign(tenant));
       } else {
@@ -216,7 +227,7 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       // nodes without certificates differ from clients only by their replication stream
       boolean isNode =
           access == null
-              ? request.uri().equals("/replicate") && PipeliningHandler.isReplicationStream(request)
+              ? request.uri().equals("/replicate") && Exchange.isReplicationStream(request)
               : new ClientConnection(channel).isNode();
       if (isNode) {
         return new Tenant.Nodes();
@@ -226,11 +237,11 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       }
       String given = request.headers().get(HttpHeaderNames.AUTHORIZATION);
       Tokens.Holder holder = access.holder(given);
-      if (holder == null) {
+      if (holder == null && unanswered > 0) {
         // a pipelined request without a token must not free the earlier ones from their quotas
         holder = access.holder(credentials);
       } else {
-        credentials = given;
+        credentials = holder == null ? null : given;
       }
       return holder == null ? Tenant.Unauthenticated.ANONYMOUS : new Tenant.Client(holder.name());
     }

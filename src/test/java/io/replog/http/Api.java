@@ -5,10 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.micronaut.context.ApplicationContext;
+import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.inject.qualifiers.Qualifiers;
 import io.micronaut.jackson.core.tree.JsonNodeTreeCodec;
 import io.micronaut.runtime.server.EmbeddedServer;
 import io.micronaut.web.router.Router;
+import io.netty.channel.Channel;
 import io.replog.cli.cluster.TemporaryDirectory;
 import io.replog.config.HttpLimits;
 import io.replog.core.WriteConcern;
@@ -57,6 +59,7 @@ final class Api implements AutoCloseable {
   final FakeNode node;
   private final Path directory;
   private final EmbeddedServer server;
+  private volatile Channel newestConnection;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -99,7 +102,23 @@ final class Api implements AutoCloseable {
                 new PeerHttp(null))
             .banner(false)
             .start();
-    server = context.getBean(EmbeddedServer.class).start();
+    server = context.getBean(EmbeddedServer.class);
+    context
+        .getBean(NettyServerCustomizer.Registry.class)
+        .register(
+            new NettyServerCustomizer() {
+              @Override
+              public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
+                newestConnection = channel;
+                return this;
+              }
+            });
+    server.start();
+  }
+
+  /** Returns the server's end of the connection that it has accepted last. */
+  Channel newestConnection() {
+    return newestConnection;
   }
 
   static Api start() {

@@ -384,6 +384,22 @@ class PipeliningHandlerTest {
   }
 
   @Test
+  void requestsBehindTheLastResponseAreLimitedToo() {
+    ask(HttpMethod.GET, "1");
+    var last = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+    last.headers().set("Connection", "close");
+    channel.writeOutbound(last);
+    for (int i = 0; i < 63; i++) {
+      ask(HttpMethod.GET, "discarded");
+    }
+    assertThat(channel.isOpen()).isTrue();
+
+    channel.writeInbound(head(HttpMethod.GET, "excess"));
+
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
   void theTextsOfAHeldRequestCountAsMemory() {
     ask(HttpMethod.GET, "1");
     HttpRequest held = head(HttpMethod.GET, "u".repeat(4000));

@@ -109,7 +109,7 @@ class TlsRecordsTest {
     MutualTls slow =
         new MutualTls(() -> Thread.currentThread().equals(test) ? own : identity.join());
     EmbeddedChannel connection =
-        new EmbeddedChannel(new TlsDetector(TlsDetector.context(slow), true));
+        new EmbeddedChannel(new TlsDetector(TlsDetector.context(slow), tls, true));
     var _ =
         connection.closeFuture().addListener((ChannelFutureListener) _ -> identity.complete(own));
     connection.writeInbound(Unpooled.wrappedBuffer(hello()));
@@ -139,7 +139,7 @@ class TlsRecordsTest {
   @Test
   void aClientWithALongFirstMessageIsDisconnected() {
     EmbeddedChannel connection =
-        new EmbeddedChannel(new TlsDetector(TlsDetector.context(tls), true));
+        new EmbeddedChannel(new TlsDetector(TlsDetector.context(tls), tls, true));
     ByteBuf hello = Unpooled.buffer();
     hello.writeBytes(new byte[] {22, 3, 1, 32, 4, 1, 0, 32, 0, 3, 3}); // the beginning of 8 KiB
     connection.writeInbound(hello);
@@ -177,6 +177,13 @@ class TlsRecordsTest {
           .write(HexFormat.of().parseHex(first + "160303000100".repeat(further)));
 
       assertThat(in.readAllBytes()).as(name).isEmpty();
+    }
+  }
+
+  @Test
+  void aClientCannotChooseASlowCurve() throws IOException {
+    try (Socket socket = api.connect()) {
+      assertThat(Impostor.curveOfKeyExchange(socket)).isEqualTo(23);
     }
   }
 

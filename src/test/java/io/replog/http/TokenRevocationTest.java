@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what happens to open requests when their token is removed from the tokens file. */
 @Timeout(60)
@@ -135,14 +136,15 @@ class TokenRevocationTest {
     }
   }
 
-  @Test
-  void waitingAppendGetsItsResponse() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 70_000})
+  void waitingAppendGetsItsResponse(int length) throws Exception {
     api.node.answers = false;
     var waiting =
         api.later(
             api.request("/messages", "Authorization", "Bearer " + REVOKED)
                 .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString("{\"message\":\"m\"}"))
+                .POST(BodyPublishers.ofString("{\"message\":\"%s\"}".formatted("m".repeat(length))))
                 .build());
     await().until(() -> api.node.waiting() == 1);
 

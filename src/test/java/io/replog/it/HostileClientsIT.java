@@ -71,6 +71,12 @@ class HostileClientsIT {
     assertThat(client.isAccepted(node.port())).isEqualTo(client == Impostor.ANONYMOUS);
   }
 
+  @Test
+  void aCertificateCannotFreezeTheNode() throws Exception {
+    assertThat(Impostor.serverRejectsABomb(node.port())).isTrue();
+    assertThat(Impostor.ANONYMOUS.isAccepted(node.port())).isTrue();
+  }
+
   @AfterEach
   void closeSockets() throws IOException {
     for (Socket socket : held) {
@@ -150,21 +156,32 @@ class HostileClientsIT {
     }
   }
 
+  /** With short messages and long keys, the first chunk of a response could cover the whole log. */
   @Test
   void theNodeDoesNotReadTheLogForClientsThatHaveLeft() throws IOException {
-    for (int i = 0; i < 400; i++) {
-      append("m".repeat(100_000));
+    for (int i = 0; i < 200; i++) {
+      StringBuilder appends = new StringBuilder();
+      for (int k = 0; k < 50; k++) {
+        String key = "%s-%d-%d".formatted("\u20ac".repeat(190), i, k);
+        String body = "{\"message\":\"m\",\"j\":false,\"key\":\"%s\"}".formatted(key);
+        appends.append(text("POST /messages", TOKEN, "Content-Type: application/json", body));
+      }
+      readAll(connect(appends + text("GET /health", TOKEN, "Connection: close", "")));
     }
     long beforeComplete = bytesRead();
-    readWholeLog();
+    readAll(send("GET /messages", TOKEN, "Connection: close", ""));
     long complete = bytesRead() - beforeComplete;
-    assertThat(complete).isGreaterThan(30_000_000);
+    assertThat(complete).isGreaterThan(5_000_000);
 
     long beforeAbandoned = bytesRead();
-    for (int i = 0; i < 150; i++) {
-      send("GET /messages", TOKEN, "Accept: */*", "").close();
+    String representation = "Content-Type: text/plain\r\nPrefer: return=representation";
+    for (int i = 0; i < 75; i++) {
+      held.add(send("GET /messages", TOKEN, "Accept: */*", ""));
+      held.add(send("POST /messages", TOKEN, representation, "m"));
+      closeSockets();
     }
-    readWholeLog(); // the readers would serve the abandoned requests in turns with this one
+    // the readers would serve the abandoned requests in turns with this one
+    readAll(send("GET /messages", TOKEN, "Connection: close", ""));
 
     assertThat(bytesRead() - beforeAbandoned).as("a tenth of 150 reads").isLessThan(15 * complete);
   }
@@ -196,10 +213,9 @@ class HostileClientsIT {
     assertThat(victim).hasContent("unchanged");
   }
 
-  private static void readWholeLog() throws IOException {
-    try (Socket socket = send("GET /messages", TOKEN, "Connection: close", "")) {
-      assertThat(socket.getInputStream().transferTo(OutputStream.nullOutputStream()))
-          .isGreaterThan(40_000_000);
+  private static void readAll(Socket socket) throws IOException {
+    try (socket) {
+      socket.getInputStream().transferTo(OutputStream.nullOutputStream());
     }
   }
 
@@ -238,7 +254,7 @@ class HostileClientsIT {
         "Host: localhost",
         "Authorization: Bearer " + token,
         header,
-        "Content-Length: " + body.length(),
+        "Content-Length: " + body.getBytes(UTF_8).length,
         "",
         body);
   }

@@ -49,6 +49,7 @@ class StolenAddressIT {
     secret = files.resolve("secret");
     cluster =
         TestCluster.with(processes)
+            .registering()
             .setting(
                 "REPLOG_AUTH_TOKENS_FILE",
                 Files.writeString(files.resolve("tokens"), "anna operate " + TOKEN + "\n")
@@ -60,6 +61,10 @@ class StolenAddressIT {
             .make();
     cluster.nodes().forEach(TestNode::start);
     cluster.nodes().forEach(TestNode::awaitReady);
+    Wait.until(
+        "both secondaries have a seat",
+        SOON,
+        () -> send(cluster.master(), "GET", "/cluster", "").body().contains("\"available\":3"));
     Wait.until("an append has all copies", SOON, () -> append("payroll", 5_000) == 201);
   }
 
@@ -83,7 +88,7 @@ class StolenAddressIT {
   }
 
   /** Records the bytes that arrive at a port. Can forward each connection to another node. */
-  private static final class Listener implements AutoCloseable {
+  static final class Listener implements AutoCloseable {
     private final ServerSocket socket;
     private final int forwardTo;
     private final ByteArrayOutputStream received = new ByteArrayOutputStream();
@@ -205,16 +210,26 @@ class StolenAddressIT {
   }
 
   @Test
-  void anOperatorCannotRegisterItsOwnAddressAsANode() throws IOException {
+  void anOperatorCannotRegisterItsOwnAddressAsANode() throws Exception {
     int port = Ports.free();
     try (Listener listener = new Listener(port, 0)) {
       String body = "{\"id\":\"mine\",\"url\":\"http://127.0.0.1:%d\"}".formatted(port);
-      assertThat(send(cluster.master(), "POST", "/secondaries", body).statusCode()).isIn(201, 409);
+      assertThat(send(cluster.master(), "POST", "/secondaries", body).statusCode()).isEqualTo(201);
+      Wait.until("the master has sent to the listener", SOON, () -> !listener.received().isEmpty());
       assertThat(append("payroll again", 5_000)).isEqualTo(201);
+      Wait.until(
+          "the proxy fails to reach the listener",
+          SOON,
+          () -> send(cluster.master(), "GET", "/nodes/mine/messages", "").statusCode() == 502);
       assertThat(listener.received()).doesNotContain("payroll", "Bearer", "HTTP");
     }
-    HttpResponse<String> stream = send(cluster.secondary(0), "POST", "/replicate", "");
-    assertThat(stream.statusCode()).isIn(400, 403);
+    HttpRequest stream =
+        HttpRequest.newBuilder(cluster.secondary(0).url().resolve("/replicate"))
+            .header("Authorization", "Bearer " + TOKEN)
+            .header("Content-Type", "application/vnd.replog.stream;version=1")
+            .POST(BodyPublishers.ofString("forged"))
+            .build();
+    assertThat(client.send(stream, BodyHandlers.discarding()).statusCode()).isEqualTo(403);
   }
 
   @Test
@@ -228,5 +243,16 @@ class StolenAddressIT {
                   listening, TestIdentities.identity("old").chain().subList(0, 1), 4096))
           .isFalse();
     }
+  }
+
+  @Test
+  void aListenerCannotFreezeTheMasterWithACertificate() throws Exception {
+    TestNode stopped = cluster.secondary(0);
+    stopped.process().kill();
+    try (var listening = new ServerSocket(stopped.port(), 50, InetAddress.getLoopbackAddress())) {
+      assertThat(Impostor.clientRejectsABomb(listening)).isTrue();
+    }
+    stopped.start();
+    Wait.until("the real node is a copy again", SOON, () -> append("whole", 5_000) == 201);
   }
 }

@@ -75,6 +75,29 @@ class TrustIT {
     return URI.create("https://127.0.0.1:" + port);
   }
 
+  /** The master advertises the listener's address, so the standby forwards appends there. */
+  @Test
+  void aStandbyGivesNoTokenToAListenerAtTheMastersAddress() throws IOException {
+    int secondary = Ports.free();
+    int standbyPort = Ports.free();
+    int stolen = Ports.free();
+    String declared = "--secondaries=" + https(secondary);
+    node("secondary-0", secondary, certificates);
+    node("master-0", Ports.free(), certificates, declared, "--advertise=" + https(stolen));
+    node("master-1", standbyPort, certificates, declared);
+    try (var listener = new StolenAddressIT.Listener(stolen, 0)) {
+      Wait.until(
+          "the standby fails to forward an append",
+          Duration.ofSeconds(60),
+          () ->
+              append(https(standbyPort), WRITER, "payroll")
+                  .headers()
+                  .firstValue("Replog-Forwarded-By")
+                  .isPresent());
+      assertThat(listener.received()).isNotEmpty().doesNotContain("payroll", WRITER, "HTTP");
+    }
+  }
+
   @Test
   void nodesAndClientsAreAuthenticatedAndTheFilesMayChange() throws Exception {
     int masterPort = Ports.free();

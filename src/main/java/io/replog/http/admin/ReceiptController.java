@@ -68,11 +68,13 @@ final class ReceiptController {
                     () ->
                         CompletableFuture.supplyAsync(
                             () -> response(outcome, wanted, connection),
-                            connection.whileOpen(readers)))));
+                            outcome instanceof ReceiptResult.Given
+                                ? connection.whileOpen(readers)
+                                : Runnable::run))));
     return pending.response();
   }
 
-  /** Runs on a reader thread, because the entry's frame can have megabytes. */
+  /** Creates a receipt on a reader thread, because the entry's frame can have megabytes. */
   private HttpResponse<?> response(
       ReceiptResult outcome, long sequence, ClientConnection connection) {
     return switch (outcome) {

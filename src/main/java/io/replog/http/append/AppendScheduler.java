@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  */
 @Singleton
 final class AppendScheduler {
-  // The node's estimated time to hash, store and replicate
+  // Rough estimates, not measurements, of the node's time to hash, store and replicate
   private static final long NANOS_PER_MESSAGE = 2_000;
   private static final long NANOS_PER_BYTE = 4;
 
@@ -40,7 +40,7 @@ final class AppendScheduler {
   /** An append that takes this much memory waits for its tenant's turn. */
   private static final long MIN_LONG_BYTES = 64 << 10;
 
-  /** Shorter appends cost the master more than a secondary, so they build up no backlog. */
+  /** The quota of uncommitted bytes ignores shorter appends, which keeps its queue short. */
   private static final long MIN_COUNTED_BYTES = 4 << 10;
 
   /** The bytes of an append that the node has taken, and the lowest sequence that it can get. */
@@ -48,9 +48,9 @@ final class AppendScheduler {
 
   private final Node node;
   private final int maxWaiting;
-  private final long maxQueuedBytes = Runtime.getRuntime().maxMemory() / 8;
+  private final long maxUncommittedBytes = Runtime.getRuntime().maxMemory() / 8;
   private final Quota waiting;
-  private final Quota queuedBytes = new Quota(maxQueuedBytes);
+  private final Quota uncommittedBytes = new Quota(maxUncommittedBytes);
   private final Queue<Uncommitted> uncommitted = new ConcurrentLinkedQueue<>();
 
   AppendScheduler(Node node, HttpSettings settings) {
@@ -97,10 +97,10 @@ final class AppendScheduler {
       AppendRequest request, Consumer<AppendOutcome> onResult, Executor inTurn, Tenant tenant) {
     releaseCommitted();
     AtomicLong bytes = new AtomicLong(request.memoryBytes());
-    if (!queuedBytes.tryAcquire(tenant, bytes.get())) {
-      return reject(onResult, new Refusal.AppendQueueFull(maxQueuedBytes));
+    if (!uncommittedBytes.tryAcquire(tenant, bytes.get())) {
+      return reject(onResult, new Refusal.AppendQueueFull(maxUncommittedBytes));
     }
-    Runnable release = () -> queuedBytes.release(tenant, bytes.getAndSet(0));
+    Runnable release = () -> uncommittedBytes.release(tenant, bytes.getAndSet(0));
     return node.append(
         request,
         outcome -> {

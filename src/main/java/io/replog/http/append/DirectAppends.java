@@ -16,7 +16,6 @@ import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.connection.Exchange;
-import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.AppendHeaders;
@@ -84,8 +83,8 @@ public final class DirectAppends implements Exchange.Factory {
   @Override
   public @Nullable Exchange create(HttpRequest request, Channel channel, boolean frameworkIdle) {
     if (HttpMethod.POST.equals(request.method()) && node.role() == NodeRole.STANDBY) {
-      return Exchange
-          .LONG_RESPONSE; // each append that is forwarded uses a connection to the master
+      // each forwarded append uses a connection to the master
+      return Exchange.LONG_RESPONSE;
     }
     HttpHeaders headers = request.headers();
     String uri = request.uri();
@@ -99,7 +98,7 @@ public final class DirectAppends implements Exchange.Factory {
         || !HttpUtil.isKeepAlive(request)
         || headers.contains(HttpHeaderNames.EXPECT)
         || headers.contains(HttpHeaderNames.TRANSFER_ENCODING)) {
-      return forFramework(request);
+      return null;
     }
     long length = HttpUtil.getContentLength(request, 0L);
     Refusal.Overloaded refusal = node.overloaded();
@@ -114,18 +113,6 @@ public final class DirectAppends implements Exchange.Factory {
             && node.role() == NodeRole.MASTER
             && isAllowed(headers, channel)
         ? new Append(new ClientConnection(channel), headers, (int) length)
-        : forFramework(request);
-  }
-
-  /** A reader thread parses a long body, so a later append of the connection could overtake it. */
-  private static @Nullable Exchange forFramework(HttpRequest request) {
-    boolean mayBeLong =
-        request.decoderResult().isSuccess()
-            && (HttpUtil.isTransferEncodingChunked(request)
-                || HttpUtil.getContentLength(request, 0L)
-                    >= RequestBody.MIN_BYTES_FOR_READER_THREAD);
-    return mayBeLong && !PipeliningHandler.isReplicationStream(request)
-        ? Exchange.LONG_RESPONSE
         : null;
   }
 

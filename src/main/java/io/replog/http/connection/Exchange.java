@@ -11,9 +11,14 @@ import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpMessage;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.replog.http.problem.Problem;
+import io.replog.http.request.AppendHeaders;
+import io.replog.http.request.RequestBody;
 import io.replog.http.response.MemoryLimit.Share;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -37,6 +42,13 @@ public class Exchange {
    */
   public static final Exchange LONG_RESPONSE = new Exchange();
 
+  /**
+   * Stands for every other request whose body a reader thread may parse. Further requests of the
+   * connection wait for its short response, because they could overtake such an append.
+   */
+  static final Exchange LONG_REQUEST = new Exchange();
+
+  private static final String STREAM = "application/vnd.replog.stream";
   private static final int MS_PER_SECOND = 1000;
   private static volatile String date = "";
   private static volatile long dateSecond;
@@ -60,6 +72,25 @@ public class Exchange {
     @Nullable Exchange create(HttpRequest request, Channel channel, boolean frameworkIdle);
   }
 
+  /** Returns whether the body of a request or response has the media type of replication. */
+  public static boolean isReplicationStream(HttpMessage head) {
+    return head.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith(STREAM);
+  }
+
+  /** Returns the exchange that stands for a request that the framework answers. */
+  static Exchange ofFramework(HttpRequest request) {
+    if (!HttpMethod.POST.equals(request.method())
+        || request.headers().contains(AppendHeaders.PREFER)) {
+      return LONG_RESPONSE;
+    }
+    boolean mayBeLong =
+        request.decoderResult().isSuccess()
+            && (HttpUtil.isTransferEncodingChunked(request)
+                || HttpUtil.getContentLength(request, 0L)
+                    >= RequestBody.MIN_BYTES_FOR_READER_THREAD);
+    return mayBeLong && !isReplicationStream(request) ? LONG_REQUEST : FRAMEWORK;
+  }
+
   /** Returns a request that is rejected. Its connection closes after the response. */
   static Exchange rejected(Problem problem) {
     Exchange exchange = new Exchange();
@@ -68,7 +99,7 @@ public class Exchange {
   }
 
   final boolean isDirect() {
-    return !equals(FRAMEWORK) && !equals(LONG_RESPONSE);
+    return !equals(FRAMEWORK) && !equals(LONG_RESPONSE) && !equals(LONG_REQUEST);
   }
 
   /**
@@ -79,8 +110,7 @@ public class Exchange {
   /**
    * Begins to answer the request, whose body is complete.
    *
-   * @param loop the connection's event loop. It runs a new task after it has read all requests that
-   *     have arrived, so appends that are submitted through it form one batch
+   * @param loop the connection's event loop
    * @param onResponse sends the response; to be called after {@link #respond}
    */
   protected void answer(EventLoop loop, Runnable onResponse) {}

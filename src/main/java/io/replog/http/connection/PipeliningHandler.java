@@ -10,7 +10,6 @@ import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
@@ -21,10 +20,10 @@ import io.netty.util.ReferenceCountUtil;
 import io.replog.config.HttpLimits;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
-import io.replog.http.request.AppendHeaders;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit.Share;
 import io.replog.http.settings.AllowedHosts;
+import io.replog.http.tenant.ConnectionLimit;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
@@ -60,7 +59,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class PipeliningHandler extends ChannelDuplexHandler {
   private static final Logger LOG = LoggerFactory.getLogger(PipeliningHandler.class);
-  private static final String STREAM = "application/vnd.replog.stream";
   private static final Problem BODY_TIMEOUT =
       new Problem(Kind.TOO_SLOW, "the body did not arrive in time");
 
@@ -132,6 +130,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** True if everything that still arrives is discarded. */
   private boolean discardInput;
 
+  /** Limited too, because the codec remembers each request until its response. */
+  private int discardedRequests;
+
   /** True after the handler has answered a request in place of the framework. */
   private boolean discardOutput;
 
@@ -171,11 +172,6 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     this.turns = turns;
   }
 
-  /** Returns whether the body of a request or response has the media type of replication. */
-  public static boolean isReplicationStream(HttpMessage head) {
-    return head.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith(STREAM);
-  }
-
   /** Returns whether a response that may be long is not complete. Must run on the event loop. */
   public boolean isLongResponsePending() {
     return Exchange.LONG_RESPONSE.equals(unanswered.peekLast());
@@ -208,13 +204,14 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     if ((held.isEmpty() || discardInput) && accept(context, message)) {
       return;
     }
-    held.add(message);
+    long bytes = MessageSize.of(message);
+    held.add(InputCompactor.detach(message));
     long requests = held.stream().filter(HttpRequest.class::isInstance).count();
     if (requests + unanswered.size() > MAX_UNANSWERED
         || held.size() > MAX_HELD
         || (new ClientConnection(context.channel()).isAnonymous()
             && heldBytes() > MAX_ANONYMOUS_HELD_BYTES)
-        || !memory.tryReserve(MessageSize.of(message))) {
+        || !memory.tryReserve(bytes)) {
       discardInput = true;
       var _ = context.close();
     }
@@ -224,7 +221,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private boolean accept(ChannelHandlerContext context, Object message) {
     discardInput |= closing && message instanceof HttpRequest;
     if (!discardInput && message instanceof HttpRequest request) {
-      Exchange next = isLongResponsePending() ? null : exchange(context, request);
+      boolean waits =
+          isLongResponsePending() || Exchange.LONG_REQUEST.equals(unanswered.peekLast());
+      Exchange next = waits ? null : exchange(context, request);
       if (next == null
           || (!next.isDirect() && (hadTurn || (!unanswered.isEmpty() && !mayPipeline())))) {
         return false;
@@ -237,6 +236,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       respondOrClose(context, malformed);
     }
     if (discardInput) {
+      if (message instanceof HttpRequest && ++discardedRequests == MAX_UNANSWERED) {
+        ConnectionLimit.abort(context.channel());
+      }
       ReferenceCountUtil.release(message);
     } else {
       if (message instanceof LastHttpContent) {
@@ -267,10 +269,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     if (problem != null) {
       return Exchange.rejected(problem);
     }
-    boolean hasShortResponse =
-        HttpMethod.POST.equals(request.method())
-            && !request.headers().contains(AppendHeaders.PREFER);
-    return direct != null ? direct : hasShortResponse ? Exchange.FRAMEWORK : Exchange.LONG_RESPONSE;
+    return direct != null ? direct : Exchange.ofFramework(request);
   }
 
   private void begin(ChannelHandlerContext context, HttpRequest request, Exchange next) {
@@ -344,7 +343,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
         receiving = false;
       }
       closing |= !HttpUtil.isKeepAlive(response);
-      isStream = isReplicationStream(response);
+      isStream = Exchange.isReplicationStream(response);
     }
     var _ = context.write(message, promise);
     if (message instanceof LastHttpContent && !interim) {

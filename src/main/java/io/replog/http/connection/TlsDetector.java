@@ -3,6 +3,7 @@ package io.replog.http.connection;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -16,11 +17,13 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.problem.Problem;
-import io.replog.http.response.ClientConnection;
 import io.replog.http.tenant.RoundRobinExecutor;
 import io.replog.replication.http.StrictSslHandler;
 import io.replog.trust.MutualTls;
+import java.net.InetSocketAddress;
+import java.util.HexFormat;
 import java.util.concurrent.Executor;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +46,8 @@ public final class TlsDetector extends OptionalSslHandler {
 
   /**
    * Computes the keys and signatures of handshakes, so that a flood of connections does not delay
-   * the event loop. Each connection has at most one task here.
+   * the event loop. Serves the clients' addresses in turn, so that a flood from one address does
+   * not delay probes and nodes. Each connection has at most one task here.
    */
   private static final Executor HANDSHAKES =
       new RoundRobinExecutor(1, Thread.ofPlatform().name("tls-handshakes").daemon(true).factory());
@@ -55,6 +59,10 @@ public final class TlsDetector extends OptionalSslHandler {
   private static final HandshakeLimit UNFINISHED =
       new HandshakeLimit(Runtime.getRuntime().maxMemory() / 240);
 
+  /** One host usually owns all IPv6 addresses with the same first 64 bits (RFC 6177). */
+  private static final int MAX_NETWORK_BYTES = 8;
+
+  private final MutualTls certificates;
   private final boolean required;
 
   /**
@@ -63,8 +71,9 @@ public final class TlsDetector extends OptionalSslHandler {
    * @param context from {@link #context}
    * @param required whether clients must use TLS too
    */
-  public TlsDetector(SslContext context, boolean required) {
+  public TlsDetector(SslContext context, MutualTls certificates, boolean required) {
     super(context);
+    this.certificates = certificates;
     this.required = required;
   }
 
@@ -86,14 +95,26 @@ public final class TlsDetector extends OptionalSslHandler {
 
   @Override
   protected SslHandler newSslHandler(ChannelHandlerContext context, SslContext tls) {
-    Executor whileOpen = new ClientConnection(context.channel()).whileOpen(HANDSHAKES);
+    Channel channel = context.channel();
+    SSLEngine engine = tls.newEngine(context.alloc());
+    certificates.allowOnlyFastCurves(engine);
+    String network = networkOf(channel);
     SslHandler handler =
         new StrictSslHandler(
-            tls.newEngine(context.alloc()),
-            whileOpen,
-            bytes -> UNFINISHED.charge(context.channel(), bytes));
-    handler.handshakeFuture().addListener(_ -> UNFINISHED.release(context.channel()));
+            engine,
+            task ->
+                HANDSHAKES.execute(new RoundRobinExecutor.Task(network, channel::isActive, task)),
+            bytes -> UNFINISHED.charge(channel, bytes));
+    handler.handshakeFuture().addListener(_ -> UNFINISHED.release(channel));
     return handler;
+  }
+
+  private static String networkOf(Channel channel) {
+    if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
+      return ""; // the connection is closed already
+    }
+    byte[] address = remote.getAddress().getAddress();
+    return HexFormat.of().formatHex(address, 0, Math.min(address.length, MAX_NETWORK_BYTES));
   }
 
   @Override

@@ -48,7 +48,7 @@ public final class MemoryLimit {
    * Returns a new share. Its user must close it.
    *
    * @param owner returns the tenant whose {@link Quota} the share uses; asked whenever the share is
-   *     empty
+   *     empty or its tenant is unauthenticated
    */
   public Share newShare(Supplier<Tenant> owner) {
     return new Share(owner);
@@ -114,6 +114,11 @@ public final class MemoryLimit {
     private Tenant tenant() {
       if (usedByStream == 0) {
         charged = owner.get();
+      } else if (charged instanceof Tenant.Unauthenticated) {
+        // a token must not use the quota of anonymous clients in addition to its own
+        quota.release(charged, usedByStream);
+        charged = owner.get();
+        quota.add(charged, usedByStream);
       }
       return charged;
     }

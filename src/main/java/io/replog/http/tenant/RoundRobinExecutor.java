@@ -21,9 +21,10 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   /**
    * A task of a tenant. The pool charges any other task to the nodes.
    *
+   * @param party the {@link Tenant}; before the first request, the client's network address
    * @param isWanted false once the client has left; must not block or take a lock
    */
-  public record Task(Tenant tenant, BooleanSupplier isWanted, Runnable work) implements Runnable {
+  public record Task(Object party, BooleanSupplier isWanted, Runnable work) implements Runnable {
     @Override
     public void run() {
       if (isWanted.getAsBoolean()) {
@@ -33,7 +34,7 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   }
 
   /** The tenants that have tasks, in the order of their turns. */
-  private final SequencedMap<Tenant, Queue<Task>> queues = new LinkedHashMap<>();
+  private final SequencedMap<Object, Queue<Task>> queues = new LinkedHashMap<>();
 
   private long submitted;
 
@@ -45,7 +46,7 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   public synchronized void execute(Runnable task) {
     super.execute(() -> next().run()); // first, because a stopped pool rejects the task
     Task queued = task instanceof Task own ? own : new Task(new Tenant.Nodes(), () -> true, task);
-    queues.computeIfAbsent(queued.tenant(), _ -> new ArrayDeque<>()).add(queued);
+    queues.computeIfAbsent(queued.party(), _ -> new ArrayDeque<>()).add(queued);
     if (++submitted % TASKS_BETWEEN_PURGES == 0) {
       purge();
     }

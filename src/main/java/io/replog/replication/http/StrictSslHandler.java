@@ -1,10 +1,11 @@
 package io.replog.replication.http;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
-import io.replog.trust.Certificates;
 import io.replog.trust.MutualTls;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -49,14 +50,8 @@ public final class StrictSslHandler extends SslHandler {
    * @param onHandshakeRecord receives the bytes of each record of the unfinished handshake
    */
   public StrictSslHandler(SSLEngine engine, Executor handshakes, IntConsumer onHandshakeRecord) {
-    super(
-        engine,
-        task ->
-            handshakes.execute(
-                () -> {
-                  task.run();
-                  Certificates.clearCache();
-                }));
+    super(engine, handshakes);
+    setCumulator(StrictSslHandler::cumulate);
     this.isClient = engine.getUseClientMode();
     this.onHandshakeRecord = onHandshakeRecord;
   }
@@ -65,6 +60,26 @@ public final class StrictSslHandler extends SslHandler {
   public void handlerAdded(ChannelHandlerContext context) throws Exception {
     super.handlerAdded(context);
     context.pipeline().addAfter(context.name(), null, new DataCounter());
+  }
+
+  /** Moves an unfinished record out of a large buffer, which no memory limit counts. */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+    if (internalBuffer().isReadable() && internalBuffer().capacity() > MAX_WAITING_BYTES) {
+      channelRead(context, Unpooled.EMPTY_BUFFER);
+    }
+    super.channelReadComplete(context);
+  }
+
+  /** Appends input to the waiting bytes. Empty input moves them to a buffer of their own size. */
+  private static ByteBuf cumulate(ByteBufAllocator allocator, ByteBuf waiting, ByteBuf input) {
+    if (input.isReadable()) {
+      return MERGE_CUMULATOR.cumulate(allocator, waiting, input);
+    }
+    ByteBuf compact = waiting.copy();
+    waiting.release();
+    input.release();
+    return compact;
   }
 
   @Override

@@ -25,6 +25,7 @@ import io.netty.handler.ssl.SslContext;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.append.DirectAppends;
+import io.replog.http.connection.BodyCoalescer;
 import io.replog.http.connection.Exchange;
 import io.replog.http.connection.HeaderCountLimit;
 import io.replog.http.connection.InputCompactor;
@@ -140,6 +141,10 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
                   hosts,
                   directAppends.get(),
                   queue))
+          .addAfter(
+              "replog-pipelining",
+              "replog-coalescer",
+              new BodyCoalescer(() -> queue.tenant() instanceof Tenant.Nodes))
           .addAfter(codec, "replog-tenant", new TenantClassifier(queue));
       connections.admit(channel);
     }

@@ -400,6 +400,26 @@ class PipeliningHandlerTest {
   }
 
   @Test
+  void theFrameworkGetsNoRequestWhileItCannotWriteTheResponse() {
+    channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
+    channel.writeInbound(head(HttpMethod.POST, "1"));
+    assertThat(channel.inboundMessages()).isEmpty();
+
+    channel.unsafe().outboundBuffer().setUserDefinedWritability(1, true);
+    channel.runPendingTasks();
+    assertThat(channel.inboundMessages()).hasSize(1);
+  }
+
+  @Test
+  void aChunkedRequestWaitsForEarlierResponses() {
+    ask(HttpMethod.POST, "1");
+    HttpRequest chunked = head(HttpMethod.POST, "2");
+    chunked.headers().set("Transfer-Encoding", "chunked");
+    channel.writeInbound(chunked);
+    assertThat(channel.inboundMessages()).doesNotContain(chunked);
+  }
+
+  @Test
   void theTextsOfAHeldRequestCountAsMemory() {
     ask(HttpMethod.GET, "1");
     HttpRequest held = head(HttpMethod.GET, "u".repeat(4000));

@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.replog.http.connection.BodyCoalescer;
 import io.replog.http.connection.InputCompactor;
 import io.replog.replication.http.StrictSslHandler;
 import io.replog.trust.TestIdentities;
@@ -57,6 +62,20 @@ class WaitingInputTest {
 
     assertThat(channel.isOpen()).isTrue();
     assertThat(input.refCnt()).isZero();
+    channel.finishAndReleaseAll();
+  }
+
+  @Test
+  void theFrameworkGetsSingleBytesInFewPieces() {
+    var channel = new EmbeddedChannel(new BodyCoalescer(() -> false));
+    for (int i = 0; i < 10_000; i++) {
+      channel.writeInbound(new DefaultHttpContent(Unpooled.wrappedBuffer(new byte[1])));
+    }
+    channel.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
+
+    assertThat(channel.inboundMessages())
+        .map(piece -> ((HttpContent) piece).content().readableBytes())
+        .containsExactly(4096, 4096, 1808, 0);
     channel.finishAndReleaseAll();
   }
 

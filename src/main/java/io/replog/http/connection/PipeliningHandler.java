@@ -224,8 +224,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       boolean waits =
           isLongResponsePending() || Exchange.LONG_REQUEST.equals(unanswered.peekLast());
       Exchange next = waits ? null : exchange(context, request);
-      if (next == null
-          || (!next.isDirect() && (hadTurn || (!unanswered.isEmpty() && !mayPipeline())))) {
+      if (next == null || (!next.isDirect() && !frameworkMayBegin(context, next))) {
         return false;
       }
       hadTurn |= !next.isDirect();
@@ -251,11 +250,16 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Returns whether the framework may begin a request before it has answered the earlier ones of
-   * the connection. Thousands of appends may wait for their copies, so their memory is limited.
+   * The framework keeps a request and its unread body until it can write the response. So only
+   * short requests may begin before earlier ones are answered, within a memory limit.
    */
-  private boolean mayPipeline() {
-    return !newest.isDirect() && begun.tryReserve(FRAMEWORK_BYTES);
+  private boolean frameworkMayBegin(ChannelHandlerContext context, Exchange next) {
+    return !hadTurn
+        && context.channel().isWritable()
+        && (unanswered.isEmpty()
+            || (!newest.isDirect()
+                && !Exchange.LONG_REQUEST.equals(next)
+                && begun.tryReserve(FRAMEWORK_BYTES)));
   }
 
   private Exchange exchange(ChannelHandlerContext context, HttpRequest request) {

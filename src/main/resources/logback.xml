@@ -6,6 +6,8 @@
     </encoder>
   </appender>
   <logger name="io.netty" level="WARN"/>
+  <!-- Warns for each client that closes its connection without reading. Anybody could fill the log. -->
+  <logger name="io.netty.handler.ssl.SslHandler" level="ERROR"/>
   <!-- Warns if the machine has no hardware address. Netty then uses random connection ids. -->
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <logger name="io.micronaut" level="WARN"/>

@@ -212,21 +212,19 @@ final class NodeTrust {
   }
 
   private void warnAboutReadableFiles(Path data) {
-    if (isReadableByOthers(data)) {
-      LOG.warn(
-          "other users of this machine can read the log in {}, or even change it: make the user of"
-              + " this process its owner, and run chmod 700 {}",
-          data,
-          data);
-    }
-    for (Path file : secretFiles()) {
-      if (isReadableByOthers(file)) {
+    try {
+      if (FileAccess.isReadableByOthers(data)) {
         LOG.warn(
-            "other users of this machine can read the secrets in {}: make the user of this process"
-                + " its owner, and run chmod 600 {}",
-            file,
-            file);
+            "other users of this machine can read the log in {}, or even change it: make the user"
+                + " of this process its owner, and run chmod 700 {}",
+            data,
+            data);
       }
+      for (Path file : secretFiles()) {
+        warnAboutSecrets(file);
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot read the permissions of a file: {}", e.getMessage());
     }
   }
 
@@ -242,12 +240,21 @@ final class NodeTrust {
         .toList();
   }
 
-  private static boolean isReadableByOthers(Path file) {
-    try {
-      return FileAccess.isReadableByOthers(file);
-    } catch (IOException e) {
-      LOG.warn("cannot read the permissions of {}: {}", file, e.getMessage());
-      return false;
+  private static void warnAboutSecrets(Path file) throws IOException {
+    if (FileAccess.isReadableByOthers(file)) {
+      LOG.warn(
+          "other users of this machine can read the secrets in {}: make the user of this process"
+              + " its owner, and run chmod 600 {}",
+          file,
+          file);
+    }
+    Path replaceable = FileAccess.replaceableAt(file).orElse(null);
+    if (replaceable != null) {
+      LOG.warn(
+          "another user of this machine can replace the secrets in {}, because that user owns {}"
+              + " or may write to it",
+          file,
+          replaceable);
     }
   }
 }

@@ -2,7 +2,11 @@ package io.replog.trust;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * Tells which other users of this machine can access a file or directory. Root is not another user,
@@ -11,6 +15,10 @@ import java.nio.file.Path;
  */
 public final class FileAccess {
   private static final int OTHERS_READ = 04;
+  private static final int OTHERS_WRITE = 02;
+  private static final int GROUP_WRITE = 020;
+  private static final int GROUP_OR_OTHERS_ENTER = 011;
+  private static final int STICKY = 01000;
   private static final int ROOT = 0;
 
   private FileAccess() {}
@@ -25,9 +33,39 @@ public final class FileAccess {
    * Returns whether the file belongs to another user, who could have written it and can change it
    * at any time.
    */
-  public static boolean belongsToOther(Path file) throws IOException {
-    Object owner = Files.getAttribute(file, "unix:uid");
+  public static boolean belongsToOther(Path file, LinkOption... options) throws IOException {
+    Object owner = Files.getAttribute(file, "unix:uid", options);
     return !owner.equals(ROOT) && !owner.equals(userOfProcess());
+  }
+
+  /**
+   * Returns the first part of a file's path through which another user can replace the file, as
+   * OpenSSH's {@code StrictModes} does: a file, link or directory of that user, or one to which
+   * that user may write.
+   */
+  public static Optional<Path> replaceableAt(Path file) throws IOException {
+    for (Path path : List.of(file.toAbsolutePath(), file.toRealPath())) {
+      Path part = path.getRoot();
+      for (Path name : path) {
+        part = part.resolve(name);
+        int mode = (Integer) Files.getAttribute(part, "unix:mode");
+        if (belongsToOther(part, LinkOption.NOFOLLOW_LINKS) || isWritableByOthers(part, mode)) {
+          return Optional.of(part);
+        }
+        if ((mode & GROUP_OR_OTHERS_ENTER) == 0) {
+          break; // no other user reaches the rest of this path
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Many systems give each user a group with the user's name, and let this group write. */
+  private static boolean isWritableByOthers(Path file, int mode) throws IOException {
+    PosixFileAttributes found = Files.readAttributes(file, PosixFileAttributes.class);
+    boolean isOwnGroup = found.group().getName().equals(found.owner().getName());
+    return (mode & (isOwnGroup ? OTHERS_WRITE : OTHERS_WRITE | GROUP_WRITE)) != 0
+        && !(found.isDirectory() && (mode & STICKY) != 0);
   }
 
   private static Object userOfProcess() throws IOException {

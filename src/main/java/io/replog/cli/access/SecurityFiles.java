@@ -8,6 +8,7 @@ import io.replog.config.AccessProperty;
 import io.replog.config.Property;
 import io.replog.trust.Certificates;
 import io.replog.trust.ClusterAuthority;
+import io.replog.trust.FileAccess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -63,29 +64,28 @@ public record SecurityFiles(Path directory) {
   /**
    * Creates the missing files. Always writes the file of the certificate authority again.
    *
-   * @throws CommandFailedException if another user could have written the existing files
+   * @throws CommandFailedException if another user could have written the files, or can replace
+   *     them
    */
   public void createMissing() throws IOException {
     if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
-      Files.createDirectories(directory.toAbsolutePath().getParent());
+      Files.createDirectories(directory.toAbsolutePath().getParent(), OWNER_ALONE);
       Files.createDirectory(directory, OWNER_ALONE);
     }
     PosixFileAttributes found =
         Files.readAttributes(directory, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-    Path probe = Files.createTempFile(directory, "owner", "");
-    boolean own = Files.getOwner(probe).equals(found.owner());
-    Files.delete(probe);
-    PosixFileAttributes parent =
-        Files.readAttributes(directory.toAbsolutePath().getParent(), PosixFileAttributes.class);
-    boolean replaceable =
-        !parent.owner().equals(found.owner())
-            || parent.permissions().contains(PosixFilePermission.OTHERS_WRITE);
-    if (!found.isDirectory() || !own || !found.permissions().equals(ALONE) || replaceable) {
+    if (!found.isDirectory() || !found.permissions().equals(ALONE)) {
       throw new CommandFailedException(
           directory
-              + " must belong to this user and have mode 700, and its parent directory must belong"
-              + " to this user and not be writable by others: otherwise another user may have"
-              + " written its files. Delete it, or choose another directory with --data");
+              + " must be a directory with mode 700: otherwise another user may have written its"
+              + " files. Delete it, or choose another directory with --data");
+    }
+    Path replaceable = FileAccess.replaceableAt(directory).orElse(null);
+    if (replaceable != null) {
+      throw new CommandFailedException(
+          ("another user owns %s or may write to it, and so could replace the cluster's tokens."
+                  + " Run chmod go-w on it, or choose another directory with --data")
+              .formatted(replaceable));
     }
     writeIfMissing(secretFile(), random() + "\n");
     if (!Files.exists(tokenFile())) {

@@ -100,12 +100,12 @@ final class Supervisor {
     Runtime.getRuntime().addShutdownHook(new Thread(this::stopAndHalt, "stop"));
     checkHost();
     checkPorts();
+    if (security != null) {
+      security.createMissing(); // first, so that a new data directory is private
+    }
     Files.createDirectories(directory);
     if (keys != null) {
       keys.generateOrCheck(plans.stream().map(NodePlan::id).toList());
-    }
-    if (security != null) {
-      security.createMissing();
     }
     start();
     started = true;

@@ -2,6 +2,7 @@ package io.replog.cli.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +10,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SecurityFilesTest {
   @TempDir Path data;
@@ -35,6 +38,26 @@ class SecurityFilesTest {
 
     assertThat(Files.readString(files.tokensFile()))
         .isEqualTo("admin operate " + Files.readString(files.tokenFile()));
+  }
+
+  /** Another user could rename a directory on the way, and put other tokens in its place. */
+  @ParameterizedTest
+  @CsvSource({"755, 777, false", "755, 775, false", "755, 1777, true", "700, 777, true"})
+  void rejectsADirectoryThatOthersCanReplace(String outer, String inner, boolean isAccepted)
+      throws IOException {
+    assumeTrue(Files.getAttribute(data, "unix:uid").equals(0), "only root can choose any group");
+    Path shared = Files.createDirectory(data.resolve("shared"));
+    Files.setAttribute(shared, "unix:gid", 65_534);
+    Files.setAttribute(shared, "unix:mode", Integer.parseInt(inner, 8));
+    Files.setAttribute(data, "unix:mode", Integer.parseInt(outer, 8));
+    SecurityFiles files = new SecurityFiles(shared.resolve("data/security"));
+
+    if (isAccepted) {
+      files.createMissing();
+    } else {
+      assertThatThrownBy(files::createMissing).hasMessageContaining(shared + " or may write");
+    }
+    assertThat(files.exist()).isEqualTo(isAccepted);
   }
 
   /** Another user could have written an access token into such a directory. */

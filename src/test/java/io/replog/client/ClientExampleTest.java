@@ -25,6 +25,7 @@ class ClientExampleTest {
   private static final Path PACKAGE = Path.of("src/main/java/io/replog/client/package-info.java");
   private static final Pattern EXAMPLE = Pattern.compile("(?s)<pre>\\{@code\n(.*?)\n \\* }</pre>");
 
+  private static final Pattern INCLUDE = Pattern.compile("<include>(.*?)/\\*\\*</include>");
   private static final Pattern DEPENDENCY =
       Pattern.compile(
           "<artifactId>(.*?)</artifactId>\\s*<version>(.*?)</version>\\s*</dependency>");
@@ -57,8 +58,12 @@ class ClientExampleTest {
         new ArrayList<>(
             List.of("-proc:none", "--release", "21", "-d", "" + directory, "-cp", classPath));
     arguments.add("" + Files.writeString(directory.resolve("Example.java"), example()));
-    try (Stream<Path> sources = Files.list(PACKAGE.getParent())) {
-      sources.map(Path::toString).forEach(arguments::add);
+    String pom = Files.readString(Path.of("client/pom.xml"));
+    for (String included :
+        INCLUDE.matcher(pom).results().map(one -> one.group(1)).distinct().toList()) {
+      try (Stream<Path> sources = Files.list(Path.of("src/main/java", included))) {
+        sources.map(Path::toString).forEach(arguments::add);
+      }
     }
     int failed =
         ToolProvider.getSystemJavaCompiler()

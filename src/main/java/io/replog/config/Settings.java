@@ -43,7 +43,7 @@ public final class Settings {
   /** Excludes the variables that Kubernetes sets for a Service such as {@code replog-tls}. */
   private static final Pattern SECURITY_SETTING =
       Pattern.compile(
-          "(?i)^replog.(auth|tls|ssl|tokens|secur|(cluster.)?secret)(?!.*_(SERVICE_|PORT))");
+          "(?i)^replog.(auth|tls|ssl|tokens|secur|(cluster.)?secret|.*(tokens?|secret).file)(?!.*_(SERVICE_|PORT))");
 
   private static final int MAX_QUOTED_LENGTH = 80;
 
@@ -220,6 +220,16 @@ public final class Settings {
       throw new InvalidSettingException(
           "unknown security setting %s; the node would run without this protection. docs/configuration.md lists the settings"
               .formatted(String.join(", ", misspelled)));
+    }
+    for (var file :
+        List.of(
+            AccessProperty.TOKENS_FILE,
+            AccessProperty.SECRET_FILE,
+            AccessProperty.CERTIFICATE_FILE)) {
+      String variable = file.variables().getFirst();
+      if (environment.containsKey(variable) && !isSet(file)) {
+        throw new InvalidSettingException(variable + " is empty; name a file, or unset it");
+      }
     }
     Path tokens = find(AccessProperty.TOKENS_FILE).orElse(null);
     NodeSettings.Certificate certificate = certificate();

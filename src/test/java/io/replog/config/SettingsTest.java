@@ -352,6 +352,15 @@ class SettingsTest {
         .contains("this node requires no token");
   }
 
+  /** An unset shell variable or a typing error must not open a node. */
+  @Test
+  void anEmptyOrMistypedSecurityVariableStopsTheStart() {
+    assertThatThrownBy(() -> master(Map.of("REPLOG_AUTH_TOKENS_FILE", "")))
+        .hasMessageStartingWith("REPLOG_AUTH_TOKENS_FILE is empty");
+    assertThatThrownBy(() -> master(Map.of("REPLOG_ATUH_TOKENS_FILE", "tokens")))
+        .hasMessageStartingWith("unknown security setting REPLOG_ATUH_TOKENS_FILE");
+  }
+
   @Test
   void requiredTlsNeedsACertificate() {
     assertThatThrownBy(() -> master(Map.of("REPLOG_TLS_REQUIRED", "true")))

@@ -203,7 +203,7 @@ final class NodeServer {
                   stop(context, node, syncThread, transport, endpoint, loops);
                 },
                 "orderly-stop"));
-    watchSupervisor();
+    SupervisorWatch.start(settings.supervisedBy());
     trust.watch(
         () -> {
           context.findBean(TokenRevocation.class).ifPresent(TokenRevocation::closeRevoked);
@@ -404,20 +404,6 @@ final class NodeServer {
                 () -> requireNonNull(created).id(),
                 settings.advertise(),
                 () -> created instanceof SecondaryNode secondary && secondary.wantsRegistration()));
-  }
-
-  /**
-   * Stops this node when its supervisor process ends, since the supervisor can no longer stop it.
-   */
-  private void watchSupervisor() {
-    Long supervisor = settings.supervisedBy();
-    if (supervisor != null) {
-      Optional<ProcessHandle> handle = ProcessHandle.of(supervisor);
-      if (handle.isEmpty()) {
-        System.exit(0);
-      }
-      var _ = handle.orElseThrow().onExit().thenRun(() -> System.exit(0));
-    }
   }
 
   private void stop(

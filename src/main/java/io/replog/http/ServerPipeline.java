@@ -25,6 +25,7 @@ import io.netty.handler.ssl.SslContext;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.append.DirectAppends;
+import io.replog.http.connection.AcceptThrottle;
 import io.replog.http.connection.BodyCoalescer;
 import io.replog.http.connection.Exchange;
 import io.replog.http.connection.HeaderCountLimit;
@@ -106,6 +107,9 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel of, ChannelRole role) {
+      if (role == ChannelRole.LISTENER) {
+        of.pipeline().addFirst(new AcceptThrottle());
+      }
       return new Customizer(of);
     }
 

@@ -3,8 +3,10 @@ package io.replog.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
+import io.replog.http.connection.AcceptThrottle;
 import io.replog.trust.MutualTls;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
@@ -16,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.NullSource;
@@ -44,6 +47,23 @@ class ConnectionLimitTest {
     for (Socket socket : sockets) {
       socket.close();
     }
+  }
+
+  @Test
+  void aBusyNodeLeavesNewConnectionsInTheBacklog() throws IOException {
+    assertThat(isServed(connect(), WEB)).isTrue();
+    assertThat(api.newestConnection().parent().pipeline().get(AcceptThrottle.class)).isNotNull();
+
+    EmbeddedChannel listener = new EmbeddedChannel(new AcceptThrottle());
+    EmbeddedChannel accepted = new EmbeddedChannel();
+    for (int i = 0; i < 20; i++) {
+      assertThat(listener.config().isAutoRead()).isEqualTo(i < 16);
+      listener.pipeline().fireChannelRead(accepted);
+    }
+
+    accepted.runPendingTasks();
+    listener.runPendingTasks();
+    assertThat(listener.config().isAutoRead()).isTrue();
   }
 
   /**

@@ -2,6 +2,7 @@ package io.replog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -84,13 +85,15 @@ class HostileEnvironmentIT {
 
   @Test
   void aNodeWithoutFileDescriptorsRefusesAppendsUntilItHasSome() throws Exception {
-    TestNode master = master("exec");
+    TestNode master = master("REPLOG_SUPERVISED_BY=" + ProcessHandle.current().pid() + " exec");
     master.start();
     master.awaitReady();
     append(master, "before");
 
     limitFiles(master, firstFreeDescriptor(master));
     assertRefusesAppends(master);
+    // the node cannot read its supervisor's status now, and must not take it for dead
+    await().during(Duration.ofSeconds(2)).until(master.process()::isAlive);
 
     limitFiles(master, 1024);
     awaitAcceptsAppends(master);

@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -44,18 +43,24 @@ public final class FileAccess {
    * that user may write.
    */
   public static Optional<Path> replaceableAt(Path file) throws IOException {
-    for (Path path : List.of(file.toAbsolutePath(), file.toRealPath())) {
-      Path part = path.getRoot();
-      for (Path name : path) {
-        part = part.resolve(name);
-        int mode = (Integer) Files.getAttribute(part, "unix:mode");
-        if (belongsToOther(part, LinkOption.NOFOLLOW_LINKS) || isWritableByOthers(part, mode)) {
-          return Optional.of(part);
-        }
-        if ((mode & GROUP_OR_OTHERS_ENTER) == 0) {
-          break; // no other user reaches the rest of this path
-        }
+    Path part = file.toRealPath().getRoot(); // fails for a cycle of links
+    boolean isReachable = true;
+    for (Path name : file.toAbsolutePath()) {
+      part = part.resolve(name);
+      int mode = (Integer) Files.getAttribute(part, "unix:mode");
+      boolean isLink = Files.isSymbolicLink(part);
+      if (belongsToOther(part, LinkOption.NOFOLLOW_LINKS)
+          || (isReachable && !isLink && isWritableByOthers(part, mode))) {
+        return Optional.of(part);
       }
+      Optional<Path> ofTarget =
+          isLink
+              ? replaceableAt(part.resolveSibling(Files.readSymbolicLink(part)))
+              : Optional.empty();
+      if (ofTarget.isPresent()) {
+        return ofTarget;
+      }
+      isReachable = (isReachable || isLink) && (mode & GROUP_OR_OTHERS_ENTER) != 0;
     }
     return Optional.empty();
   }

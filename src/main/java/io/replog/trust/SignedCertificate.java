@@ -1,15 +1,16 @@
 package io.replog.trust;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
 import java.security.PublicKey;
+import java.security.Signature;
 import java.security.cert.CertificateException;
+import java.security.spec.PSSParameterSpec;
 import java.util.Arrays;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
-import org.bouncycastle.operator.ContentVerifier;
-import org.bouncycastle.operator.OperatorCreationException;
-import org.bouncycastle.operator.jcajce.JcaContentVerifierProviderBuilder;
 
 /**
  * The three parts of an encoded certificate (RFC 5280, 4.1). {@link NodeIdentity} checks the
@@ -46,17 +47,24 @@ final class SignedCertificate {
   /** Returns whether the owner of the key has signed the content. */
   boolean isSignedBy(PublicKey issuer) {
     try {
-      ContentVerifier verifier =
-          new JcaContentVerifierProviderBuilder()
-              .build(issuer)
-              .get(AlgorithmIdentifier.getInstance(algorithm));
-      try (OutputStream out = verifier.getOutputStream()) {
-        out.write(content);
-      }
+      Signature verifier = verifier(AlgorithmIdentifier.getInstance(algorithm));
+      verifier.initVerify(issuer);
+      verifier.update(content);
       return verifier.verify(signature);
-    } catch (OperatorCreationException | IOException | RuntimeException invalid) {
-      return false; // Bouncy Castle reports malformed parts with several unchecked exceptions
+    } catch (GeneralSecurityException | IOException | RuntimeException invalid) {
+      return false; // Bouncy Castle reports a malformed identifier with unchecked exceptions
     }
+  }
+
+  private static Signature verifier(AlgorithmIdentifier identifier)
+      throws GeneralSecurityException, IOException {
+    Signature verifier = Signature.getInstance(identifier.getAlgorithm().getId());
+    if (identifier.getAlgorithm().equals(PKCSObjectIdentifiers.id_RSASSA_PSS)) {
+      AlgorithmParameters parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
+      parameters.init(identifier.getParameters().toASN1Primitive().getEncoded());
+      verifier.setParameter(parameters.getParameterSpec(PSSParameterSpec.class));
+    }
+    return verifier;
   }
 
   /** Reads a sequence with its header. */

@@ -413,7 +413,7 @@ class PipeliningHandlerTest {
   @Test
   void aChunkedRequestWaitsForEarlierResponses() {
     ask(HttpMethod.POST, "1");
-    HttpRequest chunked = head(HttpMethod.POST, "2");
+    HttpRequest chunked = head(HttpMethod.PUT, "2");
     chunked.headers().set("Transfer-Encoding", "chunked");
     channel.writeInbound(chunked);
     assertThat(channel.inboundMessages()).doesNotContain(chunked);

@@ -52,6 +52,19 @@ class WaitingInputTest {
   }
 
   @Test
+  void anUnfinishedLineBehindALongBodyFreesItsBuffer() {
+    var channel = new EmbeddedChannel(new InputCompactor(8192), new HttpServerCodec());
+    ByteBuf input =
+        largeBuffer("GET / HTTP/1.1\r\nContent-Length: 9000\r\n\r\n" + "a".repeat(9001));
+
+    channel.writeInbound(input);
+    channel.releaseInbound();
+
+    assertThat(input.refCnt()).isZero();
+    channel.finishAndReleaseAll();
+  }
+
+  @Test
   void anUnfinishedTlsRecordFreesItsBuffer() {
     SSLEngine engine = TestIdentities.tls("ours").context().createSSLEngine();
     engine.setUseClientMode(false);

@@ -23,6 +23,7 @@ import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,6 +38,10 @@ class NodeIdentityTest {
 
   private static X509Certificate issue(
       KeyPair subject, KeyPair issuer, String algorithm, boolean isAuthority) throws Exception {
+    var signer = new JcaContentSignerBuilder(algorithm);
+    if (algorithm.endsWith("MGF1")) {
+      signer.setProvider(new BouncyCastleProvider()); // the JDK has another name for RSASSA-PSS
+    }
     X500Name name = new X500Name("CN=test");
     Date date = Date.from(Instant.EPOCH);
     return new JcaX509CertificateConverter()
@@ -44,7 +49,7 @@ class NodeIdentityTest {
             new JcaX509v3CertificateBuilder(
                     name, BigInteger.ONE, date, date, name, subject.getPublic())
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(isAuthority))
-                .build(new JcaContentSignerBuilder(algorithm).build(issuer.getPrivate())));
+                .build(signer.build(issuer.getPrivate())));
   }
 
   private static void assertRejected(NodeIdentity node, byte[]... chain) {
@@ -53,7 +58,12 @@ class NodeIdentityTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"EC, SHA384withECDSA", "RSA, SHA256withRSA", "Ed25519, Ed25519"})
+  @CsvSource({
+    "EC, SHA384withECDSA",
+    "RSA, SHA256withRSA",
+    "RSA, SHA512withRSAandMGF1",
+    "Ed25519, Ed25519"
+  })
   void onlyAuthoritiesMaySignInAChain(String keyType, String algorithm) throws Exception {
     KeyPairGenerator keys = KeyPairGenerator.getInstance(keyType);
     KeyPair root = keys.generateKeyPair();

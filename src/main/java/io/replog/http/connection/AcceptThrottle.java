@@ -3,6 +3,7 @@ package io.replog.http.connection;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoop;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -25,12 +26,13 @@ public final class AcceptThrottle extends ChannelInboundHandlerAdapter {
     if (++waiting == MAX_WAITING) {
       context.channel().config().setAutoRead(false);
     }
-    // a timer runs after the loop has served its other connections
-    var _ =
-        ((Channel) accepted)
-            .eventLoop()
-            .schedule(
-                () -> context.executor().execute(() -> onSetUp(context)), 0, TimeUnit.NANOSECONDS);
+    // A timer that the loop sets itself runs after the loop has served its other connections.
+    EventLoop loop = ((Channel) accepted).eventLoop();
+    Runnable report = () -> context.executor().execute(() -> onSetUp(context));
+    loop.execute(
+        () -> {
+          var _ = loop.schedule(report, 0, TimeUnit.NANOSECONDS);
+        });
   }
 
   private void onSetUp(ChannelHandlerContext context) {

@@ -83,12 +83,14 @@ public class Exchange {
         || request.headers().contains(AppendHeaders.PREFER)) {
       return LONG_RESPONSE;
     }
-    boolean mayBeLong =
-        request.decoderResult().isSuccess()
-            && (HttpUtil.isTransferEncodingChunked(request)
-                || HttpUtil.getContentLength(request, 0L)
-                    >= RequestBody.MIN_BYTES_FOR_READER_THREAD);
-    return mayBeLong && !isReplicationStream(request) ? LONG_REQUEST : FRAMEWORK;
+    return mayHaveLongBody(request) && !isReplicationStream(request) ? LONG_REQUEST : FRAMEWORK;
+  }
+
+  /** Returns whether a request's body is chunked, or long enough for a reader thread. */
+  static boolean mayHaveLongBody(HttpRequest request) {
+    return request.decoderResult().isSuccess()
+        && (HttpUtil.isTransferEncodingChunked(request)
+            || HttpUtil.getContentLength(request, 0L) >= RequestBody.MIN_BYTES_FOR_READER_THREAD);
   }
 
   /** Returns a request that is rejected. Its connection closes after the response. */

@@ -10,7 +10,7 @@ import io.netty.handler.codec.http.HttpContent;
  * otherwise keep the whole buffer of a read, up to 256 KiB a connection that no limit counts.
  *
  * <p>{@code ServerPipeline} adds the handler in front of the HTTP codec. The codec consumes all
- * input up to the last line feed, and keeps only an unfinished line.
+ * input except for an unfinished line, which follows a line feed or a body.
  */
 public final class InputCompactor extends ChannelInboundHandlerAdapter {
   /** Smaller buffers hold an ordinary request, and pass unchanged. */
@@ -19,7 +19,7 @@ public final class InputCompactor extends ChannelInboundHandlerAdapter {
   private final int maxLineBytes;
 
   /**
-   * @param maxLineBytes the codec rejects a longer line, so a longer rest belongs to a body
+   * @param maxLineBytes the codec rejects a longer line
    */
   public InputCompactor(int maxLineBytes) {
     this.maxLineBytes = maxLineBytes;
@@ -60,6 +60,6 @@ public final class InputCompactor extends ChannelInboundHandlerAdapter {
     // a carriage return may follow the longest line
     int earliest = Math.max(input.readerIndex(), end - maxLineBytes - 2);
     int rest = end - Math.max(input.indexOf(end, earliest, (byte) '\n') + 1, input.readerIndex());
-    return rest <= maxLineBytes + 1 ? rest : 0;
+    return Math.min(rest, maxLineBytes + 1);
   }
 }

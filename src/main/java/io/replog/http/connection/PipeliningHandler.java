@@ -224,7 +224,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       boolean waits =
           isLongResponsePending() || Exchange.LONG_REQUEST.equals(unanswered.peekLast());
       Exchange next = waits ? null : exchange(context, request);
-      if (next == null || (!next.isDirect() && !frameworkMayBegin(context, next))) {
+      if (next == null || (!next.isDirect() && !frameworkMayBegin(context, request))) {
         return false;
       }
       hadTurn |= !next.isDirect();
@@ -253,12 +253,12 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
    * The framework keeps a request and its unread body until it can write the response. So only
    * short requests may begin before earlier ones are answered, within a memory limit.
    */
-  private boolean frameworkMayBegin(ChannelHandlerContext context, Exchange next) {
+  private boolean frameworkMayBegin(ChannelHandlerContext context, HttpRequest request) {
     return !hadTurn
         && context.channel().isWritable()
         && (unanswered.isEmpty()
             || (!newest.isDirect()
-                && !Exchange.LONG_REQUEST.equals(next)
+                && !Exchange.mayHaveLongBody(request)
                 && begun.tryReserve(FRAMEWORK_BYTES)));
   }
 

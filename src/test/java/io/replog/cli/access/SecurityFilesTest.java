@@ -60,6 +60,18 @@ class SecurityFilesTest {
     assertThat(files.exist()).isEqualTo(isAccepted);
   }
 
+  @Test
+  void rejectsALinkThatLeadsThroughADirectoryOfAnotherUser() throws IOException {
+    assumeTrue(Files.getAttribute(data, "unix:uid").equals(0), "only root can change an owner");
+    Path foreign = Files.createDirectory(data.resolve("foreign"));
+    Files.setAttribute(foreign, "unix:uid", 65_534);
+    Path hop = Files.createSymbolicLink(foreign.resolve("hop"), data);
+    Path link = Files.createSymbolicLink(data.resolve("link"), hop);
+
+    assertThatThrownBy(new SecurityFiles(link.resolve("security"))::createMissing)
+        .hasMessageContaining("another user owns " + foreign);
+  }
+
   /** Another user could have written an access token into such a directory. */
   @Test
   void rejectsDirectoryWritableByOthers() throws IOException {

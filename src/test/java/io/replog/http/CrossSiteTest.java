@@ -330,6 +330,23 @@ class CrossSiteTest {
   }
 
   @Test
+  void anotherSiteCannotTimeResponsesWithAWebSocket() throws IOException {
+    assertThat(
+            send(
+                "GET /messages",
+                "Host: localhost",
+                "Origin: http://evil.test",
+                "Upgrade: websocket"))
+        .startsWith("HTTP/1.1 403 ");
+  }
+
+  /** The checks of a request and its route must agree on the method. */
+  @Test
+  void aMethodInLowerCaseIsRejected() throws IOException {
+    assertThat(send("get /messages", "Host: localhost")).startsWith("HTTP/1.1 400 ");
+  }
+
+  @Test
   void aPageOfAnotherLocalPortCannotTimeResponses() throws IOException {
     assertThat(
             send(

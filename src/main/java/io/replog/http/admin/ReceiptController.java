@@ -66,11 +66,9 @@ final class ReceiptController {
             outcome ->
                 pending.answerAsync(
                     () ->
-                        CompletableFuture.supplyAsync(
-                            () -> response(outcome, wanted, connection),
-                            outcome instanceof ReceiptResult.Given
-                                ? connection.whileOpen(readers)
-                                : Runnable::run))));
+                        connection.supply(
+                            outcome instanceof ReceiptResult.Given ? readers : Runnable::run,
+                            () -> response(outcome, wanted, connection)))));
     return pending.response();
   }
 

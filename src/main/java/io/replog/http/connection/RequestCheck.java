@@ -14,6 +14,7 @@ import io.replog.http.settings.AllowedHosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,8 @@ final class RequestCheck {
       Problem.invalid("Transfer-Encoding must be chunked, once, without Content-Length");
   private static final Problem WEBSOCKET_DRAFT =
       Problem.invalid("Sec-WebSocket-Key1 is not allowed: this server has no WebSockets");
+  private static final Problem BAD_METHOD =
+      Problem.invalid("a method must be in upper case, such as GET (RFC 9110, 9.1)");
   private static final Problem BAD_HOST =
       Problem.invalid("an HTTP/1.1 request must have exactly one Host header (RFC 9112, 3.2)");
   private static final Problem BAD_BODY =
@@ -59,6 +62,10 @@ final class RequestCheck {
           && request.protocolVersion().equals(HttpVersion.HTTP_1_1)
           && headers.getAll(HttpHeaderNames.HOST).size() != 1) {
         return BAD_HOST;
+      }
+      String method = request.method().name();
+      if (!method.equals(method.toUpperCase(Locale.ROOT))) {
+        return BAD_METHOD; // the framework would take "get" for GET, and Netty would not
       }
       if (headers.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY1)) {
         return WEBSOCKET_DRAFT; // Netty reads a body of 8 bytes, which a proxy does not expect
@@ -101,7 +108,8 @@ final class RequestCheck {
       // a page that embeds or fetches a response learns its success or its duration
       boolean isLink = DOCUMENT.equals(headers.get(FETCH_DESTINATION, DOCUMENT));
       boolean isOtherOrigin = isCrossSite || SAME_SITE.equalsIgnoreCase(headers.get(FETCH_SITE));
-      return isOtherOrigin && !isLink && (origin == null || foreign)
+      boolean isWebSocket = headers.contains(HttpHeaderNames.UPGRADE); // has no Sec-Fetch-Site
+      return (isOtherOrigin && !isLink && (origin == null || foreign)) || (isWebSocket && foreign)
           ? new Problem(
               Kind.CROSS_SITE,
               "a web page of another site may not embed or fetch responses of this node")

@@ -81,9 +81,9 @@ final class PagesController {
   CompletableFuture<HttpResponse<?>> openApi(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
     ClientConnection connection = ClientConnection.of(request);
-    return CompletableFuture.supplyAsync(
-        () -> responses.ofCached(HttpResponse.ok(), PageFiles.bytes("/openapi.yml"), connection),
-        connection.whileOpen(readers));
+    return connection.supply(
+        readers,
+        () -> responses.ofCached(HttpResponse.ok(), PageFiles.bytes("/openapi.yml"), connection));
   }
 
   /** Returns a file that the pages load. */
@@ -94,8 +94,7 @@ final class PagesController {
   }
 
   private CompletableFuture<HttpResponse<?>> page(HttpRequest<?> request, String name) {
-    return CompletableFuture.supplyAsync(
-        () -> PageFiles.response(request, name, responses),
-        ClientConnection.of(request).whileOpen(readers));
+    return ClientConnection.of(request)
+        .supply(readers, () -> PageFiles.response(request, name, responses));
   }
 }

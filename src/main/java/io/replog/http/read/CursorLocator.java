@@ -14,7 +14,6 @@ import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
@@ -70,20 +69,21 @@ final class CursorLocator {
    * quorum that it is the active master and looks again.
    */
   CompletableFuture<Location> locate(Cursor cursor, ClientConnection client) {
-    Executor reader = client.whileOpen(readers);
-    return CompletableFuture.supplyAsync(() -> locate(cursor, false), reader)
+    return client
+        .supply(readers, () -> locate(cursor, false))
         .thenCompose(
             location ->
                 location instanceof Location.Unknown
-                    ? locateAsMaster(cursor, reader)
+                    ? locateAsMaster(cursor, client)
                     : CompletableFuture.completedFuture(location));
   }
 
-  private CompletableFuture<Location> locateAsMaster(Cursor cursor, Executor reader) {
+  private CompletableFuture<Location> locateAsMaster(Cursor cursor, ClientConnection client) {
     CompletableFuture<ReadPermit> pending = new CompletableFuture<>();
     node.readIndex(pending::complete);
-    return pending.thenApplyAsync(
-        permit -> locate(cursor, permit instanceof ReadPermit.Granted), reader);
+    return pending.thenCompose(
+        permit ->
+            client.supply(readers, () -> locate(cursor, permit instanceof ReadPermit.Granted)));
   }
 
   /**

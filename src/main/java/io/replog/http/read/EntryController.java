@@ -51,8 +51,7 @@ final class EntryController {
     List<String> manualEntries = node.manualEntries();
     if (wanted >= 1 && wanted <= manualEntries.size()) {
       String message = manualEntries.get((int) wanted - 1);
-      return CompletableFuture.supplyAsync(
-          () -> manualEntry(wanted, message, format), connection.whileOpen(readers));
+      return connection.supply(readers, () -> manualEntry(wanted, message, format));
     }
     if (wanted < node.log().firstSequence() || wanted > node.watermarks().lastSequence()) {
       throw notInLog(wanted, 1);
@@ -67,8 +66,7 @@ final class EntryController {
   CompletableFuture<HttpResponse<?>> hash(HttpRequest<?> request, @PathVariable String sequence) {
     QueryParameters.of(request, List.of());
     long wanted = sequence(sequence);
-    return CompletableFuture.supplyAsync(
-        () -> hash(wanted), ClientConnection.of(request).whileOpen(readers));
+    return ClientConnection.of(request).supply(readers, () -> hash(wanted));
   }
 
   @Serdeable.Serializable

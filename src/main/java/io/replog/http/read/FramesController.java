@@ -48,9 +48,8 @@ final class FramesController {
     long from = query.wholeNumber("from", 1, Long.MAX_VALUE, 1);
     long upTo = query.wholeNumber("upTo", from, Long.MAX_VALUE, Long.MAX_VALUE);
     ClientConnection connection = ClientConnection.of(request);
-    return CompletableFuture.supplyAsync(
-        () -> responses.of(HttpResponse.ok(), read(from, upTo), connection),
-        connection.whileOpen(readers));
+    return connection.supply(
+        readers, () -> responses.of(HttpResponse.ok(), read(from, upTo), connection));
   }
 
   private byte[] read(long from, long upTo) {

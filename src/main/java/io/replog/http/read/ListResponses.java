@@ -45,7 +45,8 @@ public final class ListResponses {
       Function<Share, EntryListSource> list) {
     EntryListSource chunks = list.apply(memory.newShare(connection::tenant));
     chunks.allowLongReads(false);
-    return CompletableFuture.supplyAsync(() -> firstChunk(chunks), connection.whileOpen(readers))
+    return connection
+        .supply(readers, () -> firstChunk(chunks))
         .thenApply(first -> response.body(body(first, chunks, connection)));
   }
 

@@ -131,9 +131,9 @@ final class MessagesController {
             : new EntryListFormat.Lines();
     MutableHttpResponse<?> response = HttpResponse.ok().contentType(format.mediaType());
     if (!bounds.manualEntries().isEmpty()) {
-      return CompletableFuture.supplyAsync(
-          () -> response.body(manualEntries(bounds.manualEntries(), listFormat, from, end)),
-          connection.whileOpen(readers));
+      return connection.supply(
+          readers,
+          () -> response.body(manualEntries(bounds.manualEntries(), listFormat, from, end)));
     }
     int readBytes = from == end ? EntryReader.SINGLE_READ_BYTES : EntryReader.BULK_READ_BYTES;
     EntryReader entries =

@@ -12,9 +12,13 @@ import io.replog.http.tenant.RoundRobinExecutor;
 import io.replog.http.tenant.Tenant;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.trust.MutualTls;
+import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -102,10 +106,36 @@ public final class ClientConnection {
   }
 
   /**
+   * Computes a result on an executor, charged to the connection's tenant. If the connection closes
+   * first, skips the work and fails with {@link ClosedChannelException}: the framework releases a
+   * request only when its response is complete.
+   */
+  public <T> CompletableFuture<T> supply(Executor executor, Supplier<T> work) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    AtomicBoolean isDecided = new AtomicBoolean();
+    Cancellable closeListener =
+        onClose(
+            () -> {
+              if (!isDecided.getAndSet(true)) {
+                result.completeExceptionally(new ClosedChannelException());
+              }
+            });
+    whileOpen(executor)
+        .execute(
+            () -> {
+              closeListener.close();
+              if (!isDecided.getAndSet(true)) {
+                var _ = result.completeAsync(work, Runnable::run);
+              }
+            });
+    return result;
+  }
+
+  /**
    * Wraps an executor so that it charges tasks to the connection's tenant, and skips tasks that
    * start after the connection has closed.
    */
-  public Executor whileOpen(Executor executor) {
+  Executor whileOpen(Executor executor) {
     return task -> executor.execute(new RoundRobinExecutor.Task(tenant(), channel::isActive, task));
   }
 

@@ -326,18 +326,22 @@ class PipeliningHandlerTest {
   }
 
   @Test
-  void bodyOfAReadIsDiscarded() {
-    ByteBuf first = Unpooled.buffer().writeByte('x');
-    ByteBuf second = Unpooled.buffer().writeByte('y');
-    channel.writeInbound(
-        head(HttpMethod.GET, "1"),
-        new DefaultHttpContent(first),
-        new DefaultLastHttpContent(second));
-    assertThat(first.refCnt()).isZero();
-    assertThat(second.refCnt()).isZero();
-    assertThat(channel.<HttpRequest>readInbound().uri()).isEqualTo("1");
-    assertThat(channel.<Object>readInbound()).isSameAs(LastHttpContent.EMPTY_LAST_CONTENT);
-    assertThat(channel.<Object>readInbound()).isNull();
+  void bodyOfAReadIsDiscarded() throws Exception {
+    try (Api api = Api.start();
+        Socket socket = api.connect()) {
+      String poll = "GET /messages?wait=20000 HTTP/1.1\r\nHost: localhost\r\n";
+      socket.getOutputStream().write((poll + "Content-Length: 5000\r\n\r\n").getBytes(UTF_8));
+      await().until(() -> api.node.listeners() > 0);
+      ByteBuf body = Unpooled.buffer().writeZero(5000);
+
+      api.newestConnection().pipeline().fireChannelRead(body);
+
+      await().until(() -> body.refCnt() == 0);
+      socket.getOutputStream().write((poll + "Connection: close\r\n\r\n").getBytes(UTF_8));
+      api.node.append("a");
+      assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8).split("200 OK"))
+          .hasSize(3);
+    }
   }
 
   @Test

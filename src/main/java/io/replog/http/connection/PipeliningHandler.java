@@ -112,9 +112,6 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** True while the body of the newest request arrives. */
   private boolean receiving;
 
-  /** True if the newest request is a GET or HEAD. */
-  private boolean bodyless;
-
   /** True if the newest request is a replication stream, whose body never ends. */
   private boolean isStream;
 
@@ -290,8 +287,16 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     ticksWaited = 0;
     isStream = false;
     expectsContinue = HttpUtil.is100ContinueExpected(request);
-    HttpMethod method = request.method();
-    bodyless = HttpMethod.GET.equals(method) || HttpMethod.HEAD.equals(method);
+  }
+
+  /** Makes the framework discard the body of a read, which it would keep until the response. */
+  private static Object withoutBodyOfRead(Object message) {
+    if (message instanceof HttpRequest head
+        && (HttpMethod.GET.equals(head.method()) || HttpMethod.HEAD.equals(head.method()))) {
+      head.headers().remove(HttpHeaderNames.CONTENT_LENGTH);
+      head.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
+    }
+    return message;
   }
 
   /** Passes a message of the newest request on. */
@@ -306,14 +311,8 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
         answered.answer(context.channel().eventLoop(), () -> onResponse(context, answered));
       }
       writeResponses(context);
-    } else if (bodyless && !(message instanceof HttpRequest)) {
-      // the framework would keep the body in memory until the response
-      ReferenceCountUtil.release(message);
-      if (!receiving) {
-        context.fireChannelRead(LastHttpContent.EMPTY_LAST_CONTENT);
-      }
     } else {
-      context.fireChannelRead(message);
+      context.fireChannelRead(withoutBodyOfRead(message));
     }
   }
 

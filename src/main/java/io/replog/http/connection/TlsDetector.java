@@ -17,11 +17,10 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.problem.Problem;
+import io.replog.http.tenant.FairQueueHandler;
 import io.replog.http.tenant.RoundRobinExecutor;
 import io.replog.replication.http.StrictSslHandler;
 import io.replog.trust.MutualTls;
-import java.net.InetSocketAddress;
-import java.util.HexFormat;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -59,9 +58,6 @@ public final class TlsDetector extends OptionalSslHandler {
   private static final HandshakeLimit UNFINISHED =
       new HandshakeLimit(Runtime.getRuntime().maxMemory() / 240);
 
-  /** One host usually owns all IPv6 addresses with the same first 64 bits (RFC 6177). */
-  private static final int MAX_NETWORK_BYTES = 8;
-
   private final MutualTls certificates;
   private final boolean required;
 
@@ -98,7 +94,7 @@ public final class TlsDetector extends OptionalSslHandler {
     Channel channel = context.channel();
     SSLEngine engine = tls.newEngine(context.alloc());
     certificates.allowOnlyFastCurves(engine);
-    String network = networkOf(channel);
+    String network = FairQueueHandler.networkOf(channel);
     SslHandler handler =
         new StrictSslHandler(
             engine,
@@ -107,14 +103,6 @@ public final class TlsDetector extends OptionalSslHandler {
             bytes -> UNFINISHED.charge(channel, bytes));
     handler.handshakeFuture().addListener(_ -> UNFINISHED.release(channel));
     return handler;
-  }
-
-  private static String networkOf(Channel channel) {
-    if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
-      return ""; // the connection is closed already
-    }
-    byte[] address = remote.getAddress().getAddress();
-    return HexFormat.of().formatHex(address, 0, Math.min(address.length, MAX_NETWORK_BYTES));
   }
 
   @Override

@@ -3,10 +3,13 @@ package io.replog.http.tenant;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.ReferenceCountUtil;
+import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
+import java.util.HexFormat;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +26,15 @@ import org.jspecify.annotations.Nullable;
 public final class FairQueueHandler extends ChannelDuplexHandler implements Executor {
   private static final int MAX_QUEUED_BYTES = 8 << 10;
 
+  /** More than an ordinary TLS handshake and the head of a request. */
+  private static final int MAX_BYTES_BEFORE_REQUEST = 4 << 10;
+
+  /** The source of all connections that have sent more than that without a request. */
+  private static final String STALLING = "stalling";
+
+  /** One host usually owns all IPv6 addresses with the same first 64 bits (RFC 6177). */
+  private static final int MAX_NETWORK_BYTES = 8;
+
   private final Function<Tenant, TimeSlice> slices;
 
   /** Keeps the tasks of the connection in order when the tenant changes. */
@@ -32,6 +44,8 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
   private volatile Tenant tenant = Tenant.Unauthenticated.NEW;
   private @Nullable Object queued;
   private boolean inputRequested;
+  private String network = "";
+  private long receivedBytes;
 
   /**
    * @param slices returns a tenant's slice of this connection's event loop
@@ -39,6 +53,15 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
   public FairQueueHandler(Function<Tenant, TimeSlice> slices) {
     this.slices = slices;
     this.slice = slices.apply(tenant);
+  }
+
+  /** Returns the IPv4 address or the IPv6 network of a connection's client, as a key. */
+  public static String networkOf(Channel channel) {
+    if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
+      return ""; // the connection is closed already
+    }
+    byte[] address = remote.getAddress().getAddress();
+    return HexFormat.of().formatHex(address, 0, Math.min(address.length, MAX_NETWORK_BYTES));
   }
 
   /** Charges the connection's further work to a tenant. */
@@ -63,12 +86,13 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
   @Override
   public void execute(Runnable task) {
     tasks.add(task);
-    slice.enqueue(() -> tasks.remove().run());
+    slice.enqueue(source(), () -> tasks.remove().run());
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     context.channel().config().setRecvByteBufAllocator(new ReadSizeLimit());
+    network = networkOf(context.channel());
   }
 
   @Override
@@ -83,9 +107,10 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
       ReferenceCountUtil.release(input);
       throw new IllegalStateException("the channel has read input without a demand");
     }
+    receivedBytes += input instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
     if (mustWait()) {
       queued = input;
-      slice.enqueue(() -> passQueued(context));
+      slice.enqueue(source(), () -> passQueued(context));
     } else {
       slice.run(() -> context.fireChannelRead(input));
     }
@@ -104,6 +129,11 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
     if (!inputRequested) {
       context.read();
     }
+  }
+
+  private String source() {
+    boolean isNew = tenant.equals(Tenant.Unauthenticated.NEW);
+    return isNew && receivedBytes > MAX_BYTES_BEFORE_REQUEST ? STALLING : network;
   }
 
   private boolean mustWait() {

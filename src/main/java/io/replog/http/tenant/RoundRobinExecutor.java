@@ -1,10 +1,6 @@
 package io.replog.http.tenant;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.Queue;
-import java.util.SequencedMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -33,9 +29,7 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
     }
   }
 
-  /** The tenants that have tasks, in the order of their turns. */
-  private final SequencedMap<Object, Queue<Task>> queues = new LinkedHashMap<>();
-
+  private final RoundRobinQueue<Task> tasks = new RoundRobinQueue<>();
   private long submitted;
 
   public RoundRobinExecutor(int threads, ThreadFactory factory) {
@@ -46,7 +40,7 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   public synchronized void execute(Runnable task) {
     super.execute(() -> next().run()); // first, because a stopped pool rejects the task
     Task queued = task instanceof Task own ? own : new Task(new Tenant.Nodes(), () -> true, task);
-    queues.computeIfAbsent(queued.party(), _ -> new ArrayDeque<>()).add(queued);
+    tasks.add(queued.party(), queued);
     if (++submitted % TASKS_BETWEEN_PURGES == 0) {
       purge();
     }
@@ -57,23 +51,12 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
    */
   @Override
   public synchronized void purge() {
-    for (Queue<Task> queue : queues.values()) {
-      int before = queue.size();
-      queue.removeIf(task -> !task.isWanted().getAsBoolean());
-      getQueue().drainTo(new ArrayList<>(), before - queue.size());
-    }
-    queues.values().removeIf(Queue::isEmpty);
+    int before = tasks.size();
+    tasks.removeIf(task -> !task.isWanted().getAsBoolean());
+    getQueue().drainTo(new ArrayList<>(), before - tasks.size());
   }
 
   private synchronized Runnable next() {
-    var turn = queues.pollFirstEntry();
-    if (turn == null) {
-      return () -> {}; // the task was purged
-    }
-    Runnable task = turn.getValue().remove();
-    if (!turn.getValue().isEmpty()) {
-      queues.putLast(turn.getKey(), turn.getValue());
-    }
-    return task;
+    return tasks.isEmpty() ? () -> {} : tasks.remove(); // empty if the task was purged
   }
 }

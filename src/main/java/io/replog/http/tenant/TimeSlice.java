@@ -1,6 +1,5 @@
 package io.replog.http.tenant;
 
-import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +21,7 @@ public final class TimeSlice {
 
   private final Executor nextIteration;
   private final LongSupplier nanoClock;
-  private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+  private final RoundRobinQueue<Runnable> queue = new RoundRobinQueue<>();
   private long usedNanos;
 
   /** Work that the tenant has handed to the node. Each renewal pays one slice of this debt. */
@@ -67,9 +66,12 @@ public final class TimeSlice {
     debtNanos += nanos;
   }
 
-  /** Runs a task in a later slice, after the tasks that already wait. */
-  void enqueue(Runnable task) {
-    queue.add(task);
+  /**
+   * Runs a task in a later slice, after the tasks of its source that already wait. The sources of a
+   * tenant take turns, because unrelated clients share the tenants without a token.
+   */
+  void enqueue(Object source, Runnable task) {
+    queue.add(source, task);
     scheduleRenewal();
   }
 

@@ -61,6 +61,18 @@ class FairQueueHandlerTest {
   }
 
   @Test
+  void connectionsWithoutARequestDoNotDelayANewOne() {
+    for (int i = 0; i < 100; i++) {
+      send(Tenant.Unauthenticated.NEW, Unpooled.wrappedBuffer(new byte[5000]));
+    }
+    send(Tenant.Unauthenticated.NEW, "probe");
+
+    nextIteration.remove().run();
+
+    assertThat(served).hasSize(4).endsWith("probe");
+  }
+
+  @Test
   void aTenantWithManyConnectionsDelaysOnlyItself() {
     send(FLOOD, 1, 2, 3, 4, 5);
     send(new Tenant.Client("web"), "web");

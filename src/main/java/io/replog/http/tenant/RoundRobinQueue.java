@@ -1,0 +1,45 @@
+package io.replog.http.tenant;
+
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Queue;
+import java.util.SequencedMap;
+import java.util.function.Predicate;
+
+/** A queue that returns one element of each party in turn, the oldest first. Not thread-safe. */
+final class RoundRobinQueue<T> {
+  /** The parties that have elements, in the order of their turns. */
+  private final SequencedMap<Object, Queue<T>> queues = new LinkedHashMap<>();
+
+  private int size;
+
+  void add(Object party, T element) {
+    queues.computeIfAbsent(party, _ -> new ArrayDeque<>()).add(element);
+    size++;
+  }
+
+  /** Removes the next element. The queue must not be empty. */
+  T remove() {
+    var turn = queues.pollFirstEntry();
+    T element = turn.getValue().remove();
+    if (!turn.getValue().isEmpty()) {
+      queues.putLast(turn.getKey(), turn.getValue());
+    }
+    size--;
+    return element;
+  }
+
+  void removeIf(Predicate<T> filter) {
+    queues.values().forEach(queue -> queue.removeIf(filter));
+    queues.values().removeIf(Queue::isEmpty);
+    size = queues.values().stream().mapToInt(Queue::size).sum();
+  }
+
+  int size() {
+    return size;
+  }
+
+  boolean isEmpty() {
+    return size == 0;
+  }
+}

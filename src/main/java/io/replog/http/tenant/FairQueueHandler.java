@@ -26,11 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class FairQueueHandler extends ChannelDuplexHandler implements Executor {
   private static final int MAX_QUEUED_BYTES = 8 << 10;
 
-  /** More than an ordinary TLS handshake and the head of a request. */
-  private static final int MAX_BYTES_BEFORE_REQUEST = 4 << 10;
-
-  /** The source of all connections that have sent more than that without a request. */
-  private static final String STALLING = "stalling";
+  /** More than the longest TLS handshake, head of a request and TLS record together. */
+  private static final int MAX_BYTES_BEFORE_REQUEST = 48 << 10;
 
   /** One host usually owns all IPv6 addresses with the same first 64 bits (RFC 6177). */
   private static final int MAX_NETWORK_BYTES = 8;
@@ -86,7 +83,7 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
   @Override
   public void execute(Runnable task) {
     tasks.add(task);
-    slice.enqueue(source(), () -> tasks.remove().run());
+    slice.enqueue(network, () -> tasks.remove().run());
   }
 
   @Override
@@ -107,12 +104,11 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
       ReferenceCountUtil.release(input);
       throw new IllegalStateException("the channel has read input without a demand");
     }
-    receivedBytes += input instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
     if (mustWait()) {
       queued = input;
-      slice.enqueue(source(), () -> passQueued(context));
+      slice.enqueue(network, () -> passQueued(context));
     } else {
-      slice.run(() -> context.fireChannelRead(input));
+      slice.run(() -> pass(context, input));
     }
   }
 
@@ -131,9 +127,13 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
     }
   }
 
-  private String source() {
-    boolean isNew = tenant.equals(Tenant.Unauthenticated.NEW);
-    return isNew && receivedBytes > MAX_BYTES_BEFORE_REQUEST ? STALLING : network;
+  /** Closes a connection that only keeps the loop busy, for example with empty lines. */
+  private void pass(ChannelHandlerContext context, Object input) {
+    receivedBytes += input instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
+    context.fireChannelRead(input);
+    if (receivedBytes > MAX_BYTES_BEFORE_REQUEST && tenant.equals(Tenant.Unauthenticated.NEW)) {
+      var _ = context.close();
+    }
   }
 
   private boolean mustWait() {
@@ -146,7 +146,7 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
       return;
     }
     queued = null;
-    context.fireChannelRead(input);
+    pass(context, input);
     context.fireChannelReadComplete();
     if (inputRequested) {
       read(context);

@@ -7,6 +7,9 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,6 +26,7 @@ class FairQueueHandlerTest {
   private final ArrayDeque<Runnable> nextIteration = new ArrayDeque<>();
   private final Map<Tenant, TimeSlice> slices = new HashMap<>();
   private final List<Object> served = new ArrayList<>();
+  private String address = "127.0.0.1";
   private long nowNanos;
   private int reads;
 
@@ -32,7 +36,14 @@ class FairQueueHandlerTest {
             of ->
                 slices.computeIfAbsent(of, _ -> new TimeSlice(nextIteration::add, () -> nowNanos)));
     handler.assign(tenant);
-    EmbeddedChannel channel = new EmbeddedChannel();
+    var remote = new InetSocketAddress(InetAddress.ofLiteral(address), 1);
+    EmbeddedChannel channel =
+        new EmbeddedChannel() {
+          @Override
+          protected SocketAddress remoteAddress0() {
+            return remote;
+          }
+        };
     channel.config().setAutoRead(false);
     channel
         .pipeline()
@@ -61,15 +72,25 @@ class FairQueueHandlerTest {
   }
 
   @Test
-  void connectionsWithoutARequestDoNotDelayANewOne() {
-    for (int i = 0; i < 100; i++) {
-      send(Tenant.Unauthenticated.NEW, Unpooled.wrappedBuffer(new byte[5000]));
-    }
-    send(Tenant.Unauthenticated.NEW, "probe");
+  void theAddressesOfATenantTakeTurns() {
+    send(FLOOD, 1, 2, 3, 4, 5);
+    address = "127.0.0.2";
+    send(FLOOD, "probe");
 
     nextIteration.remove().run();
 
-    assertThat(served).hasSize(4).endsWith("probe");
+    assertThat(served).containsExactly(1, 2, 3, "probe");
+  }
+
+  @Test
+  void aConnectionThatSendsMuchWithoutARequestIsClosed() {
+    EmbeddedChannel stalling = connect(Tenant.Unauthenticated.NEW);
+    stalling.writeInbound(Unpooled.wrappedBuffer(new byte[48 << 10]));
+    assertThat(stalling.isOpen()).isTrue();
+
+    stalling.writeInbound(Unpooled.wrappedBuffer(new byte[1]));
+
+    assertThat(stalling.isOpen()).isFalse();
   }
 
   @Test

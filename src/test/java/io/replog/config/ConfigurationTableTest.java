@@ -62,7 +62,10 @@ class ConfigurationTableTest {
     4. the other environment variables in the table, from left to right,
     5. the default.
 
-    An empty environment variable counts as not set. If a value is invalid, the process prints one line that names its
+    An empty environment variable counts as not set, except that a node does not start with an empty variable for its tokens
+    file, secret file or certificate file.
+
+    If a value is invalid, the process prints one line that names its
     source and the allowed values, and exits with code 2. Names are also accepted in camel case:
     `replog.writeConcern.default` for `replog.write-concern.default`, and `REPLOG_WRITECONCERN_DEFAULT` for
     `REPLOG_WRITE_CONCERN_DEFAULT`.

@@ -204,6 +204,7 @@ final class NodeServer {
                 },
                 "orderly-stop"));
     SupervisorWatch.start(settings.supervisedBy());
+    DirectMemoryWatch.start(loops.node(), this::onFatalError);
     trust.watch(
         () -> {
           context.findBean(TokenRevocation.class).ifPresent(TokenRevocation::closeRevoked);
@@ -456,8 +457,8 @@ final class NodeServer {
    * broken invariant could damage data.
    */
   private synchronized void onFatalError(Throwable cause) {
-    if (cause instanceof DirectoryLockLostException lost) {
-      LOG.error("the node stops: {}", lost.getMessage());
+    if (cause instanceof DirectoryLockLostException || cause instanceof OutOfMemoryError) {
+      LOG.error("the node stops: {}", cause.getMessage());
       Runtime.getRuntime().halt(FAILED);
     }
     if (cause instanceof DamagedLogException damage) {

@@ -4,11 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.trust.Impostor;
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -75,6 +79,27 @@ class HostileClientsIT {
   void aCertificateCannotFreezeTheNode() throws Exception {
     assertThat(Impostor.serverRejectsABomb(node.port())).isTrue();
     assertThat(Impostor.ANONYMOUS.isAccepted(node.port())).isTrue();
+  }
+
+  /** The flood keeps only 64 connections open. The node would accept the others as well. */
+  @Test
+  void aFloodOfConnectionsDoesNotUseUpFileDescriptors() throws IOException {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), node.port());
+    File descriptors = new File("/proc/" + node.process().pid() + "/fd");
+    int most = 0;
+    for (int i = 0; i < 20_000; i++) {
+      SocketChannel channel = SocketChannel.open();
+      held.add(channel.socket());
+      channel.setOption(StandardSocketOptions.SO_LINGER, 0).configureBlocking(false);
+      channel.connect(address);
+      if (held.size() > 64) {
+        held.removeFirst().close();
+      }
+      most = i % 200 == 0 ? Math.max(most, descriptors.list().length) : most;
+    }
+
+    assertThat(most).isLessThan(500);
+    append("after a flood");
   }
 
   @AfterEach

@@ -3,6 +3,7 @@ package io.replog.it;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.trust.FileAccess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -46,7 +47,7 @@ class TrustIT {
     Path files = Files.createDirectories(processes.newDirectory("trust"));
     tokens = files.resolve("tokens");
     Files.writeString(tokens, "reader read " + READER + "\nwriter append " + WRITER + "\n");
-    Files.setPosixFilePermissions(tokens, PosixFilePermissions.fromString("rw-r--r--"));
+    Files.setPosixFilePermissions(tokens, PosixFilePermissions.fromString("rw-r--rw-"));
     certificates = new TestCertificates(files.resolve("tls"));
     certificates.issue();
   }
@@ -120,6 +121,13 @@ class TrustIT {
     assertThat(get(https(one), READER, "/messages").body()).contains("first");
     assertThat(nodes.getFirst().output())
         .contains("other users of this machine can read the secrets in " + tokens);
+    assertThat(nodes.getFirst().output().contains("can replace the secrets in " + tokens))
+        .as("unless the checkout is in a private directory")
+        .isEqualTo(FileAccess.replaceableAt(tokens).isPresent());
+
+    // a command with an authority sends no token over the network in clear text
+    var plain = Map.of("REPLOG_TOKEN", READER, "REPLOG_URL", "node.invalid:8080");
+    assertThat(command(plain, "read").err()).contains("use --url https://node.invalid:8080");
 
     // a standby forwards the client's role
     Wait.until(

@@ -149,7 +149,10 @@ final class ClientLink extends HttpLink {
         engine, Thread.ofVirtual().name("replog-handshake")::start, _ -> {});
   }
 
-  /** Returns false if a new handshake would now reject the peer's certificate. */
+  /**
+   * Returns false if a new handshake would now reject the peer's certificate. Returns true during
+   * the handshake; {@link #onHello} checks again.
+   */
   boolean isTrusted(MutualTls certificates) {
     Channel now = channel();
     SslHandler handler = now == null ? null : now.pipeline().get(SslHandler.class);
@@ -160,6 +163,10 @@ final class ClientLink extends HttpLink {
 
   @Override
   void onHello() {
+    if (tls != null && !isTrusted(tls)) { // a peer can prolong its handshake past a rotation
+      end("the peer's certificate is no longer valid");
+      return;
+    }
     cancelDeadline();
     opened.accept(this);
   }

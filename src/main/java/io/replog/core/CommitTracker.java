@@ -180,9 +180,14 @@ public final class CommitTracker<T> {
   public List<Long> uncertified(int max) {
     return waiting.entrySet().stream()
         .filter(entry -> entry.getKey().concern() instanceof WriteConcern.Certified)
-        .flatMap(entry -> entry.getValue().stream())
-        .map(Waiter::sequence)
-        .takeWhile(sequence -> sequence <= committed)
+        .flatMap(
+            entry ->
+                entry.getValue().stream()
+                    .map(Waiter::sequence)
+                    .takeWhile(sequence -> sequence <= committed)
+                    .distinct()
+                    .limit(max))
+        .sorted() // appends with and without journal wait in two sets
         .distinct()
         .limit(max)
         .toList();

@@ -91,6 +91,18 @@ class CommitTrackerTest {
   }
 
   @Test
+  void uncertifiedSequencesAreSortedAcrossAppendsWithAndWithoutJournal() {
+    for (int sequence = 1; sequence <= 6; sequence++) {
+      tracker.register(sequence, new WriteConcern.Certified(), sequence % 2 == 0, "append");
+    }
+    tracker.updateMaster(6, 6);
+    tracker.acknowledged("a", A, 4, 4);
+    assertThat(tracker.committed()).isEqualTo(4);
+
+    assertThat(tracker.uncertified(3)).containsExactly(1L, 2L, 3L);
+  }
+
+  @Test
   void aLearnerCanSatisfyANumberBelowTheMajority() {
     CommitTracker<String> five =
         tracker(seat("a", A), seat("b", B), seat("c", null), seat("d", null));

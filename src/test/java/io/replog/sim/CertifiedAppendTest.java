@@ -21,6 +21,7 @@ import io.replog.evidence.Signed;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.Node.ReceiptResult;
+import io.replog.node.api.Node.TrimResult;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
@@ -134,6 +135,32 @@ class CertifiedAppendTest {
     assertThat(receipt(late.lastSequence()).votes())
         .extracting(Receipt.Vote::node)
         .containsExactly("master-0", "secondary-1", "secondary-2");
+  }
+
+  /** More appends wait than the master certifies at a time, and each fills a segment. */
+  @Test
+  void theMasterTrimsNoEntryWhoseAppendWaitsForSignatures() {
+    start();
+    withoutAttestations.addAll(Set.of("secondary-0", "secondary-1"));
+    List<AppendOutcome> outcomes = new ArrayList<>();
+    for (int i = 0; i < 12; i++) {
+      var request =
+          new AppendRequest(
+              List.of(new byte[3000]), new WriteConcern.Certified(), true, null, null, null);
+      var _ = master().node().append(request, outcomes::add);
+      run(Duration.ofMillis(500));
+    }
+    List<TrimResult> trims = new ArrayList<>();
+    master().node().trim(12, trims::add);
+    run(Duration.ofSeconds(2));
+    assertThat(trims)
+        .containsExactly(new TrimResult.Done(1, "a certified append waits for signatures"));
+
+    withoutAttestations.clear();
+    assertThat(until(() -> outcomes.size() == 12)).isTrue();
+    assertThat(outcomes).allMatch(outcome -> ((Appended) outcome).satisfied());
+    master().node().trim(12, trims::add);
+    assertThat(until(() -> master().node().log().firstSequence() == 12)).isTrue();
   }
 
   @Test

@@ -20,6 +20,8 @@ final class SimLoop implements NodeLoop {
   /** Maximum number of tasks in one turn, as in the product. */
   private static final int TASKS_PER_TURN = 1024;
 
+  private static final int ENDLESS_TASKS = 100_000;
+
   private static final long LONGEST_WAKE_NANOS = 200_000;
 
   private static final long PAUSE_LOOK_NANOS = 10_000_000;
@@ -228,7 +230,10 @@ final class SimLoop implements NodeLoop {
           for (int i = 0; i < TASKS_PER_TURN && !mailbox.isEmpty(); i++) {
             mailbox.poll().run();
           }
-          while (!endOfTurn.isEmpty()) {
+          for (int i = 0; !endOfTurn.isEmpty(); i++) {
+            if (i == ENDLESS_TASKS) {
+              throw new IllegalStateException("the tasks at the end of a turn form a cycle");
+            }
             endOfTurn.poll().run();
           }
         });

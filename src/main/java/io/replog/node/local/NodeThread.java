@@ -34,6 +34,12 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
   /** A turn starts no further task after this time, since a single append may have megabytes. */
   private static final long MAX_TURN_NANOS = 20_000_000;
 
+  /**
+   * A task at the end of a turn may add further ones. After this many generations, the rest waits
+   * for the end of the next turn, so that a cycle of tasks cannot stop timers and the network.
+   */
+  private static final int MAX_GENERATIONS = 64;
+
   /** A delayed task that is added to the mailbox when it is due. */
   private static final class ScheduledTask implements Timer, Runnable {
     private final Runnable task;
@@ -188,8 +194,10 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
         }
         task.run();
       }
-      for (Runnable task = endOfTurn.poll(); task != null; task = endOfTurn.poll()) {
-        task.run();
+      for (int i = 0; i < MAX_GENERATIONS && !endOfTurn.isEmpty(); i++) {
+        for (int left = endOfTurn.size(); left > 0; left--) {
+          endOfTurn.remove().run();
+        }
       }
     } catch (Throwable broken) {
       stopped = true;
@@ -204,7 +212,7 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
    * tasks until none is left, and neither reads nor checks its timers before that.
    */
   private void scheduleNextTurn() {
-    if (mailbox.isEmpty()) {
+    if (mailbox.isEmpty() && endOfTurn.isEmpty()) {
       turnScheduled.set(false);
       if (mailbox.isEmpty() || !turnScheduled.compareAndSet(false, true)) {
         return;

@@ -133,7 +133,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     this.certification =
         new Certification(
             context, mastership, replicators.values(), tracker, this::scheduleEvaluation);
-    this.retention = new Retention(context, replicators, appends::deduplicationWindowStart);
+    this.retention =
+        new Retention(context, replicators, appends::deduplicationWindowStart, tracker);
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {

@@ -245,8 +245,10 @@ final class Certification {
     }
     long epoch = context.localLog().log().epochAt(sequence);
     if (epoch == 0) {
-      answerAll(sequence, new ReceiptResult.Trimmed(context.localLog().log().firstSequence()));
-      scheduleEvaluation.run(); // starts the next receipt
+      if (requests.containsKey(sequence)) {
+        answerAll(sequence, new ReceiptResult.Trimmed(context.localLog().log().firstSequence()));
+        scheduleEvaluation.run(); // starts the next receipt
+      }
       return;
     }
     Signed<LogHead> head = signHead(signer, sequence);

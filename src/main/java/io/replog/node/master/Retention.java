@@ -1,5 +1,6 @@
 package io.replog.node.master;
 
+import io.replog.core.CommitTracker;
 import io.replog.core.Configuration;
 import io.replog.core.Seat;
 import io.replog.core.SlewedClock;
@@ -15,10 +16,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trims the log for an {@link ActiveMaster}, on request and by the configured retention. Three
- * kinds of entries are kept: uncommitted entries, entries that a seat or a learner does not have on
- * disk, and entries in the deduplication window. Heartbeats carry the limit to the secondaries, and
- * standbys trim like them. Each node deletes whole segments of its own log.
+ * Trims the log for an {@link ActiveMaster}, on request and by the configured retention. The master
+ * keeps uncommitted entries, entries that a seat or a learner does not have on disk, entries in the
+ * deduplication window, and entries whose append waits for signatures. Heartbeats carry the limit
+ * to the secondaries, and standbys trim like them. Each node deletes whole segments of its own log.
  *
  * <p>On the node's thread only.
  */
@@ -26,6 +27,7 @@ final class Retention {
   private final MasterContext context;
   private final Map<PeerSession, SecondaryReplicator> replicators;
   private final LongSupplier oldestKey;
+  private final CommitTracker<?> tracker;
   private long keepFrom;
   private long startByAge;
   private long nextSearchNanos;
@@ -45,11 +47,14 @@ final class Retention {
   /**
    * @param replicators live view: one replicator for each secondary that has reported its status
    * @param oldestKey returns the oldest sequence in the deduplication window
+   * @param tracker knows the appends that wait
    */
   Retention(
       MasterContext context,
       Map<PeerSession, SecondaryReplicator> replicators,
-      LongSupplier oldestKey) {
+      LongSupplier oldestKey,
+      CommitTracker<?> tracker) {
+    this.tracker = tracker;
     this.context = context;
     this.replicators = replicators;
     this.oldestKey = oldestKey;
@@ -125,6 +130,9 @@ final class Retention {
         new Limit(wanted, null)
             .atMost(context.localLog().committedSequence() + 1, "later entries are not committed")
             .atMost(oldestKey.getAsLong(), "later entries are in the deduplication window");
+    for (long sequence : tracker.uncertified(1)) { // no node can sign a trimmed entry
+      limit = limit.atMost(sequence, "a certified append waits for signatures");
+    }
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {
         limit =

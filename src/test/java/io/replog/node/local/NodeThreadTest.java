@@ -77,6 +77,20 @@ class NodeThreadTest {
     assertThat(ran).containsExactly("first", "second", "third", "end");
   }
 
+  @Test
+  void endOfTurnTasksThatAddEachOtherDoNotStarveTheMailbox() {
+    node.execute(() -> repeatAtEndOfTurn(1000));
+    node.start();
+    node.execute(() -> node.atEndOfTurn(() -> node.execute(() -> ran.add("mailbox"))));
+    run();
+    assertThat(ran).containsExactly("mailbox", "last repetition");
+  }
+
+  private void repeatAtEndOfTurn(int times) {
+    node.atEndOfTurn(
+        times == 0 ? () -> ran.add("last repetition") : () -> repeatAtEndOfTurn(times - 1));
+  }
+
   /**
    * An event loop runs submitted tasks until none is left, and neither reads nor fires timers
    * before that. So the next turn must be scheduled as a timer.

@@ -96,7 +96,8 @@ public record NodeIdentity(
       throw new CertificateException("a chain may have " + MAX_CHAIN_LENGTH + " certificates");
     }
     List<X509Certificate> issuers = new ArrayList<>(List.of(nodes.getAcceptedIssuers()));
-    for (byte[] encoded : presented.reversed()) {
+    for (int i = presented.size() - 1; i >= 0; i--) {
+      byte[] encoded = presented.get(i);
       if (contains(issuers, encoded)) {
         continue;
       }
@@ -108,6 +109,8 @@ public record NodeIdentity(
                     .generateCertificate(new ByteArrayInputStream(encoded));
         if (certificate.getBasicConstraints() >= 0) {
           issuers.add(certificate);
+        } else if (i > 0) { // copies of a node's public certificate would cost a signature each
+          throw new CertificateException("only the first certificate of a chain may be a node's");
         }
       } else if (!contains(chain.subList(1, chain.size()), encoded)) {
         throw new CertificateException(

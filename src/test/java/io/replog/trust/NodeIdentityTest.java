@@ -80,6 +80,7 @@ class NodeIdentityTest {
                     List.of(leaf.getEncoded(), intermediate, authority.getEncoded())))
         .doesNotThrowAnyException();
     assertRejected(node, leaf.getEncoded());
+    assertRejected(node, leaf.getEncoded(), leaf.getEncoded(), intermediate);
     assertRejected(node, intermediate, leaf.getEncoded());
     assertRejected(node, leaf.getEncoded(), issue(middle, root, algorithm, false).getEncoded());
     assertRejected(node, leaf.getEncoded(), intermediate, genuine.getEncoded());

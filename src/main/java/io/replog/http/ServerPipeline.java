@@ -28,7 +28,7 @@ import io.replog.http.append.DirectAppends;
 import io.replog.http.connection.AcceptThrottle;
 import io.replog.http.connection.BodyCoalescer;
 import io.replog.http.connection.Exchange;
-import io.replog.http.connection.HeaderCountLimit;
+import io.replog.http.connection.HeaderLimit;
 import io.replog.http.connection.InputCompactor;
 import io.replog.http.connection.OutputLimit;
 import io.replog.http.connection.PipeliningHandler;
@@ -127,7 +127,8 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
         pipeline.addFirst(new TlsDetector(tls, access.tls(), access.tlsRequired()));
       }
       String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
-      pipeline.replace(codec, codec, httpCodec());
+      HeaderLimit headers = new HeaderLimit();
+      pipeline.replace(codec, codec, httpCodec(headers));
       int maxLineBytes = Math.max(server.getMaxInitialLineLength(), server.getMaxHeaderSize());
       pipeline.addBefore(codec, "replog-compactor", new InputCompactor(maxLineBytes));
       pipeline
@@ -149,7 +150,8 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
               "replog-pipelining",
               "replog-coalescer",
               new BodyCoalescer(() -> queue.tenant() instanceof Tenant.Nodes))
-          .addAfter(codec, "replog-tenant", new TenantClassifier(queue));
+          .addAfter(codec, "replog-tenant", new TenantClassifier(queue))
+          .addAfter(codec, "replog-headers", headers);
       connections.admit(channel);
     }
 
@@ -157,15 +159,15 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
      * Creates the same codec as the framework, plus a limit for the number of headers, and without
      * one for pipelined requests, which {@link PipeliningHandler} limits.
      */
-    private HttpServerCodec httpCodec() {
+    private HttpServerCodec httpCodec(HeaderLimit headers) {
       return new HttpServerCodec(
           new HttpDecoderConfig()
               .setMaxInitialLineLength(server.getMaxInitialLineLength())
               .setMaxHeaderSize(server.getMaxHeaderSize())
               .setMaxChunkSize(server.getMaxChunkSize())
               .setInitialBufferSize(server.getInitialBufferSize())
-              .setHeadersFactory(new HeaderCountLimit())
-              .setTrailersFactory(new HeaderCountLimit()),
+              .setHeadersFactory(headers)
+              .setTrailersFactory(headers),
           Integer.MAX_VALUE);
     }
   }

@@ -117,6 +117,31 @@ class PipeliningHandlerTest {
     assertThat(passedRequests()).containsExactly("1", "2", "3");
   }
 
+  @Test
+  void aLongHeadBeginsAloneAndUsesMemoryUntilItsResponse() {
+    String target = "/" + "a".repeat(4000);
+    ask(HttpMethod.POST, target, target);
+    assertThat(passedRequests()).hasSize(1);
+    assertThat(begunMemory.usedBytes()).isGreaterThan(20_000);
+    answer();
+    assertThat(passedRequests()).hasSize(1);
+    answer();
+    assertThat(begunMemory.usedBytes()).isZero();
+  }
+
+  @Test
+  void onlyOrdinaryHeadsBeginWhenTheMemoryIsUsedUp() {
+    begunMemory.newShare(Tenant.Nodes::new).setUsed(1_000_000);
+    ask(HttpMethod.GET, "/ordinary");
+    assertThat(passedRequests()).containsExactly("/ordinary");
+    answer();
+    channel.releaseOutbound();
+
+    ask(HttpMethod.GET, "/" + "a".repeat(4000));
+    assertThat(passedRequests()).isEmpty();
+    assertThat(channel.<HttpResponse>readOutbound().status().code()).isEqualTo(503);
+  }
+
   /** Otherwise thousands of pipelined requests would stop the node's heartbeats for seconds. */
   @Test
   void theEventLoopCanServeOthersBetweenPipelinedRequests() {

@@ -1,5 +1,7 @@
 package io.replog.http.connection;
 
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.replog.http.problem.Problem;
 import java.util.List;
@@ -16,6 +18,14 @@ import org.jspecify.annotations.Nullable;
 final class HeaderFilter {
   /** Browsers and Prometheus send fewer than 30. */
   private static final int MAX_ELEMENTS = 64;
+
+  /** The framework keeps about six copies of the target and of each element of a list. */
+  private static final int COPIES = 7;
+
+  private static final int ELEMENT_BYTES = 200;
+
+  /** The heads of browsers, Prometheus and the commands take less memory in the framework. */
+  private static final int ORDINARY_BYTES = 10 << 10;
 
   private static final List<String> LISTS = List.of("accept", "content-type", "prefer");
   private static final String OWN_PREFIX = "replog-";
@@ -52,19 +62,50 @@ final class HeaderFilter {
    * null.
    */
   static @Nullable Problem apply(HttpRequest request) {
-    long elements = countElements(request.uri(), "&;");
     for (String name : List.copyOf(request.headers().names())) {
       String lower = name.toLowerCase(Locale.ROOT);
-      if (LISTS.contains(lower)) {
-        elements += countElements(String.join(",", request.headers().getAll(name)), ",;");
-      } else if (!USED.contains(lower) && !lower.startsWith(OWN_PREFIX)) {
+      if (!USED.contains(lower) && !lower.startsWith(OWN_PREFIX)) {
         request.headers().remove(name);
       }
     }
-    return elements > MAX_ELEMENTS ? TOO_MANY : null;
+    return countElements(request.uri(), lists(request)) > MAX_ELEMENTS ? TOO_MANY : null;
   }
 
-  private static long countElements(String list, String separators) {
-    return 1 + list.chars().filter(c -> separators.indexOf(c) >= 0).count();
+  /**
+   * Estimates how many bytes more than for an ordinary head the framework keeps for a filtered
+   * request. Returns 0 for an ordinary head.
+   */
+  static long excessBytes(HttpRequest request) {
+    String lists = lists(request);
+    long bytes =
+        MessageSize.of(request)
+            + COPIES * (long) (request.uri().length() + lists.length())
+            + ELEMENT_BYTES * countElements(request.uri(), lists);
+    return Math.max(0, bytes - ORDINARY_BYTES);
+  }
+
+  /** Makes the framework discard the body of a read, which it would keep until the response. */
+  static Object withoutBodyOfRead(Object message) {
+    if (message instanceof HttpRequest head
+        && (HttpMethod.GET.equals(head.method()) || HttpMethod.HEAD.equals(head.method()))) {
+      head.headers().remove(HttpHeaderNames.CONTENT_LENGTH);
+      head.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
+    }
+    return message;
+  }
+
+  /** Returns all lists of the headers, each behind a comma. */
+  private static String lists(HttpRequest request) {
+    StringBuilder all = new StringBuilder();
+    for (String name : LISTS) {
+      request.headers().getAll(name).forEach(list -> all.append(',').append(list));
+    }
+    return all.toString();
+  }
+
+  private static long countElements(String target, String lists) {
+    return 1
+        + target.chars().filter(c -> c == '&' || c == ';').count()
+        + lists.chars().filter(c -> c == ',' || c == ';').count();
   }
 }

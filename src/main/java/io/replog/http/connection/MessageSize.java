@@ -31,7 +31,7 @@ final class MessageSize {
     return bytes;
   }
 
-  private static long ofHeaders(HttpHeaders headers) {
+  static long ofHeaders(HttpHeaders headers) {
     long bytes = 0;
     for (var all = headers.iteratorCharSequence(); all.hasNext(); ) {
       var header = all.next();

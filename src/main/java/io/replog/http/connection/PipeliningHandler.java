@@ -10,7 +10,6 @@ import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpStatusClass;
@@ -61,6 +60,8 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private static final Logger LOG = LoggerFactory.getLogger(PipeliningHandler.class);
   private static final Problem BODY_TIMEOUT =
       new Problem(Kind.TOO_SLOW, "the body did not arrive in time");
+  private static final Problem LONG_HEADS =
+      new Problem(Kind.OVERLOADED, "too many requests with long heads at the same time, try again");
 
   /** Most requests without a complete response. A connection that sends more is closed. */
   private static final int MAX_UNANSWERED = 64;
@@ -85,8 +86,10 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private final HttpLimits limits;
   private final Share memory;
 
-  /** Memory of the framework's requests, except for the first one of the connection. */
+  /** Memory of the framework's requests. Of the first one, only {@link #excessBytes} count. */
   private final Share begun;
+
+  private long excessBytes;
 
   private final RequestCheck check;
   private final Exchange.Factory exchanges;
@@ -134,8 +137,8 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private boolean discardOutput;
 
   /**
-   * Timer ticks since the newest request began, its body was complete, or a response was sent.
-   * Ticks do not count while a complete request waits for its response.
+   * Timer ticks since the newest request began or its body was complete. Ticks do not count while a
+   * complete request waits for its response.
    */
   private int ticksWaited;
 
@@ -150,7 +153,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /**
    * @param memory limits the memory of the messages that all connections hold together. The handler
    *     closes its connection if a message exceeds the limit
-   * @param begunMemory limits the memory of pipelined requests that the framework has begun
+   * @param begunMemory limits the memory of the framework's pipelined requests and long heads
    * @param exchanges creates the exchanges that are answered in front of the framework
    * @param turns runs a task on the event loop after the loop has served other connections
    */
@@ -224,6 +227,11 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       if (next == null || (!next.isDirect() && !frameworkMayBegin(context, request))) {
         return false;
       }
+      if (!next.isDirect() && unanswered.isEmpty()) {
+        long excess = HeaderFilter.excessBytes(request);
+        excessBytes = begun.tryReserve(excess) ? excess : 0;
+        next = excessBytes == excess ? next : Exchange.rejected(LONG_HEADS);
+      }
       hadTurn |= !next.isDirect();
       begin(context, request, next);
     }
@@ -256,6 +264,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
         && (unanswered.isEmpty()
             || (!newest.isDirect()
                 && !Exchange.mayHaveLongBody(request)
+                && HeaderFilter.excessBytes(request) == 0
                 && begun.tryReserve(FRAMEWORK_BYTES)));
   }
 
@@ -289,16 +298,6 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     expectsContinue = HttpUtil.is100ContinueExpected(request);
   }
 
-  /** Makes the framework discard the body of a read, which it would keep until the response. */
-  private static Object withoutBodyOfRead(Object message) {
-    if (message instanceof HttpRequest head
-        && (HttpMethod.GET.equals(head.method()) || HttpMethod.HEAD.equals(head.method()))) {
-      head.headers().remove(HttpHeaderNames.CONTENT_LENGTH);
-      head.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
-    }
-    return message;
-  }
-
   /** Passes a message of the newest request on. */
   private void pass(ChannelHandlerContext context, Object message) {
     if (newest.isDirect()) {
@@ -312,7 +311,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       }
       writeResponses(context);
     } else {
-      context.fireChannelRead(withoutBodyOfRead(message));
+      context.fireChannelRead(HeaderFilter.withoutBodyOfRead(message));
     }
   }
 
@@ -351,10 +350,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     var _ = context.write(message, promise);
     if (message instanceof LastHttpContent && !interim) {
       unanswered.poll();
-      if (!unanswered.isEmpty() && !unanswered.getFirst().isDirect()) {
-        begun.release(FRAMEWORK_BYTES);
-      }
-      ticksWaited = 0;
+      boolean hasNext = !unanswered.isEmpty() && !unanswered.getFirst().isDirect();
+      begun.release(excessBytes + (hasNext ? FRAMEWORK_BYTES : 0));
+      excessBytes = 0;
       writeResponses(context);
     }
   }
@@ -373,7 +371,6 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     Exchange next = unanswered.peek();
     while (next != null && next.response() != null) {
       unanswered.remove().release(memory);
-      ticksWaited = 0;
       var _ = context.writeAndFlush(next.response());
       next = unanswered.peek();
     }

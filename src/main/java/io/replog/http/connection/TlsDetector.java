@@ -52,11 +52,11 @@ public final class TlsDetector extends OptionalSslHandler {
       new RoundRobinExecutor(1, Thread.ofPlatform().name("tls-handshakes").daemon(true).factory());
 
   /**
-   * With the default heap, 2,000 ordinary handshakes fit, and their objects take at most an eighth
-   * of the heap.
+   * With the default heap, 2,000 ordinary handshakes fit. The JDK keeps a peer's certificates and
+   * extensions as objects of up to 30 times their size, which take at most an eighth of the heap.
    */
-  private static final HandshakeLimit UNFINISHED =
-      new HandshakeLimit(Runtime.getRuntime().maxMemory() / 240);
+  private static final UnfinishedInputLimit UNFINISHED =
+      new UnfinishedInputLimit(Runtime.getRuntime().maxMemory() / 240);
 
   private final MutualTls certificates;
   private final boolean required;

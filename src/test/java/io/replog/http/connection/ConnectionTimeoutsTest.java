@@ -43,7 +43,7 @@ public class ConnectionTimeoutsTest {
             new PipeliningHandler(
                 new HttpLimits(1, 1, LIMIT, LIMIT, LIMIT),
                 new MemoryLimit(1).newShare(Tenant.Nodes::new),
-                new MemoryLimit(1).newShare(Tenant.Nodes::new),
+                new MemoryLimit(1 << 20).newShare(Tenant.Nodes::new),
                 AllowedHosts.loopback(),
                 (request, channel, first) -> null,
                 channel.eventLoop()));
@@ -104,6 +104,21 @@ public class ConnectionTimeoutsTest {
     for (int i = 0; i < 8 && channel.isOpen(); i++) {
       channel.writeInbound(new DefaultHttpContent(Unpooled.buffer().writeByte('x')));
       pass(LIMIT.dividedBy(4));
+    }
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  /** The node has checked the token at the head, and the token may be removed by now. */
+  @Test
+  void responsesToEarlierRequestsDoNotProlongABody() {
+    for (int i = 0; i < 3; i++) {
+      channel.writeInbound(post("/", "application/json"), LastHttpContent.EMPTY_LAST_CONTENT);
+    }
+    channel.writeInbound(post("/trim", "application/json"));
+    for (int i = 0; i < 3; i++) {
+      assertThat(channel.isOpen()).isTrue();
+      channel.writeOutbound(answer(HttpResponseStatus.CREATED));
+      pass(LIMIT.dividedBy(2));
     }
     assertThat(channel.isOpen()).isFalse();
   }

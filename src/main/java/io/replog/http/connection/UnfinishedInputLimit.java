@@ -8,28 +8,27 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /**
- * Limits the bytes of all unfinished TLS handshakes. The JDK keeps a peer's certificates and
- * extensions as objects, which can take 30 times their size. Above the limit, this class closes the
- * connections with the largest product of size and age. So an ordinary handshake outlasts both a
- * flood of large handshakes and many small ones that stall.
+ * Limits the bytes of unfinished input whose sender is not known yet: TLS handshakes, or the heads
+ * of requests. Above the limit, this class closes the connections with the largest product of size
+ * and age. So ordinary input outlasts both a flood of large input and much small input that stalls.
  *
- * <p>{@link TlsDetector} calls this class from all event loops. Thread-safe.
+ * <p>{@link TlsDetector} and {@link HeaderLimit} call this class from all event loops. Thread-safe.
  */
-final class HandshakeLimit {
+final class UnfinishedInputLimit {
   private final long limitBytes;
   private final SequencedMap<Channel, Integer> received = new LinkedHashMap<>();
   private long totalBytes;
 
-  HandshakeLimit(long limitBytes) {
+  UnfinishedInputLimit(long limitBytes) {
     this.limitBytes = limitBytes;
   }
 
-  /** Counts further bytes of a connection's handshake. */
+  /** Counts further bytes of a connection's unfinished input. */
   void charge(Channel channel, int bytes) {
     addAndEvict(channel, bytes).forEach(ConnectionLimit::abort);
   }
 
-  /** Forgets a handshake that has completed or failed. */
+  /** Forgets input that is complete, or whose connection has closed. */
   synchronized void release(Channel channel) {
     Integer bytes = received.remove(channel);
     totalBytes -= bytes == null ? 0 : bytes;
@@ -49,12 +48,12 @@ final class HandshakeLimit {
   private Channel mostCostly() {
     Channel found = received.firstEntry().getKey();
     long highest = 0;
-    long age = received.size(); // in handshakes that began since
-    for (var handshake : received.entrySet()) {
-      long cost = handshake.getValue() * age--;
+    long age = received.size(); // in inputs that began since
+    for (var input : received.entrySet()) {
+      long cost = input.getValue() * age--;
       if (cost > highest) {
         highest = cost;
-        found = handshake.getKey();
+        found = input.getKey();
       }
     }
     return found;

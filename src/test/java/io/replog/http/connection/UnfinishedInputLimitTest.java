@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class HandshakeLimitTest {
-  private final HandshakeLimit limit = new HandshakeLimit(16_000);
+class UnfinishedInputLimitTest {
+  private final UnfinishedInputLimit limit = new UnfinishedInputLimit(16_000);
 
   private EmbeddedChannel begin(int bytes) {
     EmbeddedChannel channel = new EmbeddedChannel();

@@ -1,0 +1,71 @@
+package io.replog.it;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Many connections send the heads that take the most memory in a node. */
+class HostileHeadsIT {
+  private static final int CONNECTIONS = 800;
+  private static final int MAX_BYTES_PER_CONNECTION = 25 << 10;
+
+  @RegisterExtension final Processes processes = Processes.ofOneTest();
+
+  private TestNode node;
+
+  private final List<Socket> held = new ArrayList<>();
+
+  static List<String> heads() {
+    return List.of(
+        "GET /messages?from=9&wait=60000 HTTP/1.1\r\nHost: localhost\r\nAccept: */*"
+            + (",a/+" + "c".repeat(236) + ";k=v").repeat(29)
+            + "\r\nReplog-:x".repeat(96)
+            + "\r\n\r\n",
+        "GET /" + "a".repeat(4000) + " HTTP/1.1" + ("\r\nname: " + "v".repeat(74)).repeat(99));
+  }
+
+  @BeforeEach
+  void start() {
+    var jvm = List.of("-Xmx96m", "-XX:+UseSerialGC", NodeMemory.TRACKING_OPTION);
+    node = TestCluster.with(processes).secondaries(0).registering().jvm(jvm).make().master();
+    node.start();
+    node.awaitReady();
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("heads")
+  void theMemoryOfAllHeadsIsLimited(String head) throws IOException {
+    long before = NodeMemory.of(node.process()).heap();
+    for (int i = 0; i < CONNECTIONS; i++) {
+      held.add(new Socket(InetAddress.getLoopbackAddress(), node.port()));
+      try {
+        held.getLast().getOutputStream().write(head.getBytes(US_ASCII));
+      } catch (SocketException closed) {
+        // the node has enforced its limit
+      }
+    }
+    node.api().append(Append.of("during the attack").w(1)).expect(201);
+
+    long growth = NodeMemory.of(node.process()).heap() - before;
+    System.out.println("hostile heads: " + growth / CONNECTIONS + " bytes a connection");
+    assertThat(growth / CONNECTIONS).isLessThan(MAX_BYTES_PER_CONNECTION);
+  }
+
+  @AfterEach
+  void closeSockets() throws IOException {
+    for (Socket socket : held) {
+      socket.close();
+    }
+  }
+}

@@ -110,6 +110,8 @@ public final class WatchedFile<T> implements Supplier<T> {
       return parser.apply(from);
     } catch (BadTrustFileException e) {
       throw new BadTrustFileException(names() + ": " + e.getMessage(), e);
+    } catch (RuntimeException e) { // must not end the reloading; its message could show a secret
+      throw new BadTrustFileException(names() + ": cannot be parsed: " + e.getClass().getName(), e);
     }
   }
 

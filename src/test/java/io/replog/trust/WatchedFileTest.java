@@ -42,6 +42,16 @@ class WatchedFileTest {
   }
 
   @Test
+  void anUnexpectedErrorOfTheParserDoesNotEndTheReloading() throws IOException {
+    Path file = Files.writeString(directory.resolve("number"), "1");
+    WatchedFile<Integer> number = new WatchedFile<>(file, 10, Integer::valueOf);
+    Files.writeString(file, "x");
+    assertThat(number.reloadIfChanged()).isFalse();
+    Files.writeString(file, "2");
+    assertThat(number.reloadIfChanged()).isTrue();
+  }
+
+  @Test
   void logsEachInvalidContentOnce() throws IOException {
     Path file = Files.writeString(directory.resolve("tokens"), "a read 0123456789abcdef");
     WatchedFile<Tokens> tokens = watched(file);

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Tracks which part of the log every node has acknowledged. From that, it computes the committed
@@ -61,6 +62,8 @@ public final class CommitTracker<T> {
 
   private record Condition(WriteConcern concern, boolean journal) {}
 
+  private static final Condition CERTIFIED = new Condition(new WriteConcern.Certified(), true);
+
   private record Copy(UUID store, long stored, long durable) {}
 
   private final Map<Condition, TreeSet<Waiter<T>>> waiting = new HashMap<>();
@@ -89,9 +92,12 @@ public final class CommitTracker<T> {
 
   /** Registers an append whose last sequence is {@code sequence}. */
   public Waiter<T> register(long sequence, WriteConcern concern, boolean journal, T subject) {
-    Condition condition = new Condition(concern, journal);
+    Condition condition =
+        concern instanceof WriteConcern.Certified ? CERTIFIED : new Condition(concern, journal);
     Waiter<T> waiter = new Waiter<>(sequence, registered++, condition, subject);
-    waiting.computeIfAbsent(condition, c -> new TreeSet<>(order())).add(waiter);
+    waiting
+        .computeIfAbsent(condition, c -> new TreeSet<>(c.equals(CERTIFIED) ? arrival() : order()))
+        .add(waiter);
     size++;
     return waiter;
   }
@@ -173,24 +179,27 @@ public final class CommitTracker<T> {
   }
 
   /**
-   * The lowest committed sequences for which appends with write concern {@code certified} wait.
+   * The committed sequences for which appends with write concern {@code certified} wait, in the
+   * order of their arrival. So retries of old appends cannot keep a new one waiting.
    *
    * @param max maximum length of the list
    */
   public List<Long> uncertified(int max) {
-    return waiting.entrySet().stream()
-        .filter(entry -> entry.getKey().concern() instanceof WriteConcern.Certified)
-        .flatMap(
-            entry ->
-                entry.getValue().stream()
-                    .map(Waiter::sequence)
-                    .takeWhile(sequence -> sequence <= committed)
-                    .distinct()
-                    .limit(max))
-        .sorted() // appends with and without journal wait in two sets
+    return awaitingSignatures()
+        .takeWhile(sequence -> sequence <= committed)
         .distinct()
         .limit(max)
         .toList();
+  }
+
+  /** The lowest sequence for which a {@code certified} append waits; the largest long if none. */
+  public long lowestUncertified() {
+    return awaitingSignatures().reduce(Long.MAX_VALUE, Math::min);
+  }
+
+  private Stream<Long> awaitingSignatures() {
+    Set<Waiter<T>> waiters = waiting.get(CERTIFIED);
+    return waiters == null ? Stream.empty() : waiters.stream().map(Waiter::sequence);
   }
 
   /** Returns whether an append without {@code journal} waits for a secondary's copy. */
@@ -280,6 +289,10 @@ public final class CommitTracker<T> {
       }
     }
     return 0;
+  }
+
+  private static <T> Comparator<Waiter<T>> arrival() {
+    return Comparator.comparingLong(w -> w.order);
   }
 
   private static <T> Comparator<Waiter<T>> order() {

@@ -91,15 +91,16 @@ class CommitTrackerTest {
   }
 
   @Test
-  void uncertifiedSequencesAreSortedAcrossAppendsWithAndWithoutJournal() {
-    for (int sequence = 1; sequence <= 6; sequence++) {
-      tracker.register(sequence, new WriteConcern.Certified(), sequence % 2 == 0, "append");
+  void aRetryOfAnOldAppendWaitsForSignaturesBehindEarlierArrivals() {
+    for (long sequence : List.of(5L, 1L, 2L, 6L)) {
+      tracker.register(sequence, new WriteConcern.Certified(), true, "append");
     }
     tracker.updateMaster(6, 6);
-    tracker.acknowledged("a", A, 4, 4);
-    assertThat(tracker.committed()).isEqualTo(4);
+    tracker.acknowledged("a", A, 5, 5);
+    assertThat(tracker.committed()).isEqualTo(5);
 
-    assertThat(tracker.uncertified(3)).containsExactly(1L, 2L, 3L);
+    assertThat(tracker.uncertified(10)).containsExactly(5L, 1L, 2L);
+    assertThat(tracker.lowestUncertified()).isEqualTo(1);
   }
 
   @Test

@@ -2,18 +2,21 @@ package io.replog.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
 import io.replog.http.access.AccessSettings;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the limit on a token's appends that the node has answered but not committed. */
+/** Tests the limits on a token's appends that are not committed or not certified yet. */
 @Timeout(60)
 class UncommittedQuotaTest {
   private static final String BULK = "token-of-a-bulk-loader";
@@ -53,6 +56,26 @@ class UncommittedQuotaTest {
     api.node.append("committed");
     api.node.appendUncommitted("b");
     assertThat(append(BULK)).isEqualTo(201);
+  }
+
+  @Test
+  void aTokenCannotTakeAllPlacesInTheQueueForSignatures() throws Exception {
+    api.node.answers = false;
+    for (int i = 1; i <= 96; i++) {
+      var _ = api.later(certified(BULK));
+    }
+    await().until(() -> api.node.waiting() == 96);
+
+    assertThat(api.later(certified(BULK)).get().status()).isEqualTo(503);
+    var _ = api.later(certified(WEB));
+    await().until(() -> api.node.waiting() == 97);
+  }
+
+  private HttpRequest certified(String token) {
+    return api.request("/messages", "Authorization", "Bearer " + token)
+        .header("Content-Type", "application/json")
+        .POST(BodyPublishers.ofString("{\"message\":\"m\",\"w\":\"certified\"}"))
+        .build();
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
+import io.replog.core.WriteConcern;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.tenant.Quota;
@@ -43,6 +44,9 @@ final class AppendScheduler {
   /** The quota of uncommitted bytes ignores shorter appends, which keeps its queue short. */
   private static final long MIN_COUNTED_BYTES = 4 << 10;
 
+  /** The master certifies appends in the order of their arrival, a few hundred a second. */
+  private static final int MAX_CERTIFIED = 128;
+
   /** The bytes of an append that the node has taken, and the lowest sequence that it can get. */
   private record Uncommitted(long sequence, Runnable release) {}
 
@@ -50,6 +54,7 @@ final class AppendScheduler {
   private final int maxWaiting;
   private final long maxUncommittedBytes = Runtime.getRuntime().maxMemory() / 8;
   private final Quota waiting;
+  private final Quota waitingForSignatures = new Quota(MAX_CERTIFIED);
   private final Quota uncommittedBytes = new Quota(maxUncommittedBytes);
   private final Queue<Uncommitted> uncommitted = new ConcurrentLinkedQueue<>();
 
@@ -80,12 +85,14 @@ final class AppendScheduler {
     if (!tenant.hasToken()) {
       return node.append(request, onResult, inTurn);
     }
-    if (!waiting.tryAcquire(tenant, 1)) {
-      return reject(onResult, new Refusal.Overloaded(maxWaiting));
+    boolean isCertified = request.concern() instanceof WriteConcern.Certified;
+    Quota quota = isCertified ? waitingForSignatures : waiting;
+    if (!quota.tryAcquire(tenant, 1)) {
+      return reject(onResult, new Refusal.Overloaded(isCertified ? MAX_CERTIFIED : maxWaiting));
     }
     Consumer<AppendOutcome> releasing =
         outcome -> {
-          waiting.release(tenant, 1);
+          quota.release(tenant, 1);
           onResult.accept(outcome);
         };
     return bytes < MIN_COUNTED_BYTES

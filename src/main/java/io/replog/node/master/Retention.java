@@ -129,10 +129,8 @@ final class Retention {
     Limit limit =
         new Limit(wanted, null)
             .atMost(context.localLog().committedSequence() + 1, "later entries are not committed")
-            .atMost(oldestKey.getAsLong(), "later entries are in the deduplication window");
-    for (long sequence : tracker.uncertified(1)) { // no node can sign a trimmed entry
-      limit = limit.atMost(sequence, "a certified append waits for signatures");
-    }
+            .atMost(oldestKey.getAsLong(), "later entries are in the deduplication window")
+            .atMost(tracker.lowestUncertified(), "a certified append waits for signatures");
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {
         limit =

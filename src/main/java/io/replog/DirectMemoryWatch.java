@@ -14,8 +14,9 @@ import java.util.function.LongSupplier;
  * master would keep its role with small heartbeats, and fail its clients. On one thread only.
  */
 final class DirectMemoryWatch {
-  /** Netty allocates buffers in chunks of a few MiB. */
-  private static final long MIN_FREE_BYTES = 4 << 20;
+  /** Netty allocates buffers in chunks of up to 2 MiB, or 8 MiB if the heap is above 512 MiB. */
+  private static final long MIN_FREE_BYTES =
+      Runtime.getRuntime().maxMemory() > 512 << 20 ? 8 << 20 : 2 << 20;
 
   /** A shorter peak ends when Netty has closed some connections. */
   private static final int MAX_EXHAUSTED_SECONDS = 10;

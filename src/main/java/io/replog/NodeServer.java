@@ -457,15 +457,16 @@ final class NodeServer {
    * broken invariant could damage data.
    */
   private synchronized void onFatalError(Throwable cause) {
-    if (cause instanceof DirectoryLockLostException || cause instanceof OutOfMemoryError) {
-      LOG.error("the node stops: {}", cause.getMessage());
+    if (cause instanceof DirectoryLockLostException lost) {
+      LOG.error("the node stops: {}", lost.getMessage());
       Runtime.getRuntime().halt(FAILED);
     }
     if (cause instanceof DamagedLogException damage) {
       LOG.error("the node stops: {}. The next start repairs the log", damage.getMessage());
       Runtime.getRuntime().halt(FAILED);
     }
-    LOG.error("the node stops: an invariant is broken", cause);
+    String why = cause instanceof OutOfMemoryError ? cause.getMessage() : "an invariant is broken";
+    LOG.error("the node stops: {}", why, cause);
     Runtime.getRuntime().halt(FAILED);
   }
 

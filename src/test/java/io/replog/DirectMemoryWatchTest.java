@@ -14,7 +14,7 @@ class DirectMemoryWatchTest {
   @Test
   void onlyALastingShortageStopsTheNode() {
     pass(9, 0);
-    pass(1, 4 << 20);
+    pass(1, 8 << 20);
     pass(9, 1 << 20);
     assertThat(errors).isEmpty();
 

@@ -186,7 +186,7 @@ public final class CommitTracker<T> {
    */
   public List<Long> uncertified(int max) {
     return awaitingSignatures()
-        .takeWhile(sequence -> sequence <= committed)
+        .filter(sequence -> sequence <= committed)
         .distinct()
         .limit(max)
         .toList();

@@ -131,6 +131,7 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
       pipeline.replace(codec, codec, httpCodec(headers));
       int maxLineBytes = Math.max(server.getMaxInitialLineLength(), server.getMaxHeaderSize());
       pipeline.addBefore(codec, "replog-compactor", new InputCompactor(maxLineBytes));
+      pipeline.addBefore(codec, "replog-head-input", headers.inputCounter());
       pipeline
           .addFirst(
               new OutputLimit(output.newShare(queue::tenant)),

@@ -1,6 +1,7 @@
 package io.replog.trust;
 
 import java.io.ByteArrayInputStream;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
@@ -95,6 +96,9 @@ public record NodeIdentity(
     if (presented.size() > MAX_CHAIN_LENGTH) {
       throw new CertificateException("a chain may have " + MAX_CHAIN_LENGTH + " certificates");
     }
+    if (presented.stream().map(ByteBuffer::wrap).distinct().count() < presented.size()) {
+      throw new CertificateException("a chain may have each certificate only once");
+    }
     List<X509Certificate> issuers = new ArrayList<>(List.of(nodes.getAcceptedIssuers()));
     for (int i = presented.size() - 1; i >= 0; i--) {
       byte[] encoded = presented.get(i);
@@ -109,7 +113,7 @@ public record NodeIdentity(
                     .generateCertificate(new ByteArrayInputStream(encoded));
         if (certificate.getBasicConstraints() >= 0) {
           issuers.add(certificate);
-        } else if (i > 0) { // copies of a node's public certificate would cost a signature each
+        } else if (i > 0) { // the nodes' public certificates would cost a signature each
           throw new CertificateException("only the first certificate of a chain may be a node's");
         }
       } else if (!contains(chain.subList(1, chain.size()), encoded)) {

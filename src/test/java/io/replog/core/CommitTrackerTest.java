@@ -92,7 +92,7 @@ class CommitTrackerTest {
 
   @Test
   void aRetryOfAnOldAppendWaitsForSignaturesBehindEarlierArrivals() {
-    for (long sequence : List.of(5L, 1L, 2L, 6L)) {
+    for (long sequence : List.of(5L, 6L, 1L, 2L)) {
       tracker.register(sequence, new WriteConcern.Certified(), true, "append");
     }
     tracker.updateMaster(6, 6);

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Many connections send the heads that take the most memory in a node. */
 class HostileHeadsIT {
   private static final int CONNECTIONS = 800;
-  private static final int MAX_BYTES_PER_CONNECTION = 25 << 10;
+  private static final int MAX_BYTES_PER_CONNECTION = 15 << 10;
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
@@ -32,7 +33,8 @@ class HostileHeadsIT {
             + (",a/+" + "c".repeat(236) + ";k=v").repeat(29)
             + "\r\nReplog-:x".repeat(96)
             + "\r\n\r\n",
-        "GET /" + "a".repeat(4000) + " HTTP/1.1" + ("\r\nname: " + "v".repeat(74)).repeat(99));
+        "GET /" + "a".repeat(4000) + " HTTP/1.1" + ("\r\nname: " + "v".repeat(74)).repeat(99),
+        "GET /" + "a".repeat(4000) + " HTTP/1.1\r\nname: " + "v".repeat(8000) + "\r\n");
   }
 
   @BeforeEach
@@ -58,8 +60,19 @@ class HostileHeadsIT {
     node.api().append(Append.of("during the attack").w(1)).expect(201);
 
     long growth = NodeMemory.of(node.process()).heap() - before;
+    assertThat(held).as("a connection whose request waits").anyMatch(HostileHeadsIT::isWaiting);
     System.out.println("hostile heads: " + growth / CONNECTIONS + " bytes a connection");
     assertThat(growth / CONNECTIONS).isLessThan(MAX_BYTES_PER_CONNECTION);
+  }
+
+  private static boolean isWaiting(Socket socket) {
+    try {
+      socket.setSoTimeout(100);
+      var _ = socket.getInputStream().read();
+      return false;
+    } catch (IOException e) {
+      return e instanceof SocketTimeoutException;
+    }
   }
 
   @AfterEach

@@ -164,6 +164,21 @@ class CertifiedAppendTest {
   }
 
   @Test
+  void theRetryOfACertifiedAppendDoesNotWaitBehindAppendsWithoutSignatures() {
+    start();
+    List<AppendOutcome> outcomes = new ArrayList<>();
+    for (String key : "a b c d e f g h i j a".split(" ", -1)) {
+      var request =
+          new AppendRequest(
+              List.of(new byte[1]), new WriteConcern.Certified(), true, null, null, key);
+      var _ = master().node().append(request, outcomes::add);
+      run(Duration.ofSeconds(1));
+      withoutAttestations.addAll(Set.of("secondary-0", "secondary-1"));
+    }
+    assertThat(outcomes).hasSize(2).allMatch(outcome -> ((Appended) outcome).satisfied());
+  }
+
+  @Test
   void receiptsThatAreRequestedTogetherAreAllGiven() {
     start();
     withoutAttestations.addAll(Set.of("secondary-0", "secondary-1"));

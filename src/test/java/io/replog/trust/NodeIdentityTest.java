@@ -80,7 +80,9 @@ class NodeIdentityTest {
                     List.of(leaf.getEncoded(), intermediate, authority.getEncoded())))
         .doesNotThrowAnyException();
     assertRejected(node, leaf.getEncoded());
-    assertRejected(node, leaf.getEncoded(), leaf.getEncoded(), intermediate);
+    byte[] otherLeaf = issue(middle, middle, algorithm, false).getEncoded();
+    assertRejected(node, leaf.getEncoded(), otherLeaf, intermediate);
+    assertRejected(node, leaf.getEncoded(), intermediate, intermediate);
     assertRejected(node, intermediate, leaf.getEncoded());
     assertRejected(node, leaf.getEncoded(), issue(middle, root, algorithm, false).getEncoded());
     assertRejected(node, leaf.getEncoded(), intermediate, genuine.getEncoded());

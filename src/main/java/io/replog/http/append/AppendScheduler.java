@@ -86,13 +86,19 @@ final class AppendScheduler {
       return node.append(request, onResult, inTurn);
     }
     boolean isCertified = request.concern() instanceof WriteConcern.Certified;
-    Quota quota = isCertified ? waitingForSignatures : waiting;
-    if (!quota.tryAcquire(tenant, 1)) {
-      return reject(onResult, new Refusal.Overloaded(isCertified ? MAX_CERTIFIED : maxWaiting));
+    if (!waiting.tryAcquire(tenant, 1)) {
+      return reject(onResult, new Refusal.Overloaded(maxWaiting));
+    }
+    if (isCertified && !waitingForSignatures.tryAcquire(tenant, 1)) {
+      waiting.release(tenant, 1);
+      return reject(onResult, new Refusal.Overloaded(MAX_CERTIFIED));
     }
     Consumer<AppendOutcome> releasing =
         outcome -> {
-          quota.release(tenant, 1);
+          waiting.release(tenant, 1);
+          if (isCertified) {
+            waitingForSignatures.release(tenant, 1);
+          }
           onResult.accept(outcome);
         };
     return bytes < MIN_COUNTED_BYTES

@@ -1,5 +1,7 @@
 package io.replog.http.connection;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
@@ -22,20 +24,43 @@ public final class HeaderLimit extends ChannelInboundHandlerAdapter implements H
   private static final UnfinishedInputLimit UNFINISHED =
       new UnfinishedInputLimit(Runtime.getRuntime().maxMemory() / 64);
 
+  /** The request line and all headers; the codec rejects a longer head. */
+  private static final int MAX_HEAD_BYTES = 12 << 10;
+
   /** The headers or trailers that the codec has begun and not passed on. */
   private @Nullable HttpHeaders unfinished;
 
   private int chargedBytes;
+  private int lastInputBytes;
+
+  /** An upper bound of the input that the codec has received for the unfinished head. */
+  private int headBytes;
+
+  /**
+   * Returns the handler that belongs in front of the codec. The codec keeps the request line and
+   * the last header to itself, so only the input shows their size.
+   */
+  public ChannelHandler inputCounter() {
+    return new ChannelInboundHandlerAdapter() {
+      @Override
+      public void channelRead(ChannelHandlerContext context, Object input) {
+        lastInputBytes = input instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
+        headBytes = Math.min(headBytes + lastInputBytes, MAX_HEAD_BYTES);
+        context.fireChannelRead(input);
+      }
+    };
+  }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     release(context);
+    headBytes = Math.min(lastInputBytes, MAX_HEAD_BYTES); // the next head may begin in this input
     context.fireChannelRead(message);
   }
 
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
-    int bytes = unfinished == null ? 0 : (int) MessageSize.ofHeaders(unfinished);
+    int bytes = unfinished == null ? 0 : headBytes + MessageSize.HEADER_BYTES * unfinished.size();
     if (bytes > chargedBytes) {
       UNFINISHED.charge(context.channel(), bytes - chargedBytes);
       chargedBytes = bytes;

@@ -8,7 +8,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 /** Estimates the memory of the decoded HTTP messages that {@link PipeliningHandler} holds. */
 final class MessageSize {
   private static final int MESSAGE_BYTES = 500;
-  private static final int HEADER_BYTES = 200;
+  static final int HEADER_BYTES = 200;
 
   private MessageSize() {}
 
@@ -31,7 +31,7 @@ final class MessageSize {
     return bytes;
   }
 
-  static long ofHeaders(HttpHeaders headers) {
+  private static long ofHeaders(HttpHeaders headers) {
     long bytes = 0;
     for (var all = headers.iteratorCharSequence(); all.hasNext(); ) {
       var header = all.next();

@@ -26,7 +26,8 @@ public interface NodeLoop {
 
   /**
    * Runs a task once at the end of this turn, after the other tasks of the turn. So one write,
-   * message or acknowledgement can cover the whole turn. Call it on the node's thread only.
+   * message or acknowledgement can cover the whole turn. A long chain of such tasks that add each
+   * other continues at the end of the next turn. Call it on the node's thread only.
    */
   void atEndOfTurn(Runnable task);
 

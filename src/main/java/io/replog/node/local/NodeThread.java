@@ -12,6 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A mailbox whose tasks run in turns on one thread. The thread is an event loop that also serves
@@ -25,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * and the bytes in flight limit what peers add.
  */
 public final class NodeThread implements NodeLoop, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeThread.class);
+
   /**
    * Maximum tasks in one turn, so that the end of the turn and the thread's other users never wait
    * for long.
@@ -78,6 +82,7 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
    */
   private final AtomicBoolean turnScheduled = new AtomicBoolean(true);
 
+  private boolean hasDeferred;
   private volatile boolean stopped;
   private volatile long turnStartedNanos;
 
@@ -198,6 +203,10 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
         for (int left = endOfTurn.size(); left > 0; left--) {
           endOfTurn.remove().run();
         }
+      }
+      if (!endOfTurn.isEmpty() && !hasDeferred) {
+        hasDeferred = true;
+        LOG.warn("the tasks at the end of a turn do not end; this may be a bug, please report it");
       }
     } catch (Throwable broken) {
       stopped = true;

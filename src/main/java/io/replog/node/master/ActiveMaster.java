@@ -212,7 +212,10 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
         onResult.accept(outcome);
         yield () -> {};
       }
-      case Decision.Duplicate(Earlier earlier) -> appends.awaitEarlier(request, earlier, onResult);
+      case Decision.Duplicate(Earlier earlier) -> {
+        certification.onDuplicate(earlier.lastSequence());
+        yield appends.awaitEarlier(request, earlier, onResult);
+      }
       case Decision.Admitted() -> appendFaults.append(request, onResult);
     };
   }

@@ -159,6 +159,13 @@ final class Certification {
     List.copyOf(requests.keySet()).stream().limit(MAX_FOR_RECEIPTS).forEach(this::start);
   }
 
+  /** Lets the retry of an append that is certified already skip the queue. */
+  void onDuplicate(long sequence) {
+    if (certificates.containsKey(sequence)) {
+      tracker.certified(sequence);
+    }
+  }
+
   /** Counts an attestation. {@code MasterNode} has verified the signatures of received ones. */
   void onAttestation(Signed<Attestation> attestation) {
     KeyRing ring = context.keys().ring();

@@ -362,12 +362,29 @@ final class Nemesis {
       node.harmDisk();
       node.disk().setCapacity(random.nextLong(20_000));
       // a client retries a rejected append only while the disk is full for a short time
+      boolean isShort = random.nextBoolean();
       clock.in(
-          random.nextLong(random.nextBoolean() ? 100_000_000L : 4_000_000_000L),
+          random.nextLong(isShort ? 100_000_000L : 4_000_000_000L),
           node.id(),
           "room",
           null,
-          () -> node.disk().setCapacity(Long.MAX_VALUE));
+          () -> {
+            node.disk().setCapacity(Long.MAX_VALUE);
+            if (isShort) {
+              clock.in(random.nextLong(500_000_000L), node.id(), "fills", null, () -> refill(node));
+            }
+          });
+    }
+  }
+
+  /** Fills the disk again and again for short times, so that appends fail between others. */
+  private void refill(SimNode node) {
+    if (!stopped && node.up() && random.nextInt(10) > 0) {
+      node.harmDisk();
+      node.disk().setCapacity(0);
+      long fullNanos = random.nextLong(100_000_000L);
+      clock.in(fullNanos, node.id(), "room", null, () -> node.disk().setCapacity(Long.MAX_VALUE));
+      clock.in(fullNanos + 300_000_000L, node.id(), "fills", null, () -> refill(node));
     }
   }
 

@@ -84,11 +84,13 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   /**
    * @param startedReplicators replicators that the takeover started in this epoch
+   * @param window must be loaded
    */
   ActiveMaster(
       PhaseMachine phases,
       Mastership mastership,
-      Collection<SecondaryReplicator> startedReplicators) {
+      Collection<SecondaryReplicator> startedReplicators,
+      DeduplicationWindow window) {
     this.phases = phases;
     this.context = phases.context();
     this.mastership = mastership;
@@ -106,6 +108,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             context.loop(),
             localLog,
             mastership.epoch(),
+            window,
             tracker,
             timeline::copies,
             this::onStored,

@@ -5,10 +5,8 @@ import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendRequest;
 import io.replog.core.CommitTracker;
 import io.replog.core.ConfirmedEntries;
-import io.replog.core.DamagedFrameException;
 import io.replog.core.Deduplicator;
 import io.replog.core.Deduplicator.Earlier;
-import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
@@ -24,8 +22,6 @@ import io.replog.node.local.NodeLoop;
 import io.replog.node.master.Admission.Decision;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
-import io.replog.storage.log.LogCursor;
-import io.replog.storage.log.LogRead;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -87,7 +83,6 @@ final class Appends {
   private static final Logger LOG = LoggerFactory.getLogger(Appends.class);
 
   private static final int MAX_REMEMBERED_TIMES = 4096;
-  private static final int REBUILD_READ_BYTES = 1 << 20;
 
   /**
    * The frames of a turn are written early once they reach this size, in bytes. It limits memory:
@@ -103,6 +98,7 @@ final class Appends {
   private final Runnable onStored;
   private final Runnable scheduleEvaluation;
   private final long epoch;
+  private final DeduplicationWindow window;
   private final Deduplicator deduplicator;
   private final SlewedClock clock;
   private final HashChain chain = new HashChain();
@@ -116,6 +112,7 @@ final class Appends {
   private Hash lastHash;
 
   /**
+   * @param window must be loaded
    * @param copies returns the copies of a sequence, for the answer
    * @param onStored called after frames were written
    * @param scheduleEvaluation makes the master advance the committed sequence and answer the
@@ -126,6 +123,7 @@ final class Appends {
       NodeLoop loop,
       LocalLog localLog,
       long epoch,
+      DeduplicationWindow window,
       CommitTracker<Pending> tracker,
       LongFunction<List<AppendOutcome.Copy>> copies,
       Runnable onStored,
@@ -138,9 +136,8 @@ final class Appends {
     this.copies = copies;
     this.onStored = onStored;
     this.scheduleEvaluation = scheduleEvaluation;
-    this.deduplicator =
-        new Deduplicator(
-            config.deduplicationEntries(), SlewedClock.maxMillisIn(config.deduplicationWindow()));
+    this.window = window;
+    this.deduplicator = window.deduplicator();
     this.lastSequence = localLog.lastSequence();
     this.lastHash = localLog.lastHash();
     this.confirmed = new ConfirmedEntries(lastSequence);
@@ -152,8 +149,6 @@ final class Appends {
             Appends::logClockJump);
     appendedTimes.beginAfter(lastSequence);
     durableTimes.beginAfter(lastSequence);
-    deduplicator.committed(lastSequence);
-    rebuildWindow();
   }
 
   private static void logClockJump(long expectedMillis, long actualMillis) {
@@ -178,43 +173,6 @@ final class Appends {
 
   int waiting() {
     return tracker.waiting();
-  }
-
-  /** Fills the deduplication window from the log, before the master accepts appends. */
-  private void rebuildWindow() {
-    long from = Math.max(localLog.log().firstSequence(), deduplicator.windowStart(lastSequence));
-    if (from > lastSequence) {
-      return;
-    }
-    LogCursor cursor = localLog.log().cursor(from);
-    try {
-      while (cursor.next(REBUILD_READ_BYTES, lastSequence) instanceof LogRead.Frames read) {
-        FrameCodec.decodeAll(read.bytes()).forEach(this::remember);
-      }
-    } catch (DamagedFrameException e) {
-      throw new IllegalStateException("the log returned a damaged frame", e);
-    }
-  }
-
-  private void remember(Frame frame) {
-    Entry first = frame.first();
-    if (first.key() != null || config.deduplicateByContent()) {
-      remember(frame, first);
-    }
-    deduplicator.advance(frame.last().sequence(), first.epoch(), first.timestamp());
-    deduplicator.committed(localLog.committedSequence());
-  }
-
-  private void remember(Frame frame, Entry first) {
-    Hash content = HashChain.ofContent(frame.entries().stream().map(Entry::payload).toList());
-    Earlier earlier =
-        new Earlier(first.sequence(), frame.last().sequence(), first.epoch(), content);
-    if (first.key() != null) {
-      deduplicator.remember(Deduplicator.identityOf(first.key()), earlier, first.timestamp());
-    }
-    if (config.deduplicateByContent()) {
-      deduplicator.remember(earlier.content(), earlier, first.timestamp());
-    }
   }
 
   /**
@@ -276,7 +234,7 @@ final class Appends {
     frameBytes += frame.size();
     lastSequence = frame.last().sequence();
     lastHash = frame.last().hash();
-    remember(frame);
+    window.remember(frame);
     Pending pending = new Pending(request, onResult, first, lastSequence, epoch, false);
     turnAppends.add(pending);
     awaitWriteConcern(pending, request.timeout());

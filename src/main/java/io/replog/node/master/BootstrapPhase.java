@@ -362,7 +362,11 @@ public final class BootstrapPhase extends NonLeadingPhase {
     context().localLog().joinCluster(state -> foundedState(state, mine));
     Mastership mastership =
         new Mastership(mine.clusterId(), mine.epoch(), context().state().store());
-    phases().become(new ActiveMaster(phases(), mastership, List.of()));
+    var window = new DeduplicationWindow(context().config(), context().localLog());
+    while (!window.isLoaded()) { // a new cluster has no other master that could take over
+      window.loadPart();
+    }
+    phases().become(new ActiveMaster(phases(), mastership, List.of(), window));
   }
 
   private static NodeState foundedState(NodeState state, ClusterRecord mine) {

@@ -15,6 +15,7 @@ import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.VoteRequest;
 import io.replog.replication.PeerMessage.VoteResponse;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -57,6 +59,9 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   private boolean incumbent;
   private boolean succeeded;
   private long deadlineNanos;
+
+  /** Null until a quorum is reconciled. */
+  private @Nullable DeduplicationWindow window;
 
   Takeover(PhaseMachine phases) {
     super(phases);
@@ -385,12 +390,35 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
       return;
     }
     LocalLog localLog = context().localLog();
-    localLog.saveState(state -> state.withIncumbentEpoch(mastership.epoch()));
-    // The constructor reads the log and may fail. Then this node does not lead and commits nothing.
-    ActiveMaster active = new ActiveMaster(phases(), mastership, replicators.values());
-    localLog.commit(localLog.lastSequence());
-    succeeded = true;
-    phases().become(active);
+    if (window == null) {
+      localLog.saveState(state -> state.withIncumbentEpoch(mastership.epoch()));
+      window = new DeduplicationWindow(context().config(), localLog);
+      load(window);
+    } else if (window.isLoaded()) {
+      ActiveMaster active = new ActiveMaster(phases(), mastership, replicators.values(), window);
+      localLog.commit(localLog.lastSequence());
+      succeeded = true;
+      phases().become(active);
+    }
+  }
+
+  /**
+   * Loads one part in each turn: without heartbeats, another master would take over meanwhile. If a
+   * read fails, this node does not lead and commits nothing.
+   */
+  private void load(DeduplicationWindow loading) {
+    if (phases().phase() != this) {
+      return;
+    }
+    if (!loading.isLoaded()) {
+      loading.loadPart();
+      extendDeadline();
+    }
+    if (loading.isLoaded()) {
+      activateWhenReconciled();
+    } else {
+      var _ = context().loop().schedule(Duration.ZERO, () -> load(loading));
+    }
   }
 
   private void giveUp(String why) {

@@ -1,0 +1,84 @@
+package io.replog.node.master;
+
+import io.replog.core.DamagedFrameException;
+import io.replog.core.Deduplicator;
+import io.replog.core.Deduplicator.Earlier;
+import io.replog.core.Entry;
+import io.replog.core.Frame;
+import io.replog.core.FrameCodec;
+import io.replog.core.Hash;
+import io.replog.core.HashChain;
+import io.replog.core.SlewedClock;
+import io.replog.node.local.LocalLog;
+import io.replog.node.local.NodeConfig;
+import io.replog.storage.log.LogCursor;
+import io.replog.storage.log.LogRead;
+
+/**
+ * Fills a {@link Deduplicator} from the log and from new frames. The window may cover gigabytes, so
+ * a {@link Takeover} loads it in parts and sends heartbeats in between. The log must not change
+ * until the window is loaded. On the node's thread only.
+ */
+final class DeduplicationWindow {
+  private static final int PART_BYTES = 1 << 20;
+
+  private final LocalLog localLog;
+  private final boolean byContent;
+  private final Deduplicator deduplicator;
+  private final LogCursor cursor;
+  private final long lastSequence;
+
+  DeduplicationWindow(NodeConfig config, LocalLog localLog) {
+    this.localLog = localLog;
+    this.byContent = config.deduplicateByContent();
+    this.lastSequence = localLog.lastSequence();
+    this.deduplicator =
+        new Deduplicator(
+            config.deduplicationEntries(), SlewedClock.maxMillisIn(config.deduplicationWindow()));
+    deduplicator.committed(lastSequence);
+    long from = Math.max(localLog.log().firstSequence(), deduplicator.windowStart(lastSequence));
+    this.cursor = localLog.log().cursor(from);
+  }
+
+  Deduplicator deduplicator() {
+    return deduplicator;
+  }
+
+  boolean isLoaded() {
+    return cursor.nextSequence() > lastSequence;
+  }
+
+  /** Reads the next part of the log. Must not be called after the window is loaded. */
+  void loadPart() {
+    if (!(cursor.next(PART_BYTES, lastSequence) instanceof LogRead.Frames read)) {
+      throw new IllegalStateException("the log has changed during a takeover");
+    }
+    try {
+      FrameCodec.decodeAll(read.bytes()).forEach(this::remember);
+    } catch (DamagedFrameException e) {
+      throw new IllegalStateException("the log returned a damaged frame", e);
+    }
+  }
+
+  /** Adds the newest frame. */
+  void remember(Frame frame) {
+    Entry first = frame.first();
+    if (first.key() != null || byContent) {
+      remember(frame, first);
+    }
+    deduplicator.advance(frame.last().sequence(), first.epoch(), first.timestamp());
+    deduplicator.committed(localLog.committedSequence());
+  }
+
+  private void remember(Frame frame, Entry first) {
+    Hash content = HashChain.ofContent(frame.entries().stream().map(Entry::payload).toList());
+    Earlier earlier =
+        new Earlier(first.sequence(), frame.last().sequence(), first.epoch(), content);
+    if (first.key() != null) {
+      deduplicator.remember(Deduplicator.identityOf(first.key()), earlier, first.timestamp());
+    }
+    if (byContent) {
+      deduplicator.remember(earlier.content(), earlier, first.timestamp());
+    }
+  }
+}

@@ -75,10 +75,10 @@ endpoints:
     # WriterHealth monitors the writer thread instead.
     deadlocked-threads:
       enabled: false
+  # MetricsController serves /prometheus.
   prometheus:
-    enabled: true
-    sensitive: false
-  # Only health and Prometheus are enabled. The other endpoints expose internals or change the server.
+    enabled: false
+  # Only health is enabled. The other endpoints expose internals or change the server.
   beans:
     enabled: false
   caches:

@@ -2,7 +2,8 @@
   <!-- Standard output belongs to the commands' results. One line per event, stack traces included. -->
   <appender name="STDERR" class="io.replog.observability.StandardErrorAppender">
     <encoder class="io.replog.observability.LogLines">
-      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSSXXX",UTC} %-5level [%thread] %logger{0} %replace(%msg){'\s*\R\s*',' | '}%replace(%replace(%ex){'\s+$',''}){'^(?=.)|\s*\R\s*',' | '}%nopex%n</pattern>
+      <!-- The lookbehinds keep the time linear in a run of spaces, which a client may have sent. -->
+      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSSXXX",UTC} %-5level [%thread] %logger{0} %replace(%msg){'(?&lt;![ \t])[ \t]*+\R\s*+',' | '}%replace(%replace(%ex){'(?&lt;!\s)\s++$',''}){'^(?=.)|(?&lt;![ \t])[ \t]*+\R\s*+',' | '}%nopex%n</pattern>
     </encoder>
   </appender>
   <logger name="io.netty" level="WARN"/>

@@ -146,7 +146,8 @@ final class NodeTrust {
    */
   void watch(Runnable onChanged) {
     if (!watched.isEmpty()) {
-      Thread.ofVirtual().name("trust-files").start(() -> watchFiles(onChanged));
+      // a virtual thread could wait behind busy ones, and so delay a revocation
+      Thread.ofPlatform().daemon(true).name("trust-files").start(() -> watchFiles(onChanged));
     }
   }
 

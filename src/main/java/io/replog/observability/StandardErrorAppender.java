@@ -51,7 +51,7 @@ public final class StandardErrorAppender extends UnsynchronizedAppenderBase<ILog
     out.awaitWritten(error ? MAX_ERROR_WAIT_NANOS : MAX_WAIT_NANOS);
   }
 
-  private byte[] encode(ILoggingEvent event) {
+  byte[] encode(ILoggingEvent event) {
     return Objects.requireNonNull(encoder, "encoder").encode(event);
   }
 

@@ -60,7 +60,19 @@ class HeaderFilterTest {
       })
   void aMalformedHeaderIsNeverAnErrorOfTheServer(String name) throws IOException {
     for (String request :
-        List.of("GET /", "GET /health", "GET /messages", "GET /none", "POST /messages")) {
+        List.of(
+            "GET /",
+            "GET /health",
+            "GET /messages",
+            "GET /prometheus",
+            "GET /cluster",
+            "GET /api",
+            "GET /openapi.yml",
+            "GET /hash/0",
+            "GET /faults",
+            "GET /frames",
+            "GET /none",
+            "POST /messages")) {
       for (String value :
           List.of(
               "",

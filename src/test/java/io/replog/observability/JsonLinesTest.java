@@ -21,6 +21,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class JsonLinesTest {
   private static final Pattern ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\|");
@@ -108,6 +109,30 @@ class JsonLinesTest {
     assertThat(context.getStatusManager().getCopyOfStatusList())
         .isNotEmpty()
         .allSatisfy(status -> assertThat(status.getLevel()).isLessThanOrEqualTo(Status.INFO));
+  }
+
+  /** A pattern that is quadratic in the spaces would need hours. */
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void theTextFormatJoinsLinesAndPassesLongRunsOfSpaces() throws Exception {
+    LoggerContext context = new LoggerContext();
+    JoranConfigurator configurator = new JoranConfigurator();
+    configurator.setContext(context);
+    configurator.doConfigure(Path.of("src", "main", "resources", "logback.xml").toFile());
+    var appender = (StandardErrorAppender) context.getLogger("ROOT").getAppender("STDERR");
+    String spaces = " ".repeat(2_000_000);
+    var cause = new IOException("a \r\n\tb" + spaces + "c");
+
+    String line =
+        new String(
+            appender.encode(
+                new LoggingEvent(
+                    "here", context.getLogger("X"), Level.ERROR, "failed:", cause, null)),
+            UTF_8);
+
+    assertThat(line.replace(spaces, "_"))
+        .hasLineCount(1)
+        .contains("failed: | java.io.IOException: a | b_c | at io.replog.");
   }
 
   @Test

@@ -106,7 +106,7 @@ faults:
   enabled: false
 
 http:
-  # -- Host names by which clients reach the release, such as that of a load balancer. The chart adds the names of its Services, Ingress and HTTPRoute. The pods reject requests for other hosts, which protects a port-forward from DNS rebinding. Empty: the pods accept every host name
+  # -- Host names by which clients reach the release, such as that of a load balancer. The chart adds the names of its Ingress, HTTPRoute and Services, but not the short form `SERVICE.NAMESPACE`, which can be a public domain. The pods reject requests for other hosts. Empty: the pods accept every host name, except through a port-forward
   hosts: []
 
 security:

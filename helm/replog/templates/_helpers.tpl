@@ -270,14 +270,17 @@ capabilities:
   drop: [ALL]
 {{- end -}}
 
-{{/* The host names of the client Services in the Kubernetes cluster, separated by commas. */}}
+{{/*
+The host names of the client Services in the Kubernetes cluster, separated by commas. SERVICE.NAMESPACE is left out: in
+a namespace such as "tools" it is also a public domain, whose owner could reach a port-forward by DNS rebinding.
+*/}}
 {{- define "replog.serviceHosts" -}}
 {{- $namespace := .Release.Namespace -}}
 {{- $names := list -}}
 {{- range list "" "-read" -}}
 {{- $service := printf "%s%s" (include "replog.fullname" $) . -}}
 {{- $full := printf "%s.%s" $service $namespace -}}
-{{- $names = concat $names (list $service $full (printf "%s.svc" $full) (printf "%s.svc.cluster.local" $full)) -}}
+{{- $names = concat $names (list $service (printf "%s.svc" $full) (printf "%s.svc.cluster.local" $full)) -}}
 {{- end -}}
 {{- join "," $names -}}
 {{- end -}}

@@ -160,11 +160,9 @@ class ChartTrustTest {
                     .containsExactly(
                         "log.example",
                         "replog",
-                        "replog.replog",
                         "replog.replog.svc",
                         "replog.replog.svc.cluster.local",
                         "replog-read",
-                        "replog-read.replog",
                         "replog-read.replog.svc",
                         "replog-read.replog.svc.cluster.local"));
     assertThat(Chart.text(Map.of())).doesNotContain("REPLOG_HTTP_HOSTS");

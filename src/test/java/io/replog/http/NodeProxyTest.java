@@ -185,6 +185,8 @@ class NodeProxyTest {
       Api.Answer page = here.get("/nodes/secondary-0/cluster");
       assertThat(page.status()).isEqualTo(502);
       assertThat(page.problem()).isEqualTo("node-unreachable");
+      other.answers(200, "application/json;,text/html", "<script>alert(1)</script>");
+      assertThat(here.get("/nodes/secondary-0/cluster").status()).isEqualTo(502);
       other.answers(200, "application/json; charset=utf-8", "{\"node\":\"x\"}");
       assertThat(here.get("/nodes/secondary-0/cluster").json()).containsEntry("node", "x");
     }

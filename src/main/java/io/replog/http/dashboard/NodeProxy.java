@@ -214,7 +214,8 @@ public final class NodeProxy {
     if (type == null) {
       return received.body().length == 0;
     }
-    return ALLOWED_TYPES.contains(type.split(";", 2)[0].strip().toLowerCase(Locale.ROOT));
+    return !type.contains(",") // a browser would use the last type of a list
+        && ALLOWED_TYPES.contains(type.split(";", 2)[0].strip().toLowerCase(Locale.ROOT));
   }
 
   private static HttpResponse<?> failed(String id, URI target, @Nullable Throwable failure) {

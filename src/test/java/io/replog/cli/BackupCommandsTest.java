@@ -2,18 +2,21 @@ package io.replog.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.replog.client.StubNode;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.storage.log.EntryJsonLine;
+import io.replog.trust.FileAccess;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -92,6 +95,21 @@ class BackupCommandsTest {
         .filter(request -> request.line().startsWith("POST"))
         .map(request -> request.header("Idempotency-key") + " " + request.body())
         .toList();
+  }
+
+  @Test
+  void anExportFollowsNoPlantedLinkAndContinuesNoReplaceableFile(@TempDir Path shared)
+      throws IOException {
+    Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
+    Path victim = shared.resolve("profile");
+    Path link = Files.createSymbolicLink(shared.resolve("link"), victim);
+    assertThat(replog("export", "--file", link.toString())).isEqualTo(1);
+    assertThat(victim).doesNotExist();
+
+    assumeTrue(FileAccess.replaceableAt(shared).isPresent(), "the temporary directory is private");
+    Files.createFile(victim);
+    assertThat(replog("export", "--file", victim.toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("another user could read or change the export");
   }
 
   @Test

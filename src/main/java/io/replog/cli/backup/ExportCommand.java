@@ -1,5 +1,9 @@
 package io.replog.cli.backup;
 
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.access.KeyFiles;
 import io.replog.cli.terminal.CheckedOutput;
@@ -25,9 +29,11 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -105,15 +111,7 @@ public final class ExportCommand extends ReplogCommand {
 
   private void exportTo(ReplogClient client, Path file, PrintWriter err)
       throws ClientException, IOException {
-    try (FileChannel channel =
-        FileChannel.open(
-            file,
-            Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
-            KeyFiles.OWNER_ONLY)) {
-      if (FileAccess.belongsToOther(file)) {
-        throw new CommandFailedException(
-            output + " belongs to another user, who could change the export. Choose another file");
-      }
+    try (FileChannel channel = open(file)) {
       ExportedLines existing = new ExportedLines(Channels.newInputStream(channel), output);
       while (existing.next() != null) {
         // next() verifies the entry
@@ -140,6 +138,24 @@ public final class ExportCommand extends ReplogCommand {
               ? "%s already has all entries up to %d".formatted(output, last)
               : "Exported the log up to entry %d to %s".formatted(last, output));
     }
+  }
+
+  /**
+   * Checks an existing file before it is opened. The JDK cannot tell the owner of an open file, so
+   * another user must not be able to replace the file between the check and the opening.
+   */
+  private FileChannel open(Path file) throws IOException {
+    if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      return FileChannel.open(file, Set.of(CREATE_NEW, READ, WRITE), KeyFiles.OWNER_ONLY);
+    }
+    Optional<Path> replaceable = FileAccess.replaceableAt(file);
+    if (replaceable.isPresent()) {
+      throw new CommandFailedException(
+          ("another user could read or change the export in %s, because that user owns %s or may"
+                  + " write to it. Choose a new file, or a directory of your own")
+              .formatted(output, replaceable.get()));
+    }
+    return FileChannel.open(file, READ, WRITE);
   }
 
   /** Returns whether the file may be an export that was interrupted in its first line. */

@@ -48,6 +48,9 @@ final class RecordStream implements AutoCloseable {
     for (String line = line(); line != null; line = line()) {
       if (line.startsWith("data:")) {
         data.append(data.isEmpty() ? "" : "\n").append(line.substring(5).stripLeading());
+        if (data.length() > MAX_LINE) {
+          throw transport.badAnswer(response, "an event is longer than 7 MiB");
+        }
       } else if (line.startsWith("event:")) {
         name = line.substring(6).strip();
       } else if (line.isEmpty()) {
@@ -86,10 +89,6 @@ final class RecordStream implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      response.body().close();
-    } catch (IOException e) {
-      // nobody reads the response any more
-    }
+    Transport.close(response);
   }
 }

@@ -67,7 +67,7 @@ public final class ReplogClient implements AutoCloseable {
   public ReplogClient(URI url, Limits limits, Credentials credentials) {
     this.credentials = credentials;
     this.limits = limits;
-    this.transport = new Transport(url, limits.connect(), credentials);
+    this.transport = new Transport(url, limits, credentials);
   }
 
   /** Returns the URL of the node. */

@@ -14,6 +14,8 @@ import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -32,12 +34,14 @@ final class Transport implements AutoCloseable {
 
   private final URI url;
   private final Duration connectTimeout;
+  private final Duration bodyTimeout;
   private final Credentials credentials;
   private final HttpClient http;
 
-  Transport(URI url, Duration connectTimeout, Credentials credentials) {
+  Transport(URI url, Limits limits, Credentials credentials) {
     this.url = url;
-    this.connectTimeout = connectTimeout;
+    this.connectTimeout = limits.connect();
+    this.bodyTimeout = limits.answer();
     this.credentials = credentials;
     HttpClient.Builder builder =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
@@ -89,25 +93,44 @@ final class Transport implements AutoCloseable {
    * @throws BadAnswerException if it is longer than 4 MiB
    */
   String body(HttpResponse<InputStream> response) throws LostAnswerException, BadAnswerException {
-    try (InputStream body = response.body()) {
-      byte[] bytes = body.readNBytes(MAX_BODY + 1);
-      if (bytes.length > MAX_BODY) {
-        throw badAnswer(response, "the response is longer than 4 MiB");
+    byte[] bytes = read(response, MAX_BODY + 1);
+    if (bytes.length > MAX_BODY) {
+      throw badAnswer(response, "the response is longer than 4 MiB");
+    }
+    return new String(bytes, StandardCharsets.UTF_8);
+  }
+
+  /** Reads the beginning of a body and closes the body. The JDK's timeout covers only the head. */
+  private byte[] read(HttpResponse<InputStream> response, int maxBytes) throws LostAnswerException {
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    var _ =
+        end.orTimeout(bodyTimeout.toMillis(), TimeUnit.MILLISECONDS)
+            .whenComplete((_, _) -> close(response));
+    try {
+      byte[] bytes = response.body().readNBytes(maxBytes);
+      if (end.complete(null)) {
+        return bytes;
       }
-      return new String(bytes, StandardCharsets.UTF_8);
     } catch (IOException e) {
-      throw lostAnswer(e);
+      if (end.complete(null)) {
+        throw lostAnswer(e);
+      }
+    }
+    throw new LostAnswerException(url, "no complete response before the timeout", null);
+  }
+
+  /** Closes the body of a response, which ends a read of another thread. */
+  static void close(HttpResponse<InputStream> response) {
+    try {
+      response.body().close();
+    } catch (IOException e) {
+      // nobody reads the response any more
     }
   }
 
   /** Converts an error response to an exception. */
   ClientException errorFrom(HttpResponse<InputStream> response) throws LostAnswerException {
-    String text;
-    try (InputStream body = response.body()) {
-      text = new String(body.readNBytes(MAX_PROBLEM), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw lostAnswer(e);
-    }
+    String text = new String(read(response, MAX_PROBLEM), StandardCharsets.UTF_8);
     String type = response.headers().firstValue("Content-Type").orElse("");
     if (type.startsWith("application/problem+json")) {
       try {

@@ -223,6 +223,14 @@ final class NodeTrust {
       }
       for (Path file : secretFiles()) {
         warnAboutSecrets(file);
+        warnIfReplaceable("the secrets", file);
+      }
+      if (settings.certificate() instanceof Certificate.OfFiles(_, _, Path authorities)) {
+        warnIfReplaceable("the trusted authorities", authorities);
+      }
+      Path ring = settings.ring();
+      if (ring != null) {
+        warnIfReplaceable("the trusted keys", ring);
       }
     } catch (IOException e) {
       LOG.warn("cannot read the permissions of a file: {}", e.getMessage());
@@ -249,11 +257,15 @@ final class NodeTrust {
           file,
           file);
     }
+  }
+
+  private static void warnIfReplaceable(String content, Path file) throws IOException {
     Path replaceable = FileAccess.replaceableAt(file).orElse(null);
     if (replaceable != null) {
       LOG.warn(
-          "another user of this machine can replace the secrets in {}, because that user owns {}"
-              + " or may write to it",
+          "another user of this machine can replace {} in {}, because that user owns {} or may"
+              + " write to it",
+          content,
           file,
           replaceable);
     }

@@ -50,6 +50,8 @@ class TrustIT {
     Files.setPosixFilePermissions(tokens, PosixFilePermissions.fromString("rw-r--rw-"));
     certificates = new TestCertificates(files.resolve("tls"));
     certificates.issue();
+    Files.setPosixFilePermissions(
+        certificates.roots(), PosixFilePermissions.fromString("rw-r--rw-"));
   }
 
   private Map<String, String> environment(TestCertificates shown) {
@@ -121,9 +123,11 @@ class TrustIT {
     assertThat(get(https(one), READER, "/messages").body()).contains("first");
     assertThat(nodes.getFirst().output())
         .contains("other users of this machine can read the secrets in " + tokens);
-    assertThat(nodes.getFirst().output().contains("can replace the secrets in " + tokens))
-        .as("unless the checkout is in a private directory")
-        .isEqualTo(FileAccess.replaceableAt(tokens).isPresent());
+    if (FileAccess.replaceableAt(tokens).isPresent()) { // not in a private checkout
+      assertThat(nodes.getFirst().output())
+          .contains("can replace the secrets in " + tokens)
+          .contains("can replace the trusted authorities in " + certificates.roots());
+    }
 
     // a command with an authority sends no token over the network in clear text
     var plain = Map.of("REPLOG_TOKEN", READER, "REPLOG_URL", "node.invalid:8080");

@@ -102,20 +102,21 @@ final class Transport implements AutoCloseable {
 
   /** Reads the beginning of a body and closes the body. The JDK's timeout covers only the head. */
   private byte[] read(HttpResponse<InputStream> response, int maxBytes) throws LostAnswerException {
-    CompletableFuture<Void> end = new CompletableFuture<>();
-    var _ =
-        end.orTimeout(bodyTimeout.toMillis(), TimeUnit.MILLISECONDS)
-            .whenComplete((_, _) -> close(response));
+    CompletableFuture<Boolean> end =
+        new CompletableFuture<Boolean>()
+            .completeOnTimeout(false, bodyTimeout.toMillis(), TimeUnit.MILLISECONDS);
+    CompletableFuture<Void> closed = end.thenRun(() -> close(response));
     try {
       byte[] bytes = response.body().readNBytes(maxBytes);
-      if (end.complete(null)) {
+      if (end.complete(true)) {
         return bytes;
       }
     } catch (IOException e) {
-      if (end.complete(null)) {
+      if (end.complete(true)) {
         throw lostAnswer(e);
       }
     }
+    closed.join();
     throw new LostAnswerException(url, "no complete response before the timeout", null);
   }
 

@@ -44,7 +44,7 @@ final class AppendScheduler {
   /** The quota of uncommitted bytes ignores shorter appends, which keeps its queue short. */
   private static final long MIN_COUNTED_BYTES = 4 << 10;
 
-  /** The master certifies appends in the order of their arrival, a few hundred a second. */
+  /** The master certifies appends in the order of their arrival, so a long queue delays all. */
   private static final int MAX_CERTIFIED = 128;
 
   /** The bytes of an append that the node has taken, and the lowest sequence that it can get. */

@@ -19,7 +19,7 @@ final class HeaderFilter {
   /** Browsers and Prometheus send fewer than 30. */
   private static final int MAX_ELEMENTS = 64;
 
-  /** The framework keeps about six copies of the target and of each element of a list. */
+  /** An upper estimate: the framework keeps about six copies of each element of a list. */
   private static final int COPIES = 7;
 
   private static final int ELEMENT_BYTES = 200;

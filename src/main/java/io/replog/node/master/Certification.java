@@ -159,7 +159,7 @@ final class Certification {
     List.copyOf(requests.keySet()).stream().limit(MAX_FOR_RECEIPTS).forEach(this::start);
   }
 
-  /** Lets the retry of an append that is certified already skip the queue. */
+  /** Satisfies a retry without queuing if the master already has the entry's certificate. */
   void onDuplicate(long sequence) {
     if (certificates.containsKey(sequence)) {
       tracker.certified(sequence);

@@ -164,7 +164,7 @@ final class ClientLink extends HttpLink {
   @Override
   void onHello() {
     if (tls != null && !isTrusted(tls)) { // a peer can prolong its handshake past a rotation
-      end("the peer's certificate is no longer valid");
+      end("this node has stopped trusting the peer's certificate");
       return;
     }
     cancelDeadline();

@@ -26,7 +26,7 @@ class ClientLinkTest implements PeerLinkHandler {
 
   /** The test does not call {@code closeRevoked}, which skips a link during its handshake. */
   @ParameterizedTest
-  @CsvSource({"old, opened", "new, the peer's certificate is no longer valid"})
+  @CsvSource({"old, opened", "new, this node has stopped trusting the peer's certificate"})
   void aLinkOpensOnlyIfThePeersSecretIsStillValid(String secret, String expected) throws Exception {
     var identity = new AtomicReference<>(TestIdentities.identity("old"));
     var sockets = TestIdentities.tls("old").context().getServerSocketFactory();

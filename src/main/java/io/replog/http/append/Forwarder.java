@@ -1,5 +1,7 @@
 package io.replog.http.append;
 
+import static java.util.Objects.requireNonNull;
+
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
 import io.micronaut.http.HttpHeaders;
@@ -27,12 +29,14 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +44,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Flow;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.FlowAdapters;
@@ -65,6 +70,7 @@ final class Forwarder {
 
   private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
   private static final int MAX_APPENDS = 256;
+  private static final int PART_BYTES = 16 << 10;
   private static final Duration TIME_AFTER_DISCONNECT = Duration.ofSeconds(3);
   private static final List<String> REQUEST_HEADERS =
       List.of(
@@ -127,11 +133,12 @@ final class Forwarder {
     if (drawInjectedFault()) {
       return CompletableFuture.completedFuture(unreachable(active));
     }
+    AtomicReference<byte @Nullable []> unsent = new AtomicReference<>(body);
     HttpRequest.Builder request =
         peers
             .request(URI.create(active + "/messages" + query))
             .header(FORWARDED_BY, node.id())
-            .POST(BodyPublishers.ofByteArray(body));
+            .POST(inParts(unsent, body.length));
     if (role != null) {
       request.header(RequestAuthenticator.ON_BEHALF_OF, role);
     }
@@ -165,6 +172,7 @@ final class Forwarder {
     Cancellable shutdownListener = openResponses.add(() -> sent.cancel(true));
     return sent.handle(
         (received, failure) -> {
+          unsent.set(null); // no memory limit counts the body from here on
           clientCloseListener.close();
           shutdownListener.close();
           masterChangeListener.close();
@@ -188,6 +196,27 @@ final class Forwarder {
                   });
           return response(received, ended);
         });
+  }
+
+  /**
+   * Publishes a body that the caller can release. The JDK's client keeps the publisher until the
+   * response ends, which a slow reader can delay; the JDK's own publisher also copies the whole
+   * body.
+   */
+  private static BodyPublisher inParts(AtomicReference<byte @Nullable []> body, int length) {
+    if (length == 0) {
+      return BodyPublishers.noBody();
+    }
+    Flux<ByteBuffer> parts =
+        Flux.range(0, Math.ceilDiv(length, PART_BYTES))
+            .map(
+                part -> {
+                  byte[] bytes = requireNonNull(body.get(), "the forwarded append has ended");
+                  int from = part * PART_BYTES;
+                  return ByteBuffer.wrap(
+                      Arrays.copyOfRange(bytes, from, Math.min(length, from + PART_BYTES)));
+                });
+    return BodyPublishers.fromPublisher(FlowAdapters.toFlowPublisher(parts), length);
   }
 
   /**

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class DamageTest {
-  private static final LogOptions OPTIONS = new LogOptions(800, 0, 0, 2);
+  static final LogOptions OPTIONS = new LogOptions(800, 0, 0, 2);
 
   /** Distance between the flipped bytes. 1 flips every byte, which takes minutes. */
   private static final int STEP = Integer.getInteger("replog.damage.step", 5);

@@ -144,12 +144,8 @@ public final class RollbackFile {
     boolean written = false;
     try (DiskFile file = disk.open(LogFiles.ROLLED_BACK_TEMPORARY, Disk.Access.CREATE)) {
       LogCursor cursor = log.cursor(fromSequence);
-      long position = 0;
       while (cursor.next(BATCH_BYTES, log.lastSequence()) instanceof LogRead.Frames read) {
-        ByteBuffer lines = lines(read.bytes(), fromSequence, log);
-        int size = lines.remaining();
-        file.write(lines, position);
-        position += size;
+        appendLines(file, read.bytes(), fromSequence, log);
       }
       file.force();
       written = true;
@@ -163,14 +159,20 @@ public final class RollbackFile {
   }
 
   /**
-   * Converts frames to JSON lines. The first line of the file also has the hash of the entry before
-   * it, so that the hash chain of the file can be verified.
+   * Appends frames as JSON lines. The first line of the file also has the hash of the entry before
+   * it, so that the hash chain of the file can be verified. One frame can have 63 MB of JSON, so
+   * this method writes in parts.
    */
-  private static ByteBuffer lines(ByteBuffer frames, long fromSequence, SegmentedLog log)
+  private static void appendLines(
+      DiskFile file, ByteBuffer frames, long fromSequence, SegmentedLog log)
       throws IOException, DamagedFrameException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     while (frames.hasRemaining()) {
       for (Entry entry : FrameCodec.decode(frames).entries()) {
+        if (out.size() >= BATCH_BYTES) {
+          file.write(ByteBuffer.wrap(out.toByteArray()), file.size());
+          out.reset();
+        }
         if (entry.sequence() == fromSequence) {
           new EntryJsonLine(entry, log.hashAt(fromSequence - 1).orElseThrow()).write(out);
         } else if (entry.sequence() > fromSequence) {
@@ -178,6 +180,6 @@ public final class RollbackFile {
         }
       }
     }
-    return ByteBuffer.wrap(out.toByteArray());
+    file.write(ByteBuffer.wrap(out.toByteArray()), file.size());
   }
 }

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record AccessSettings(
     @Nullable Supplier<Tokens> tokens, MutualTls tls, boolean tlsRequired, boolean openMetrics) {
+  /** The longest token and some spaces. A connection keeps its valid header in memory. */
+  private static final int MAX_AUTHORIZATION_LENGTH = 1100;
+
   private static final String BEARER = RequestAuthenticator.BEARER + " ";
 
   /**
@@ -38,6 +41,7 @@ public record AccessSettings(
   public Tokens.@Nullable Holder holder(@Nullable String authorization) {
     return tokens == null
             || authorization == null
+            || authorization.length() > MAX_AUTHORIZATION_LENGTH
             || !authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
         ? null
         : tokens.get().holder(authorization.substring(BEARER.length()).strip());

@@ -28,6 +28,9 @@ final class RequestCheck {
   private static final AsciiString FETCH_DESTINATION = AsciiString.cached("Sec-Fetch-Dest");
   private static final String DOCUMENT = "document";
 
+  /** A name of the DNS and a port. No memory limit counts the cached header. */
+  private static final int MAX_CACHED_HOST = 260;
+
   private static final Problem BAD_FRAMING =
       Problem.invalid("Transfer-Encoding must be chunked, once, without Content-Length");
   private static final Problem WEBSOCKET_DRAFT =
@@ -98,7 +101,7 @@ final class RequestCheck {
                     + " %s of this node")
                 .formatted(host, AllowedHosts.SETTING));
       }
-      allowedHost = host;
+      allowedHost = host.length() <= MAX_CACHED_HOST ? host : null;
     }
     String origin = headers.get(HttpHeaderNames.ORIGIN);
     boolean foreign =

@@ -478,7 +478,7 @@ paths:
                       version: 2
                       seats: [{node: secondary-0, store: d3f6f7de-a754-4e2b-88f8-21d689dac111}]
                       proposed: null
-                    deduplication: {windowEntries: 100000, windowMs: 86400000}
+                    deduplication: {windowEntries: 100000, windowBytes: 268435456, windowMs: 86400000}
                     appendDefaults: {w: all, j: true}
                     nodes:
                       - node: secondary-0

@@ -168,6 +168,7 @@ final class NodeServer {
       System.err.println(e.getMessage());
       return FAILED;
     }
+    ProcessLimits.checkDisk(settings);
     EvidenceKeys keys;
     try {
       keys = trust.keys(directory.state().node());
@@ -319,6 +320,7 @@ final class NodeServer {
         appends.quorumNeeded(),
         appends.deduplication() == DeduplicationMode.CONTENT,
         appends.deduplicationEntries(),
+        appends.deduplicationBytes(),
         appends.deduplicationAge(),
         settings.retention().bytes(),
         settings.retention().age());

@@ -2,6 +2,7 @@ package io.replog;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.replog.config.HttpLimits;
+import io.replog.config.NodeSettings;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -38,6 +39,33 @@ final class ProcessLimits {
           wanted.connections());
     }
     return fitting;
+  }
+
+  /** Warns if the disk of the existing data directory is too small. */
+  static void checkDisk(NodeSettings settings) {
+    long total = settings.data().toFile().getTotalSpace();
+    lackOfDisk(
+            total >> 20,
+            settings.appends().deduplicationBytes() >> 20,
+            settings.segmentBytes() >> 20)
+        .ifPresent(LOG::warn);
+  }
+
+  /**
+   * Returns what is wrong with the size of the disk, or nothing. No trim deletes the segments that
+   * contain the deduplication window, and a node needs room for one more segment.
+   *
+   * @param totalMib size of the file system, 0 if unknown
+   */
+  static Optional<String> lackOfDisk(long totalMib, long windowMib, long segmentMib) {
+    long neededMib = windowMib + 2 * segmentMib;
+    return totalMib > 0 && totalMib < neededMib
+        ? Optional.of(
+            ("too little disk: the file system has %d MiB, but no trim frees the %d MiB of"
+                    + " replog.deduplication-window.bytes and two segments; enlarge the disk, or"
+                    + " lower this setting on all nodes")
+                .formatted(totalMib, neededMib))
+        : Optional.empty();
   }
 
   /**

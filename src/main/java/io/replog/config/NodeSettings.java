@@ -76,6 +76,7 @@ public record NodeSettings(
       int maxWaiting,
       DeduplicationMode deduplication,
       int deduplicationEntries,
+      long deduplicationBytes,
       Duration deduplicationAge) {}
 
   /**

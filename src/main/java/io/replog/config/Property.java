@@ -174,11 +174,16 @@ public record Property<T>(
           .describedAs(
               "The master searches this many of the newest entries for repetitions. Must be the"
                   + " same on all nodes.");
+  public static final Property<Long> DEDUPLICATION_BYTES =
+      ALL.setting("deduplication-window.bytes", size(1 << 20, 1L << 50), "256MiB")
+          .describedAs(
+              "The master forgets an append once this much newer log exists. No trim passes the"
+                  + " window, so each disk must be larger. Must be the same on all nodes.");
   public static final Property<Duration> DEDUPLICATION_AGE =
       ALL.setting("deduplication-window.age", duration(ofSeconds(1), ofDays(3650)), "24h")
           .describedAs(
               "How long the master recognizes a repetition, unless it has left the window of"
-                  + " entries before. Must be the same on all nodes.");
+                  + " entries or bytes before. Must be the same on all nodes.");
   public static final Property<Integer> MAX_WAITING_APPENDS =
       ALL.setting("max-waiting-appends", number(1, 10_000_000), "50000")
           .describedAs(

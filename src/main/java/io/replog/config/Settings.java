@@ -389,6 +389,7 @@ public final class Settings {
         get(Property.MAX_WAITING_APPENDS),
         get(Property.DEDUPLICATION),
         get(Property.DEDUPLICATION_ENTRIES),
+        get(Property.DEDUPLICATION_BYTES),
         get(Property.DEDUPLICATION_AGE));
   }
 

@@ -12,9 +12,9 @@ import java.util.Optional;
  * idempotency key or, if so configured, by the SHA-256 of its content.
  *
  * <p>The master rebuilds this index from the log, so deduplication survives a change of master. The
- * index covers a window that ends at the newest entry and is limited by a number of entries and by
- * an age. {@link ElapsedTime} measures the age from the log and not from a clock, so all nodes with
- * the same log have the same window.
+ * index covers a window that ends at the newest entry and is limited by a number of entries, by
+ * their bytes and by an age. {@link ElapsedTime} measures the age from the log and not from a
+ * clock, so all nodes with the same log have the same window.
  *
  * <p>Not thread-safe.
  */
@@ -35,7 +35,7 @@ public final class Deduplicator {
   /** The SHA-256 of a long key. */
   private record KeyDigest(Hash digest) {}
 
-  private record Remembered(Object identity, Earlier append, long millis) {
+  private record Remembered(Object identity, Earlier append, long millis, long logBytes) {
     long sequence() {
       return append.firstSequence();
     }
@@ -53,6 +53,7 @@ public final class Deduplicator {
   private static final int MAX_PLAIN_KEY = 64;
 
   private final long windowEntries;
+  private final long windowBytes;
   private final long windowMillis;
   private final Map<Object, Earlier> appends = new HashMap<>();
   private final ArrayDeque<Remembered> order = new ArrayDeque<>();
@@ -61,17 +62,21 @@ public final class Deduplicator {
   private final ElapsedTime elapsed = new ElapsedTime();
   private long newestSequence;
   private long newestMillis;
+  private long logBytes;
 
   /**
    * @param windowEntries size of the window in entries, at least 1
+   * @param windowBytes an append leaves the window once the newer frames have this many bytes; at
+   *     least 1
    * @param windowMillis size of the window in milliseconds, at least 1
    */
-  public Deduplicator(long windowEntries, long windowMillis) {
-    if (windowEntries < 1 || windowMillis < 1) {
+  public Deduplicator(long windowEntries, long windowBytes, long windowMillis) {
+    if (windowEntries < 1 || windowBytes < 1 || windowMillis < 1) {
       throw new IllegalArgumentException(
-          "the window must be at least one entry and one millisecond");
+          "the window must be at least one entry, one byte and one millisecond");
     }
     this.windowEntries = windowEntries;
+    this.windowBytes = windowBytes;
     this.windowMillis = windowMillis;
   }
 
@@ -90,11 +95,16 @@ public final class Deduplicator {
     return Optional.ofNullable(appends.get(identity));
   }
 
+  /** Counts the bytes of the newest frame. Call before {@link #remember} and {@link #advance}. */
+  public void addBytes(long frameBytes) {
+    logBytes += frameBytes;
+  }
+
   /** Records an append that has an identity. Sequences must increase. */
   public void remember(Object identity, Earlier append, long timestamp) {
     appends.put(identity, append);
     long millis = elapsed.upTo(append.epoch(), timestamp);
-    order.addLast(new Remembered(identity, append, millis));
+    order.addLast(new Remembered(identity, append, millis, logBytes));
     advance(append.firstSequence(), append.epoch(), timestamp);
   }
 
@@ -105,7 +115,7 @@ public final class Deduplicator {
   public void advance(long sequence, long epoch, long timestamp) {
     newestSequence = sequence;
     newestMillis = elapsed.upTo(epoch, timestamp);
-    while (!order.isEmpty() && outside(order.getFirst().sequence(), order.getFirst().millis())) {
+    while (!order.isEmpty() && outside(order.getFirst())) {
       Remembered oldest = order.removeFirst();
       appends.remove(oldest.identity(), oldest.append());
       if (sequence > committed) {
@@ -128,8 +138,11 @@ public final class Deduplicator {
   /**
    * Removes the identities of truncated entries, those above {@code sequence}. Identities that the
    * truncated entries had pushed out return to the window.
+   *
+   * @param truncatedBytes bytes of the truncated frames
    */
-  public void truncateAfter(long sequence) {
+  public void truncateAfter(long sequence, long truncatedBytes) {
+    logBytes -= truncatedBytes;
     while (!order.isEmpty() && order.getLast().sequence() > sequence) {
       Remembered newest = order.removeLast();
       appends.remove(newest.identity(), newest.append());
@@ -169,7 +182,9 @@ public final class Deduplicator {
     return order.size();
   }
 
-  private boolean outside(long sequence, long millis) {
-    return newestSequence - sequence >= windowEntries || newestMillis - millis > windowMillis;
+  private boolean outside(Remembered append) {
+    return newestSequence - append.sequence() >= windowEntries
+        || logBytes - append.logBytes() >= windowBytes
+        || newestMillis - append.millis() > windowMillis;
   }
 }

@@ -61,6 +61,7 @@ class SettingsTest {
                 50_000,
                 DeduplicationMode.KEY,
                 100_000,
+                256L << 20,
                 Duration.ofHours(24)));
     assertThat(node.detection())
         .isEqualTo(
@@ -147,6 +148,7 @@ class SettingsTest {
           Map.entry("replog.kubernetes.api", "http://a:1"),
           Map.entry("replog.auth.open-metrics", "true"),
           Map.entry("replog.tls.required", "false"),
+          Map.entry("replog.deduplication-window.bytes", "3MiB"),
           Map.entry("replog.deduplication-window.age", "1h"));
 
   @ParameterizedTest

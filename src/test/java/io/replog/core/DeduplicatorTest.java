@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class DeduplicatorTest {
   private static final Hash CONTENT = HashChain.ofContent(List.of());
 
-  private final Deduplicator deduplicator = new Deduplicator(2, 1000);
+  private final Deduplicator deduplicator = new Deduplicator(2, 100, 1000);
 
   @BeforeEach
   void append() {
@@ -27,6 +27,35 @@ class DeduplicatorTest {
   }
 
   @Test
+  void forgetsAKeyOnceTheNewerFramesFillTheWindow() {
+    Deduplicator byBytes = new Deduplicator(1000, 100, 1000);
+    byBytes.addBytes(5000); // the append's own frame does not count
+    byBytes.remember("a", new Earlier(1, 1, 1, CONTENT), 1);
+    byBytes.addBytes(99);
+    byBytes.advance(2, 1, 1);
+    assertThat(byBytes.find("a")).isPresent();
+
+    byBytes.addBytes(1);
+    byBytes.advance(3, 1, 1);
+    assertThat(byBytes.find("a")).isEmpty();
+    assertThat(byBytes.oldest(4)).as("entry 3 is not committed").isEqualTo(1);
+  }
+
+  @Test
+  void truncatedFramesDoNotFillTheWindow() {
+    Deduplicator byBytes = new Deduplicator(1000, 100, 1000);
+    byBytes.remember("a", new Earlier(1, 1, 1, CONTENT), 1);
+    byBytes.addBytes(100);
+    byBytes.advance(2, 1, 1);
+
+    byBytes.truncateAfter(1, 100);
+    byBytes.addBytes(99);
+    byBytes.advance(2, 1, 1);
+
+    assertThat(byBytes.find("a")).isPresent();
+  }
+
+  @Test
   void longKeysAreKeptAsDigests() {
     String longKey = "k".repeat(200);
     Object identity = Deduplicator.identityOf(longKey);
@@ -39,7 +68,7 @@ class DeduplicatorTest {
 
   @Test
   void aTruncationReturnsKeysToTheWindow() {
-    deduplicator.truncateAfter(2);
+    deduplicator.truncateAfter(2, 0);
 
     assertThat(deduplicator.find("a")).isPresent();
     assertThat(deduplicator.find("b")).isPresent();
@@ -47,7 +76,7 @@ class DeduplicatorTest {
 
   @Test
   void aTruncationRemovesTheKeysOfTruncatedEntries() {
-    deduplicator.truncateAfter(1);
+    deduplicator.truncateAfter(1, 0);
 
     assertThat(deduplicator.find("a")).isPresent();
     assertThat(deduplicator.find("b")).isEmpty();
@@ -60,7 +89,7 @@ class DeduplicatorTest {
     deduplicator.committed(3);
 
     assertThat(deduplicator.oldest(4)).isEqualTo(2);
-    deduplicator.truncateAfter(3);
+    deduplicator.truncateAfter(3, 0);
     assertThat(deduplicator.find("a")).isEmpty();
   }
 }

@@ -88,7 +88,7 @@ class ClusterTest {
                 + "\"configuration\":{\"version\":2,\"seats\":[{\"node\":\"secondary-0\",\"store\":\""
                 + STORE
                 + "\"},{\"node\":\"secondary-1\",\"store\":null}],\"proposed\":null},"
-                + "\"deduplication\":{\"windowEntries\":1000,\"windowMs\":60000},"
+                + "\"deduplication\":{\"windowEntries\":1000,\"windowBytes\":4096,\"windowMs\":60000},"
                 + "\"appendDefaults\":{\"w\":\"all\",\"j\":true},"
                 + "\"nodes\":[{\"node\":\"secondary-0\",\"role\":\"SECONDARY\",\"url\":\"http://s0:8081\","
                 + "\"status\":\"HEALTHY\",\"voting\":true,\"state\":\"STREAMING\",\"lastSequence\":42,\"lag\":0,"

@@ -121,7 +121,7 @@ final class FakeNode implements Node, AutoCloseable {
         quorum,
         membership,
         nodes,
-        new ClusterView.Deduplication(1000, 60_000),
+        new ClusterView.Deduplication(1000, 4096, 60_000),
         List.of(),
         null,
         null);

@@ -2,6 +2,7 @@ package io.replog.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.Records;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendRequest;
@@ -16,25 +17,64 @@ import org.junit.jupiter.api.Test;
 class LargeWindowTest {
   private static final Duration SOON = Duration.ofSeconds(20);
   private static final int APPENDS = 20;
+  private static final SimCluster.Shape SHAPE =
+      new SimCluster.Shape(1, 0, true, 1000, NetworkConditions.FINE, 1_000_000, null);
 
   private final SimClock clock = new SimClock(Trace.off());
-  private final SimCluster cluster =
-      SimCluster.of(
-          new SimCluster.Shape(1, 0, true, 1000, NetworkConditions.FINE, 1_000_000, null),
-          clock,
-          7,
-          PlantedPortBug.NONE);
-  private final SimNode master = cluster.node("master-0");
+  private SimNode master;
 
   /** In a single turn the master would send no heartbeats, and another master would depose it. */
   @Test
   void theMasterLoadsTheWindowInManyTurnsBeforeItTakesAppends() {
-    cluster.start();
-    assertThat(clock.until(SOON, () -> master.activeEpoch() == 1)).isTrue();
+    start(SHAPE);
     for (int i = 0; i < APPENDS; i++) {
       assertThat(append("key-" + i).replayed()).isFalse();
     }
 
+    assertThat(eventsOfATakeover()).isGreaterThanOrEqualTo(APPENDS);
+    assertThat(append("key-0").replayed()).isTrue();
+    assertThat(append("key-" + (APPENDS - 1)).replayed()).isTrue();
+  }
+
+  /** Without a limit in bytes, one key would keep 1,000 messages on the disk. */
+  @Test
+  void retentionPassesAKeyBehindTheBytesOfTheWindowAndTheNextEpochHasTheSameWindow() {
+    start(Records.with(SHAPE, "deduplicationBytes", 2_000_000L, "retainedBytes", 1L));
+    for (int i = 1; i <= 10; i++) {
+      assertThat(append("key-" + i).replayed()).isFalse();
+    }
+
+    // three messages of 600 KB behind a key keep the key in the window, and four do not
+    assertThat(clock.until(SOON, () -> master.node().log().firstSequence() == 7)).isTrue();
+    master.kill();
+    master.start();
+    assertThat(clock.until(SOON, () -> master.activeEpoch() == 2)).isTrue();
+
+    assertThat(append("key-7").replayed()).isTrue();
+    assertThat(append("key-6").replayed()).isFalse();
+  }
+
+  @Test
+  void aTakeoverReadsOnlyTheBytesOfTheWindow() {
+    start(Records.with(SHAPE, "deduplicationBytes", 2_000_000L));
+    for (int i = 1; i <= APPENDS; i++) {
+      assertThat(append("key-" + i).replayed()).isFalse();
+    }
+
+    assertThat(eventsOfATakeover()).isLessThan(APPENDS);
+    assertThat(append("key-" + (APPENDS - 3)).replayed()).isTrue();
+    assertThat(append("key-" + (APPENDS - 4)).replayed()).isFalse();
+  }
+
+  private void start(SimCluster.Shape shape) {
+    SimCluster cluster = SimCluster.of(shape, clock, 7, PlantedPortBug.NONE);
+    master = cluster.node("master-0");
+    cluster.start();
+    assertThat(clock.until(SOON, () -> master.activeEpoch() == 1)).isTrue();
+  }
+
+  /** Restarts the master. Counts the simulator's events while the master loads the window. */
+  private int eventsOfATakeover() {
     master.kill();
     master.start();
     AtomicInteger events = new AtomicInteger();
@@ -46,10 +86,7 @@ class LargeWindowTest {
                   return master.activeEpoch() == 2;
                 }))
         .isTrue();
-
-    assertThat(events).hasValueGreaterThanOrEqualTo(APPENDS);
-    assertThat(append("key-0").replayed()).isTrue();
-    assertThat(append("key-" + (APPENDS - 1)).replayed()).isTrue();
+    return events.get();
   }
 
   private Appended append(String key) {

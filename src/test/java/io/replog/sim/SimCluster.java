@@ -47,6 +47,7 @@ final class SimCluster {
    * @param keys whether every node has a key and all public keys
    * @param deduplicationWindow shortest time that a key is remembered
    * @param retainedFor retention by age, null without a limit
+   * @param deduplicationBytes deduplication window in bytes
    */
   record Shape(
       int masters,
@@ -58,7 +59,8 @@ final class SimCluster {
       @Nullable Long retainedBytes,
       boolean keys,
       Duration deduplicationWindow,
-      @Nullable Duration retainedFor) {
+      @Nullable Duration retainedFor,
+      long deduplicationBytes) {
     /** Creates a shape whose nodes have no keys. */
     Shape(
         int masters,
@@ -78,7 +80,8 @@ final class SimCluster {
           retainedBytes,
           false,
           Duration.ofHours(1),
-          null);
+          null,
+          1L << 40);
     }
 
     /** Returns this shape with keys for all nodes. */
@@ -213,6 +216,7 @@ final class SimCluster {
         true,
         false,
         shape.deduplicationEntries(),
+        shape.deduplicationBytes(),
         shape.deduplicationWindow(),
         shape.retainedBytes(),
         shape.retainedFor());

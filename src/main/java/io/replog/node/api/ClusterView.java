@@ -140,7 +140,7 @@ public record ClusterView(
   /**
    * The window in which the master recognizes a retried append, counted back from the newest entry.
    */
-  public record Deduplication(long windowEntries, long windowMs) {}
+  public record Deduplication(long windowEntries, long windowBytes, long windowMs) {}
 
   /**
    * State of the source that lists the secondaries, such as Kubernetes.

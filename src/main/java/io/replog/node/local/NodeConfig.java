@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param deduplicateByContent whether retried appends are recognized by the message's SHA-256
  *     instead of a key
  * @param deduplicationEntries number of newest entries for which retried appends are recognized
+ * @param deduplicationBytes bytes of the newest frames for which retried appends are recognized
  * @param deduplicationWindow time for which retried appends are recognized
  * @param retainedBytes the active master trims the oldest segments of the log, on all nodes, while
  *     at least this many bytes remain; null for no such limit
@@ -56,6 +57,7 @@ public record NodeConfig(
     boolean quorumAppend,
     boolean deduplicateByContent,
     long deduplicationEntries,
+    long deduplicationBytes,
     Duration deduplicationWindow,
     @Nullable Long retainedBytes,
     @Nullable Duration retainedFor) {

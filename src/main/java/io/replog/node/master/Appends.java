@@ -310,7 +310,7 @@ final class Appends {
     try {
       localLog.append(batch);
     } catch (StorageException e) {
-      refuseUnwritten(written, e);
+      refuseUnwritten(written, batch.stream().mapToLong(Frame::size).sum(), e);
       return;
     }
     appendedTimes.passed(lastSequence, loop.nanoTime());
@@ -326,10 +326,10 @@ final class Appends {
    * Refuses appends after a failed write, which has left none of their frames in the log. Later
    * appends get their sequences.
    */
-  private void refuseUnwritten(List<Pending> refused, StorageException cause) {
+  private void refuseUnwritten(List<Pending> refused, long refusedBytes, StorageException cause) {
     lastSequence = localLog.lastSequence();
     lastHash = localLog.lastHash();
-    deduplicator.truncateAfter(lastSequence);
+    deduplicator.truncateAfter(lastSequence, refusedBytes);
     Refusal refusal =
         cause instanceof DiskFullException
             ? new Refusal.DiskFull(String.valueOf(cause.getMessage()))

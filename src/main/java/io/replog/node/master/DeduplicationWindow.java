@@ -13,11 +13,12 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
+import io.replog.storage.log.SegmentHeader;
 
 /**
- * Fills a {@link Deduplicator} from the log and from new frames. The window may cover gigabytes, so
- * a {@link Takeover} loads it in parts and sends heartbeats in between. The log must not change
- * until the window is loaded. On the node's thread only.
+ * Fills a {@link Deduplicator} from the log and from new frames. The window may cover hundreds of
+ * megabytes, so a {@link Takeover} loads it in parts and sends heartbeats in between. The log must
+ * not change until the window is loaded. On the node's thread only.
  */
 final class DeduplicationWindow {
   private static final int PART_BYTES = 1 << 20;
@@ -34,9 +35,16 @@ final class DeduplicationWindow {
     this.lastSequence = localLog.lastSequence();
     this.deduplicator =
         new Deduplicator(
-            config.deduplicationEntries(), SlewedClock.maxMillisIn(config.deduplicationWindow()));
+            config.deduplicationEntries(),
+            config.deduplicationBytes(),
+            SlewedClock.maxMillisIn(config.deduplicationWindow()));
     deduplicator.committed(lastSequence);
-    long from = Math.max(localLog.log().firstSequence(), deduplicator.windowStart(lastSequence));
+    // the window counts only frames, and each entry may have a segment with a header of its own
+    long fileBytes =
+        config.deduplicationBytes() + config.deduplicationEntries() * SegmentHeader.BYTES;
+    long from =
+        Math.max(localLog.log().startKeeping(fileBytes), deduplicator.windowStart(lastSequence));
+    from = Math.max(from, localLog.log().firstSequence());
     this.cursor = localLog.log().cursor(from);
   }
 
@@ -63,6 +71,7 @@ final class DeduplicationWindow {
   /** Adds the newest frame. */
   void remember(Frame frame) {
     Entry first = frame.first();
+    deduplicator.addBytes(frame.size());
     if (first.key() != null || byContent) {
       remember(frame, first);
     }

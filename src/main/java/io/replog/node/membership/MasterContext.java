@@ -248,7 +248,9 @@ public final class MasterContext {
   /** Returns the window in which an active master recognizes retried appends. */
   public ClusterView.Deduplication deduplication() {
     return new ClusterView.Deduplication(
-        config.deduplicationEntries(), config.deduplicationWindow().toMillis());
+        config.deduplicationEntries(),
+        config.deduplicationBytes(),
+        config.deduplicationWindow().toMillis());
   }
 
   /** Returns the active master, null if this node and its secondaries know none. */

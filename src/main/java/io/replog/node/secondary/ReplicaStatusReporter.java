@@ -112,7 +112,9 @@ final class ReplicaStatusReporter {
         state.membership(),
         List.of(),
         new ClusterView.Deduplication(
-            config.deduplicationEntries(), config.deduplicationWindow().toMillis()),
+            config.deduplicationEntries(),
+            config.deduplicationBytes(),
+            config.deduplicationWindow().toMillis()),
         List.of(),
         null,
         null);

@@ -137,6 +137,25 @@ default
 {{/* True if clients need a token. */}}
 {{- define "replog.tokens" -}}{{ if or .Values.security.enabled .Values.auth.existingSecret }}true{{ end }}{{- end -}}
 
+{{/*
+The label of masters that require tokens. During the upgrade that turns tokens on, the old masters still run without
+tokens. The Service and the open NetworkPolicy select this label, so that they never expose such a master.
+*/}}
+{{- define "replog.tokensLabel" -}}replog.io/tokens: "true"{{- end -}}
+
+{{/* Rejects an upgrade that turns off the tokens of an existing StatefulSet ("live") by omission. */}}
+{{- define "replog.checkTokens" -}}
+{{- if not (or (include "replog.tokens" .root) .root.Values.security.allowAnonymous) -}}
+{{- range dig "spec" "template" "spec" "containers" list .live -}}
+{{- range .env -}}
+{{- if and (eq .name "REPLOG_AUTH_TOKENS_FILE") (not (has . $.root.Values.extraEnv)) -}}
+{{- fail "security.enabled: this release requires tokens, and the upgrade would turn them off. Use --reuse-values, or repeat the values of the installation. To turn tokens off, set security.allowAnonymous=true" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The Secret with the nodes' certificate. Empty if the nodes issue certificates with the cluster secret. */}}
 {{- define "replog.tlsSecret" -}}
 {{- if .Values.tls.certManager }}{{ include "replog.fullname" . }}-node{{ else }}{{ .Values.tls.existingSecret }}{{ end -}}

@@ -31,6 +31,9 @@ spec:
       labels:
         {{- include "replog.podLabels" . | nindent 8 }}
         app.kubernetes.io/component: master
+        {{- if include "replog.tokens" . }}
+        {{ include "replog.tokensLabel" . }}
+        {{- end }}
       {{- with .Values.master.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

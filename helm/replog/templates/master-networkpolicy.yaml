@@ -26,9 +26,32 @@ spec:
               {{- include "replog.selectorLabels" $ | nindent 14 }}
         {{- toYaml . | nindent 8 }}
       {{- else }}
-      {{- if not (or (include "replog.tokens" .) .Values.security.allowAnonymous) }}
+      {{- if not .Values.security.allowAnonymous }}
       from:
         - podSelector: {}
       {{- end }}
       {{- end }}
+{{- if and (include "replog.tokens" .) (not .Values.networkPolicy.clients) }}
+---
+# Admits everybody to the masters that require tokens.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "replog.fullname" . }}-master-with-tokens
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "replog.labels" . | nindent 4 }}
+    app.kubernetes.io/component: master
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "replog.selectorLabels" . | nindent 6 }}
+      app.kubernetes.io/component: master
+      {{ include "replog.tokensLabel" . }}
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - port: http
+          protocol: TCP
+{{- end }}
 {{- end }}

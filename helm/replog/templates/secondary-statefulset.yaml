@@ -1,6 +1,7 @@
 {{- $live := dict -}}
 {{- if .Release.IsUpgrade }}{{ $live = lookup "apps/v1" "StatefulSet" .Release.Namespace (include "replog.secondary" .) }}{{ end -}}
 {{- include "replog.checkClaims" (dict "live" $live "persistence" .Values.persistence) -}}
+{{- include "replog.checkTokens" (dict "live" $live "root" .) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

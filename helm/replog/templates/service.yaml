@@ -20,6 +20,9 @@ spec:
   selector:
     {{- include "replog.selectorLabels" . | nindent 4 }}
     app.kubernetes.io/component: master
+    {{- if include "replog.tokens" . }}
+    {{ include "replog.tokensLabel" . }}
+    {{- end }}
   ports:
     - name: http
       port: {{ int .Values.service.port }}

@@ -279,7 +279,12 @@ class ChartTest {
   void otherNamespacesReachTheMastersOnlyWithTokensOrOnRequest() {
     assertThat(masterIngress(Map.of()).at("from"))
         .isEqualTo(List.of(Map.of("podSelector", Map.of())));
-    assertThat(masterIngress(Map.of("security.enabled", true)).has("from")).isFalse();
+    var withTokens = Chart.objects(Map.of("security.enabled", true));
+    assertThat(
+            Chart.one(withTokens, "NetworkPolicy", "replog-master-with-tokens")
+                .parts("spec.ingress"))
+        .singleElement()
+        .satisfies(rule -> assertThat(rule.has("from")).isFalse());
     assertThat(masterIngress(Map.of("security.allowAnonymous", true)).has("from")).isFalse();
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +19,41 @@ class ChartUpgradeTest {
       assertThat(cluster.upgrade(Map.of("secondaries.replicaCount", 3)).at("spec.replicas"))
           .isEqualTo(3);
     }
+  }
+
+  /** Without --reuse-values, Helm resets every value that the upgrade does not repeat. */
+  @Test
+  void anUpgradeDoesNotTurnTokensOffByOmission() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(Map.of("security.enabled", true))) {
+      assertThatThrownBy(() -> cluster.upgrade(Map.of("secondaries.replicaCount", 3)))
+          .hasMessageContaining("the upgrade would turn them off")
+          .hasMessageContaining("--reuse-values");
+      assertThatCode(() -> cluster.upgrade(Map.of("security.enabled", true)))
+          .doesNotThrowAnyException();
+      assertThatCode(() -> cluster.upgrade(Map.of("security.allowAnonymous", true)))
+          .doesNotThrowAnyException();
+    }
+  }
+
+  @Test
+  void turningTokensOnDoesNotExposeTheOldMasters() {
+    var before = Chart.parsed(Chart.text(Map.of()));
+    var after =
+        Chart.parsed(Chart.text(Map.of("security.enabled", true, "service.type", "NodePort")));
+    String labels = "spec.template.metadata.labels";
+    var oldPod = Chart.one(before, "Deployment", "replog-master").part(labels).fields();
+    var newPod = Chart.one(after, "Deployment", "replog-master").part(labels).fields();
+
+    for (var selector :
+        List.of(
+            Chart.one(after, "Service", "replog").part("spec.selector"),
+            Chart.one(after, "NetworkPolicy", "replog-master-with-tokens")
+                .part("spec.podSelector.matchLabels"))) {
+      assertThat(newPod).containsAllEntriesOf(selector.fields());
+      assertThat(oldPod.entrySet().containsAll(selector.fields().entrySet())).isFalse();
+    }
+    assertThat(Chart.one(after, "NetworkPolicy", "replog-master").at("spec"))
+        .isEqualTo(Chart.one(before, "NetworkPolicy", "replog-master").at("spec"));
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A proof that a node lied: two statements that contradict each other, both signed by that node.
@@ -119,6 +120,7 @@ public record Equivocation(Signed<?> first, Signed<?> second) implements SignedE
     if (text.has("type") && !text.text("type").equals(TYPE)) {
       throw new BadEvidenceException("member type must be '" + TYPE + "'");
     }
+    text.allowOnly(Set.of("type", "node", "epoch", "kind", "first", "second"));
     Kind kind = null;
     for (Kind one : Kind.values()) {
       kind = one.text().equals(text.text("kind")) ? one : kind;

@@ -171,20 +171,35 @@ class EvidenceCommandsTest {
     Hash other = Hash.of(new byte[Hash.BYTES]);
     Equivocation proof = Equivocation.of(head(ENTRY.hash(), "a"), head(other, "a")).orElseThrow();
     String file = file(proof.toJson());
-    assertThat(verify(file)).isZero();
+    assertThat(verify(file)).as("a lying node's answer to a request for a receipt").isOne();
+    assertThat(err.toString()).contains("is a proof, not a receipt");
+    assertThat(verify(file, "--proof")).isZero();
     assertThat(out.toString())
         .contains("a head 4 of epoch 2: entry 1 has hash " + other)
         .endsWith("The proof is valid: a has signed two contradictory statements\n");
-    assertThat(verify(file, "--output", "json")).isZero();
+    assertThat(verify(file, "--proof", "--output", "json")).isZero();
     assertThat(out.toString())
         .isEqualTo(
             "{\"type\":\"equivocation\",\"holds\":true,\"epoch\":2,\"kind\":\"heads\","
                 + "\"node\":\"a\",\"faults\":[]}\n");
-    assertThat(verify(file, "--message", "x")).isEqualTo(2);
-    assertThat(verify(file(proof.toJson().replace("\"node\":\"a\"", "\"node\":\"b\"")))).isOne();
+    assertThat(verify(file, "--proof", "--message", "x")).isEqualTo(2);
+    assertThat(verify(file("{\"message\":\"forged\"," + proof.toJson().substring(1)), "--proof"))
+        .isOne();
+    assertThat(err.toString()).contains("unknown member message");
+    assertThat(verify(file(proof.toJson().replace("\"node\":\"a\"", "\"node\":\"b\"")), "--proof"))
+        .isOne();
     assertThat(err.toString())
         .contains("first: b has not signed this")
         .endsWith("replog: the proof is not valid\n");
+  }
+
+  @Test
+  void rejectsTheReceiptOfAnotherSequence() throws IOException {
+    String file = file(receipt("a", "b", "c").toJson());
+    assertThat(verify(file, "--sequence", "1")).isZero();
+    assertThat(verify(file, "--sequence", "2")).isOne();
+    assertThat(err.toString()).contains("the receipt belongs to entry 1, not to 2");
+    assertThat(verify(file, "--proof")).isOne();
   }
 
   @Test

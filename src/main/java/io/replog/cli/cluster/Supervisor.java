@@ -344,7 +344,7 @@ final class Supervisor {
           """
           To get a receipt of an entry and verify it with the public keys in %2$s:
             curl %3$s-H 'Content-Type: application/json' -d '{"message":"hello","w":"certified"}' %1$s/messages
-            curl %3$s%1$s/messages/1/receipt | ./replog verify-receipt - --keys %2$s\
+            curl %3$s%1$s/messages/1/receipt | ./replog verify-receipt - --sequence 1 --keys %2$s\
           """
               .formatted(
                   master,

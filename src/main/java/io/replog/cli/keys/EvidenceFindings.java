@@ -38,12 +38,18 @@ record EvidenceFindings(
    * Verifies a receipt.
    *
    * @param message the expected message, null to accept any
+   * @param sequence the expected sequence, null to accept any
    */
-  static EvidenceFindings of(Receipt receipt, KeyRing ring, @Nullable String message) {
+  static EvidenceFindings of(
+      Receipt receipt, KeyRing ring, @Nullable String message, @Nullable Long sequence) {
     Receipt.Verdict verdict = receipt.verify(ring);
     List<String> faults = new ArrayList<>(verdict.faults());
     if (message != null && !message.equals(receipt.message())) {
       faults.add("the receipt belongs to another message than the given one");
+    }
+    if (sequence != null && sequence != receipt.sequence()) {
+      faults.add(
+          "the receipt belongs to entry %d, not to %d".formatted(receipt.sequence(), sequence));
     }
     List<String> lines = new ArrayList<>();
     lines.add(

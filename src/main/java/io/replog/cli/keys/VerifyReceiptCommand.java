@@ -44,8 +44,8 @@ public final class VerifyReceiptCommand extends ReplogCommand {
       arity = "0..1",
       paramLabel = "FILE|-",
       description =
-          "The response of GET /messages/N/receipt, or an item of 'evidence' in the response of GET"
-              + " /cluster. Default: the standard input.")
+          "The response of GET /messages/N/receipt; with --proof, an item of 'evidence' in the"
+              + " response of GET /cluster. Default: the standard input.")
   private String file = STANDARD_INPUT;
 
   @Option(
@@ -62,6 +62,17 @@ public final class VerifyReceiptCommand extends ReplogCommand {
   private @Nullable String message;
 
   @Option(
+      names = "--sequence",
+      paramLabel = "N",
+      description = "The sequence that the receipt must belong to.")
+  private @Nullable Long sequence;
+
+  @Option(
+      names = "--proof",
+      description = "Verify a proof that a node has lied, instead of a receipt.")
+  private boolean expectsProof;
+
+  @Option(
       names = "--output",
       paramLabel = "text|json",
       description = "text (default); json: the result as one JSON document.")
@@ -71,6 +82,9 @@ public final class VerifyReceiptCommand extends ReplogCommand {
   public Integer call() {
     PrintWriter out = escapingOut();
     PrintWriter err = escapingErr();
+    if (expectsProof && (message != null || sequence != null)) {
+      throw usageError("--message and --sequence are only valid for a receipt, not with --proof");
+    }
     try {
       KeyRing ring = KeyRing.read(Objects.requireNonNull(keys));
       EvidenceFindings findings = findings(SignedEvidence.parse(text()), ring);
@@ -92,14 +106,17 @@ public final class VerifyReceiptCommand extends ReplogCommand {
   }
 
   private EvidenceFindings findings(SignedEvidence evidence, KeyRing ring) {
+    // one node can sign a valid proof alone, so a proof must never pass for a receipt
     return switch (evidence) {
-      case Receipt receipt -> EvidenceFindings.of(receipt, ring, message);
-      case Equivocation proof -> {
-        if (message != null) {
-          throw usageError("--message is only valid for a receipt, but " + name() + " is a proof");
-        }
-        yield EvidenceFindings.of(proof, ring);
-      }
+      case Receipt receipt when !expectsProof ->
+          EvidenceFindings.of(receipt, ring, message, sequence);
+      case Equivocation proof when expectsProof -> EvidenceFindings.of(proof, ring);
+      case Receipt _ ->
+          throw new CommandFailedException(
+              name() + " is a receipt, not a proof; leave out --proof");
+      case Equivocation _ ->
+          throw new CommandFailedException(
+              name() + " is a proof, not a receipt; verify it with --proof");
     };
   }
 

@@ -112,6 +112,18 @@ class BackupCommandsTest {
     assertThat(err.toString()).contains("another user could read or change the export");
   }
 
+  /** After a loss of the log, a scheduled export must not report that it has everything. */
+  @Test
+  void anExportFailsIfTheNodeHasFewerEntriesThanTheFile() throws IOException {
+    exported("a", null);
+    allIsCommitted();
+    exported("b", null);
+    Files.writeString(file, lines());
+
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("ends with entry 2, but the node has committed only 1");
+  }
+
   @Test
   void importsCompleteLastLineWithoutLineFeed() throws IOException {
     exported("a", null);

@@ -185,8 +185,13 @@ public final class ExportCommand extends ReplogCommand {
           "%s ends with entry %d, so the export continues with entry %d, not with --from %d"
               .formatted(output, last.sequence(), first, from));
     }
+    if (last != null && last.sequence() > end) {
+      throw new CommandFailedException(
+          "%s ends with entry %d, but the node has committed only %d: the node is behind, or has a different log"
+              .formatted(output, last.sequence(), end));
+    }
     if (first > end) {
-      if (last != null && last.sequence() <= end) {
+      if (last != null) {
         checkSameLog(client, last);
       }
       return first - 1;

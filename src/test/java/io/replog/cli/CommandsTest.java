@@ -16,6 +16,7 @@ import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.log.LogOptions;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -65,6 +66,28 @@ public class CommandsTest {
     return line.setOut(new PrintWriter(out, true))
         .setErr(new PrintWriter(err, true))
         .execute(arguments);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "status",
+        "status --url http://127.0.0.1:1",
+        "scenario quorum --url a:1",
+        "recover x --url a:1"
+      })
+  void noCommandSendsATokenInClearTextIfAnAuthorityIsSet(String line, @TempDir Path directory)
+      throws IOException {
+    Path secret = Files.writeString(directory.resolve("secret"), "s".repeat(32));
+    System.setProperty("replog.token", "a-token-of-production");
+    System.setProperty("replog.cluster.secret-file", secret.toString());
+    try {
+      assertThat(replog(line.split(" ", -1))).isEqualTo(2);
+    } finally {
+      System.clearProperty("replog.token");
+      System.clearProperty("replog.cluster.secret-file");
+    }
+    assertThat(err.toString()).contains("is not encrypted; use --url https://");
   }
 
   private int asking(String... arguments) {

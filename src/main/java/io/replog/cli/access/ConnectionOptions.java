@@ -16,16 +16,19 @@ import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
 import io.replog.trust.ClusterAuthority;
 import io.replog.trust.WatchedFile;
+import java.io.PrintWriter;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +62,7 @@ public final class ConnectionOptions {
       names = "--token",
       paramLabel = "TOKEN",
       description =
-          "The access token. Default: REPLOG_TOKEN, else the content of --token-file. Prefer one of"
+          "The access token. Default: the content of --token-file, else REPLOG_TOKEN. Prefer one of"
               + " these: other users of this machine can see command lines.")
   private @Nullable String token;
 
@@ -77,7 +80,7 @@ public final class ConnectionOptions {
               + " REPLOG_TLS_CA_FILE, else the JDK's trust store.")
   private @Nullable String caFile;
 
-  private boolean hasWarned;
+  private boolean isChecked;
 
   public boolean hasUrl() {
     return url != null;
@@ -93,21 +96,10 @@ public final class ConnectionOptions {
    */
   public URI url() {
     List<URI> urls = Settings.urls(url);
-    boolean expectsTls =
-        caFile != null
-            || (url != null
-                && !url.contains("://")
-                && credentials().tls() != null
-                && credentials().token() != null);
-    for (URI one : urls) {
-      if ((expectsTls && one.getScheme().equals("http"))
-          || (exposesToken(one) && credentials().tls() != null)) {
-        throw new InvalidSettingException(
-            "a certificate authority is set, but %s is not encrypted; use --url https://%s"
-                .formatted(one, one.getRawAuthority()));
-      }
+    if (!isChecked) {
+      checkEncryption(urls, this::credentials, caFile != null, err());
+      isChecked = true;
     }
-    urls.stream().filter(this::exposesToken).findFirst().ifPresent(this::warnOfClearText);
     return urls.stream()
         .limit(urls.size() - 1L)
         .filter(this::answers)
@@ -115,23 +107,42 @@ public final class ConnectionOptions {
         .orElse(urls.getLast());
   }
 
-  private boolean exposesToken(URI one) {
-    return one.getScheme().equals("http")
-        && !HostNames.isLoopback(one.getHost())
-        && credentials().token() != null;
+  /**
+   * Checks the URLs of a command that uses {@link #credentialsFromEnvironment}. Warns if the token
+   * would cross the network in clear text.
+   *
+   * @throws InvalidSettingException for an {@code http} URL, if a token and an authority are set
+   */
+  public static void checkEncryption(Collection<URI> urls, PrintWriter err) {
+    checkEncryption(urls, ConnectionOptions::credentialsFromEnvironment, false, err);
   }
 
-  private void warnOfClearText(URI one) {
-    if (!hasWarned) {
-      hasWarned = true;
-      warn(
-          "%s is not encrypted, so others on the network can read the token; use https://%s"
-              .formatted(one, one.getRawAuthority()));
+  /** A loopback address is refused too: another user of the machine may listen there. */
+  private static void checkEncryption(
+      Collection<URI> urls,
+      Supplier<Credentials> credentials,
+      boolean hasCaOption,
+      PrintWriter err) {
+    List<URI> plain = urls.stream().filter(one -> one.getScheme().equals("http")).toList();
+    if (!plain.isEmpty()
+        && (hasCaOption
+            || (credentials.get().token() != null && credentials.get().tls() != null))) {
+      throw new InvalidSettingException(
+          "a certificate authority is set, but %s is not encrypted; use --url https://%s, or unset the authority"
+              .formatted(plain.getFirst(), plain.getFirst().getRawAuthority()));
     }
+    plain.stream()
+        .filter(one -> !HostNames.isLoopback(one.getHost()) && credentials.get().token() != null)
+        .findFirst()
+        .ifPresent(
+            one ->
+                err.println(
+                    "replog: %s is not encrypted, so others on the network can read the token; use https://%s"
+                        .formatted(one, one.getRawAuthority())));
   }
 
-  private void warn(String text) {
-    Objects.requireNonNull(command).commandLine().getErr().println("replog: " + text);
+  private PrintWriter err() {
+    return Objects.requireNonNull(command).commandLine().getErr();
   }
 
   private boolean answers(URI one) {
@@ -139,7 +150,7 @@ public final class ConnectionOptions {
       client.health();
       return true;
     } catch (UnreachableException | LostAnswerException e) {
-      warn(e.getMessage() + "; trying the next URL");
+      err().println("replog: " + e.getMessage() + "; trying the next URL");
       return false;
     } catch (ClientException e) {
       return true; // the command reports what is wrong with the answer
@@ -148,8 +159,9 @@ public final class ConnectionOptions {
 
   public Credentials credentials() {
     Map<Property<?>, @Nullable String> given = new HashMap<>();
-    given.put(AccessProperty.TOKEN, token);
-    given.put(AccessProperty.TOKEN_FILE, tokenFile);
+    given.put(
+        AccessProperty.TOKEN,
+        token == null && tokenFile != null ? readToken(Path.of(tokenFile)) : token);
     given.put(AccessProperty.CA_FILE, caFile);
     return credentials(given);
   }
@@ -210,11 +222,15 @@ public final class ConnectionOptions {
   private static @Nullable String token(Settings settings) {
     return settings
         .find(AccessProperty.TOKEN)
-        .or(
-            () ->
-                settings
-                    .find(AccessProperty.TOKEN_FILE)
-                    .map(file -> new WatchedFile<>(file, LONGEST_TOKEN, String::strip).get()))
+        .or(() -> settings.find(AccessProperty.TOKEN_FILE).map(ConnectionOptions::readToken))
         .orElse(null);
+  }
+
+  private static String readToken(Path file) {
+    try {
+      return new WatchedFile<>(file, LONGEST_TOKEN, String::strip).get();
+    } catch (BadTrustFileException e) {
+      throw new InvalidSettingException(String.valueOf(e.getMessage()));
+    }
   }
 }

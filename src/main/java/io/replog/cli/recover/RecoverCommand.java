@@ -1,5 +1,6 @@
 package io.replog.cli.recover;
 
+import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
@@ -86,6 +87,7 @@ public final class RecoverCommand extends ReplogCommand {
     Path data = Objects.requireNonNull(directory);
     Set<URI> urlsFromOption = new LinkedHashSet<>();
     urls.forEach(url -> urlsFromOption.addAll(checked("--url", url, Property.URL.type())));
+    ConnectionOptions.checkEncryption(urlsFromOption, err());
     if (id != null) {
       var _ = checked("--id", id, Property.ID.type());
     }

@@ -1,5 +1,6 @@
 package io.replog.cli.scenario;
 
+import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.Table;
@@ -86,12 +87,13 @@ public final class ScenarioCommand extends ReplogCommand {
         run.checkPort(this, scenario);
         return run.onTemporaryCluster(scenario);
       }
+      ConnectionOptions.checkEncryption(given, err());
       ExistingCluster cluster = ExistingCluster.at(given);
       Scenario scenario = ScenarioReader.read(name, cluster.adapt(text), options.pace());
       run.checkPort(this, scenario);
       return run.onExistingCluster(cluster, scenario);
     } catch (BadScriptException e) {
-      err().println("replog: " + e.getMessage());
+      escapingErr().println("replog: " + e.getMessage());
       return ExitCodes.USAGE;
     }
   }

@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -349,5 +350,13 @@ public record Property<T>(
   /** The system properties that set this property. The documentation names the first one. */
   public List<String> systemProperties() {
     return Stream.of(name, SettingType.camelCase(name)).distinct().toList();
+  }
+
+  /**
+   * Returns whether a name looks like a setting, but is not among the given names of any property.
+   */
+  static boolean isUnknown(String name, Function<Property<?>, List<String>> names) {
+    return name.matches("(?i)replog[._].*")
+        && all().stream().noneMatch(property -> names.apply(property).contains(name));
   }
 }

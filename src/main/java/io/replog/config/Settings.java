@@ -121,14 +121,14 @@ public final class Settings {
    * reads. They are probably misspelled.
    */
   public List<String> unknown() {
-    List<String> known =
-        Property.all().stream()
-            .flatMap(p -> Stream.concat(p.variables().stream(), p.systemProperties().stream()))
-            .toList();
     return Stream.concat(
-            environment.keySet().stream().filter(name -> name.startsWith("REPLOG_")),
-            systemProperties.keySet().stream().filter(name -> name.startsWith("replog.")))
-        .filter(name -> !known.contains(name) && !LAUNCHER_VARIABLES.contains(name))
+            environment.keySet().stream()
+                .filter(
+                    name ->
+                        !LAUNCHER_VARIABLES.contains(name)
+                            && Property.isUnknown(name, Property::variables)),
+            systemProperties.keySet().stream()
+                .filter(name -> Property.isUnknown(name, Property::systemProperties)))
         .sorted()
         .toList();
   }

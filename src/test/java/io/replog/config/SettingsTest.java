@@ -346,6 +346,9 @@ class SettingsTest {
   void aMisspelledSecuritySettingStopsTheStart() {
     assertThatThrownBy(() -> master(Map.of("REPLOG_AUTH_TOKEN_FILE", "tokens")))
         .hasMessageStartingWith("unknown security setting REPLOG_AUTH_TOKEN_FILE");
+    assertThatThrownBy(() -> master(Map.of("replog.auth.tokens-file", "tokens")))
+        .as("the name of the system property, in the environment")
+        .hasMessageStartingWith("unknown security setting replog.auth.tokens-file");
     assertThat(
             settings(NodeKind.MASTER, Map.of(), NOTHING, Map.of("REPLOG_TOKEN_FILE", "t"))
                 .warnings())

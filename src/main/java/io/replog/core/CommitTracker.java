@@ -254,7 +254,8 @@ public final class CommitTracker<T> {
           membership.allSequence(master(journal), store -> sequence(store, journal));
       case WriteConcern.Copies(int count) -> {
         long reached = kthLargest(count, journal);
-        boolean majoritySized = membership.inForce().stream().anyMatch(c -> count >= c.majority());
+        boolean majoritySized =
+            reached > 0 && membership.inForce().stream().anyMatch(c -> count >= c.majority());
         yield majoritySized ? Math.min(reached, majority(journal)) : reached;
       }
     };

@@ -32,10 +32,7 @@ public final class Deduplicator {
     }
   }
 
-  /** The SHA-256 of a long key. */
-  private record KeyDigest(Hash digest) {}
-
-  private record Remembered(Object identity, Earlier append, long millis, long logBytes) {
+  private record Remembered(String identity, Earlier append, long millis, long logBytes) {
     long sequence() {
       return append.firstSequence();
     }
@@ -55,7 +52,13 @@ public final class Deduplicator {
   private final long windowEntries;
   private final long windowBytes;
   private final long windowMillis;
-  private final Map<Object, Earlier> appends = new HashMap<>();
+
+  /**
+   * Clients choose the keys and so their hash codes. The map searches colliding keys in logarithmic
+   * time only if all keys have the same comparable class (JEP 180).
+   */
+  private final Map<String, Earlier> appends = new HashMap<>();
+
   private final ArrayDeque<Remembered> order = new ArrayDeque<>();
   private final ArrayDeque<Displaced> displaced = new ArrayDeque<>();
   private long committed;
@@ -84,14 +87,19 @@ public final class Deduplicator {
    * Returns the identity of an append with an idempotency key. For a long key this is a digest, so
    * that a window full of long keys does not fill the heap.
    */
-  public static Object identityOf(String key) {
+  public static String identityOf(String key) {
     return key.length() <= MAX_PLAIN_KEY
         ? key
-        : new KeyDigest(HashChain.ofContent(key.getBytes(StandardCharsets.UTF_8)));
+        : "k" + HashChain.ofContent(key.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Returns the identity of a content. Like a key's digest, it is longer than every plain key. */
+  public static String identityOf(Hash content) {
+    return "c" + content;
   }
 
   /** Returns the append with this identity if its first entry is in the window. */
-  public Optional<Earlier> find(Object identity) {
+  public Optional<Earlier> find(String identity) {
     return Optional.ofNullable(appends.get(identity));
   }
 
@@ -101,7 +109,7 @@ public final class Deduplicator {
   }
 
   /** Records an append that has an identity. Sequences must increase. */
-  public void remember(Object identity, Earlier append, long timestamp) {
+  public void remember(String identity, Earlier append, long timestamp) {
     appends.put(identity, append);
     long millis = elapsed.upTo(append.epoch(), timestamp);
     order.addLast(new Remembered(identity, append, millis, logBytes));

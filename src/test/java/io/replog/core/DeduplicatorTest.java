@@ -1,5 +1,6 @@
 package io.replog.core;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.Deduplicator.Earlier;
@@ -58,9 +59,15 @@ class DeduplicatorTest {
   @Test
   void longKeysAreKeptAsDigests() {
     String longKey = "k".repeat(200);
-    Object identity = Deduplicator.identityOf(longKey);
+    String identity = Deduplicator.identityOf(longKey);
 
-    assertThat(identity).isNotInstanceOf(String.class);
+    assertThat(identity).hasSize(65);
+    assertThat(Deduplicator.identityOf(identity))
+        .as("a key that imitates a digest")
+        .isNotEqualTo(identity);
+    assertThat(Deduplicator.identityOf(HashChain.ofContent(longKey.getBytes(UTF_8))))
+        .hasSize(65)
+        .isNotEqualTo(identity);
     assertThat(identity).isEqualTo(Deduplicator.identityOf(longKey));
     assertThat(identity).isNotEqualTo(Deduplicator.identityOf("k".repeat(199)));
     assertThat(Deduplicator.identityOf("order-17")).isEqualTo("order-17");

@@ -189,7 +189,9 @@ final class Appends {
         key == null ? null : deduplicator.find(Deduplicator.identityOf(key)).orElse(null);
     Earlier earlier =
         byKey == null && config.deduplicateByContent()
-            ? deduplicator.find(HashChain.ofContent(request.payloads())).orElse(null)
+            ? deduplicator
+                .find(Deduplicator.identityOf(HashChain.ofContent(request.payloads())))
+                .orElse(null)
             : byKey;
     if (earlier == null) {
       return null;

@@ -87,7 +87,7 @@ final class DeduplicationWindow {
       deduplicator.remember(Deduplicator.identityOf(first.key()), earlier, first.timestamp());
     }
     if (byContent) {
-      deduplicator.remember(earlier.content(), earlier, first.timestamp());
+      deduplicator.remember(Deduplicator.identityOf(content), earlier, first.timestamp());
     }
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
+import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -30,27 +32,40 @@ class FrameInMessageTest {
    * @param sequence sequence that the frame in the message of entry 2 claims to have
    */
   @ParameterizedTest
-  @ValueSource(longs = {2, 3, 4, 6, 7})
+  @ValueSource(longs = {2, 3, 4, 5, 6, 7})
   void aFrameInAMessageDoesNotPreventARepair(long sequence) throws IOException {
-    byte[] claimed =
-        bytes(
-            FrameCodec.encode(
-                new HashChain(),
-                HashChain.origin(UUID.randomUUID()),
-                sequence,
-                1,
-                1_700_000_000_000L,
-                null,
-                List.of("forged".getBytes(java.nio.charset.StandardCharsets.UTF_8))));
+    repair(frame(HashChain.origin(UUID.randomUUID()), sequence));
+  }
+
+  /** Every reader knows the hash of the last entry, so a client can continue the hash chain. */
+  @Test
+  void aFrameInAMessageThatContinuesTheHashChainDoesNotPreventARepair() throws IOException {
+    repair(frame(new FrameSource().next("first").last().hash(), 2));
+  }
+
+  private static byte[] frame(Hash previous, long sequence) {
+    return bytes(
+        FrameCodec.encode(
+            new HashChain(),
+            previous,
+            sequence,
+            1,
+            1_700_000_000_014L,
+            null,
+            List.of(new byte[] {'x'})));
+  }
+
+  /** Repairs a log whose entries 2 to 4 are a damaged batch that contains the given message. */
+  private void repair(byte[] claimed) throws IOException {
     int damagedAt;
     try (DataDirectory directory =
         DataDirectory.open(disk, "secondary-0", UUID::randomUUID, OPTIONS)) {
       directory.saveState(directory.state().withCluster(FrameSource.CLUSTER));
       directory.log().append(source.next("first"));
-      Frame second = source.next(null, List.of(claimed));
+      Frame second = source.next(null, List.of(claimed, new byte[1], new byte[1]));
       directory.log().append(second);
       damagedAt = indexOf(disk.content(SEGMENT), claimed) - 1;
-      for (int i = 3; i <= 6; i++) {
+      for (int i = 5; i <= 6; i++) {
         directory.log().append(source.next("message " + i));
       }
       directory.groupCommit(Runnable::run, result -> {}).request();
@@ -70,7 +85,11 @@ class FrameInMessageTest {
   }
 
   private ByteBuffer frames(long from, long upTo) {
-    return source.frames().get((int) from - 1).bytes().duplicate();
+    return source.frames().stream()
+        .filter(frame -> frame.first().sequence() == from && frame.last().sequence() <= upTo)
+        .findFirst()
+        .map(frame -> frame.bytes().duplicate())
+        .orElse(ByteBuffer.allocate(0));
   }
 
   private static byte[] bytes(Frame frame) {

@@ -11,6 +11,7 @@ import io.replog.storage.disk.StorageException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,6 +29,16 @@ public final class RollbackFile {
 
   private static final int BATCH_BYTES = 1 << 20;
   private static final int READ_BYTES = 8 << 10;
+
+  /** The members before and after the message, in the order of {@link EntryJsonLine#write}. */
+  private static final Pattern HEAD =
+      Pattern.compile("^\\{\"sequence\":(\\d{1,18}),\"epoch\":(\\d{1,18}),");
+
+  private static final Pattern TAIL =
+      Pattern.compile(",\"hash\":\"([0-9a-f]{64})\"(?:,\"previousHash\":\"([0-9a-f]{64})\")?}$");
+
+  /** Enough for {@link #HEAD} or {@link #TAIL}. */
+  private static final int PART_BYTES = 200;
 
   private RollbackFile() {}
 
@@ -85,35 +96,41 @@ public final class RollbackFile {
   private static @Nullable Truncation cutOf(Disk disk, String name, long first, Cursor rolledBack)
       throws IOException {
     try (DiskFile file = disk.open(name, Disk.Access.READ)) {
-      Entry entry = line(file, rolledBack.sequence()).entry();
-      Hash before = EntryJsonLine.parse(lineFrom(file, 0)).previousHash();
-      return before != null && rolledBack.isOf(entry.hash())
-          ? new Truncation(Cursor.of(first - 1, before), entry.epoch())
-          : null;
+      Line line = search(file, rolledBack.sequence());
+      if (!rolledBack.isOf(Hash.parse(tail(file, line.start()).group(1)))) {
+        return null;
+      }
+      String before = tail(file, 0).group(2);
+      return before == null
+          ? null
+          : new Truncation(Cursor.of(first - 1, Hash.parse(before)), line.epoch());
     }
   }
 
+  /** A line that begins at the position {@code start} of a file. */
+  private record Line(long start, long sequence, long epoch) {}
+
   /**
    * Finds the line of an entry by binary search, since files can be long and clients can ask for
-   * any entry.
+   * any entry. A line can have 6 MB, so the search parses only the beginning of a line.
    */
-  private static EntryJsonLine line(DiskFile file, long sequence) throws IOException {
+  private static Line search(DiskFile file, long sequence) throws IOException {
     long low = 0;
     long high = file.size();
     while (low < high) {
       long middle = low + (high - low) / 2;
-      long start = middle == 0 ? 0 : middle + lineFrom(file, middle - 1).length;
+      long start = middle == 0 ? 0 : lineFeed(file, middle - 1, high) + 1;
       if (start >= high) {
         high = middle;
         continue;
       }
-      byte[] bytes = lineFrom(file, start);
-      EntryJsonLine line = EntryJsonLine.parse(bytes);
-      if (line.entry().sequence() == sequence) {
+      Matcher head = find(HEAD, file, start, start + PART_BYTES);
+      Line line = new Line(start, Long.parseLong(head.group(1)), Long.parseLong(head.group(2)));
+      if (line.sequence() == sequence) {
         return line;
       }
-      if (line.entry().sequence() < sequence) {
-        low = start + bytes.length + 1;
+      if (line.sequence() < sequence) {
+        low = start + 1;
       } else {
         high = middle;
       }
@@ -121,21 +138,42 @@ public final class RollbackFile {
     throw new IOException("the file does not have entry " + sequence);
   }
 
-  /** Reads from a position to the end of the line. */
-  private static byte[] lineFrom(DiskFile file, long position) throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
-    ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
-    while (file.read(buffer.clear(), position + line.size()) > 0) {
-      buffer.flip();
-      while (buffer.hasRemaining()) {
-        byte next = buffer.get();
-        if (next == '\n') {
-          return line.toByteArray();
-        }
-        line.write(next);
+  /** Matches {@link #TAIL} in the line that begins at a position. */
+  private static Matcher tail(DiskFile file, long start) throws IOException {
+    long end = lineFeed(file, start, file.size());
+    return find(TAIL, file, Math.max(start, end - PART_BYTES), end);
+  }
+
+  private static Matcher find(Pattern pattern, DiskFile file, long from, long to)
+      throws IOException {
+    ByteBuffer part = ByteBuffer.allocate((int) (Math.min(to, file.size()) - from));
+    while (part.hasRemaining()) {
+      if (file.read(part, from + part.position()) <= 0) {
+        throw new IOException("the file ends within a line");
       }
     }
-    throw new IOException("the file ends within a line");
+    Matcher matcher = pattern.matcher(new String(part.array(), StandardCharsets.ISO_8859_1));
+    if (!matcher.find()) {
+      throw new IOException("the line at byte " + from + " is not an entry");
+    }
+    return matcher;
+  }
+
+  /** Returns the position of the next line feed, or at least {@code to} if none comes before. */
+  private static long lineFeed(DiskFile file, long from, long to) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+    for (long at = from; at < to; at += buffer.position()) {
+      if (file.read(buffer.clear(), at) <= 0) {
+        throw new IOException("the file ends within a line");
+      }
+      int found =
+          new String(buffer.array(), 0, buffer.position(), StandardCharsets.ISO_8859_1)
+              .indexOf('\n');
+      if (found >= 0) {
+        return at + found;
+      }
+    }
+    return to;
   }
 
   private static void write(Disk disk, String name, SegmentedLog log, long fromSequence)

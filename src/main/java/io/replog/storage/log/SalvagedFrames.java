@@ -18,13 +18,19 @@ import org.jspecify.annotations.Nullable;
 final class SalvagedFrames {
   private final DiskFile file;
   private final long size;
+
+  /** One search for the whole file, so that its limit of work applies to the whole file. */
+  private final @Nullable ValidFrameSearch search;
+
   private @Nullable SegmentScanner scanner;
   private @Nullable Frame next;
 
   /**
    * @param from position at which the search begins, in bytes
+   * @param searchesBehindDamage false: only the frames before the first damage
    */
-  SalvagedFrames(DiskFile file, long from) throws IOException {
+  SalvagedFrames(DiskFile file, long from, boolean searchesBehindDamage) throws IOException {
+    this.search = searchesBehindDamage ? new ValidFrameSearch(file, 1, 0) : null;
     this.file = file;
     this.size = file.size();
     this.scanner = new SegmentScanner(file, from, size, SegmentScanner.LARGE);
@@ -74,7 +80,7 @@ final class SalvagedFrames {
 
   private void searchFrom(long position) throws IOException {
     Optional<ValidFrameSearch.Found> found =
-        position < size ? new ValidFrameSearch(file, 1, 0).from(position) : Optional.empty();
+        search != null && position < size ? search.from(position) : Optional.empty();
     boolean more = found.isPresent() && found.get().header() != null;
     scanner =
         more ? new SegmentScanner(file, found.get().position(), size, SegmentScanner.LARGE) : null;

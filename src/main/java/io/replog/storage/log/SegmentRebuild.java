@@ -58,6 +58,26 @@ public final class SegmentRebuild {
    * @throws StorageException if the replicas do not have the missing frames, or have different ones
    */
   public FrameChecker rebuild(long first, Hash hashBefore, long goal) throws IOException {
+    long fetchedBefore = fetchedFrames;
+    try {
+      return rebuild(first, hashBefore, goal, true);
+    } catch (StorageException failure) {
+      if (!disk.exists(LogFiles.segment(first))) {
+        throw failure;
+      }
+      // A frame behind the damage may be the content of a message, and mislead the rebuild.
+      fetchedFrames = fetchedBefore;
+      try {
+        return rebuild(first, hashBefore, goal, false);
+      } catch (StorageException again) {
+        failure.addSuppressed(again);
+        throw failure;
+      }
+    }
+  }
+
+  private FrameChecker rebuild(long first, Hash hashBefore, long goal, boolean searchesBehindDamage)
+      throws IOException {
     FrameChecker checker = new FrameChecker(first - 1, hashBefore);
     String temporary = LogFiles.rebuiltSegment(first);
     disk.delete(temporary);
@@ -66,7 +86,7 @@ public final class SegmentRebuild {
       out.write(new SegmentHeader(first, hashBefore).encode(), 0);
       if (disk.exists(LogFiles.segment(first))) {
         try (DiskFile damaged = disk.open(LogFiles.segment(first), Disk.Access.READ)) {
-          writeFrames(out, checker, goal, ownFrames(damaged));
+          writeFrames(out, checker, goal, ownFrames(damaged, searchesBehindDamage));
         }
       } else {
         writeFrames(out, checker, goal, null);
@@ -81,12 +101,13 @@ public final class SegmentRebuild {
     return checker;
   }
 
-  private SalvagedFrames ownFrames(DiskFile damaged) throws IOException {
+  private SalvagedFrames ownFrames(DiskFile damaged, boolean searchesBehindDamage)
+      throws IOException {
     try {
       SegmentHeader.read(damaged, "");
-      return new SalvagedFrames(damaged, SegmentHeader.BYTES);
+      return new SalvagedFrames(damaged, SegmentHeader.BYTES, searchesBehindDamage);
     } catch (DamagedFrameException noHeader) {
-      return new SalvagedFrames(damaged, 0);
+      return new SalvagedFrames(damaged, 0, searchesBehindDamage);
     }
   }
 

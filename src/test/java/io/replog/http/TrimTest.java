@@ -64,6 +64,18 @@ class TrimTest {
     assertThat(api.get("/hash/10").json()).containsEntry("hash", BEFORE.toString());
   }
 
+  /** An error would tell the client that the log does not have its append. */
+  @Test
+  void theListAfterAnAppendBeginsAtTheFirstEntry() {
+    api.node.beginAfter(10, BEFORE);
+    api.node.append("a");
+
+    var answer = api.post("/messages", "{\"message\":\"b\"}", "Prefer", "return=representation");
+
+    assertThat(answer.status()).isEqualTo(201);
+    assertThat(answer.body()).contains("\"messages\":[\"a\"");
+  }
+
   @Test
   void readingATrimmedEntryGets410WithTheFirstSequence() {
     api.node.beginAfter(10, BEFORE);

@@ -169,7 +169,22 @@ final class AppendController {
     return pending.response().whenComplete((response, failure) -> release.run());
   }
 
-  private CompletableFuture<? extends HttpResponse<?>> responseWithList(
+  /**
+   * Answers with the list, or without it if the node cannot send the list: an error status would
+   * tell the client that the log does not have the append.
+   */
+  private CompletableFuture<HttpResponse<?>> responseWithList(
+      Appended appended, ClientConnection connection) {
+    return CompletableFuture.completedFuture(appended)
+        .thenCompose(_ -> list(appended, connection))
+        .handle(
+            (list, _) ->
+                list != null && list.code() < HttpStatus.BAD_REQUEST.getCode()
+                    ? list
+                    : OutcomeMapper.response(appended));
+  }
+
+  private CompletableFuture<? extends HttpResponse<?>> list(
       Appended appended, ClientConnection connection) {
     long last = node.watermarks().lastSequence();
     EntryListFormat form = new EntryListFormat.AfterAppend(appended);
@@ -179,7 +194,8 @@ final class AppendController {
         connection,
         share ->
             new EntryListSource(
-                new EntryReader(node.log(), 1, EntryReader.BULK_READ_BYTES),
+                new EntryReader(
+                    node.log(), node.log().firstSequence(), EntryReader.BULK_READ_BYTES),
                 form,
                 last,
                 last,

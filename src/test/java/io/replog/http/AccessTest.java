@@ -273,6 +273,18 @@ class AccessTest {
   }
 
   @Test
+  void aProxyWithANodesCertificateDoesNotMakeItsClientsNodes() throws Exception {
+    for (String header : List.of("Forwarded", "X-Forwarded-For")) {
+      var request =
+          HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + api.port() + "/cluster"))
+              .header(header, "192.0.2.1");
+      var response = client(CLUSTER_TLS).send(request.build(), BodyHandlers.ofString());
+      assertThat(response.statusCode()).isEqualTo(403);
+      assertThat(response.body()).contains("a proxy has presented a node's certificate");
+    }
+  }
+
+  @Test
   void differentlyEncodedPathsDoNotBypassTheCheck() throws IOException {
     for (String path :
         List.of(

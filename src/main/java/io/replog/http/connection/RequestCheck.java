@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.AsciiString;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.AllowedHosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,6 +27,8 @@ final class RequestCheck {
   private static final String CROSS_SITE = "cross-site";
   private static final String SAME_SITE = "same-site"; // such as another port of localhost
   private static final AsciiString FETCH_DESTINATION = AsciiString.cached("Sec-Fetch-Dest");
+  private static final AsciiString FORWARDED = AsciiString.cached("Forwarded");
+  private static final AsciiString FORWARDED_FOR = AsciiString.cached("X-Forwarded-For");
   private static final String DOCUMENT = "document";
 
   /** A name of the DNS and a port. No memory limit counts the cached header. */
@@ -42,6 +45,12 @@ final class RequestCheck {
   private static final Problem BAD_BODY =
       Problem.invalid(
           "the body is not valid: each chunk needs its length, at most 100 trailers follow");
+
+  private static final Problem PROXY_AS_NODE =
+      new Problem(
+          Kind.FORBIDDEN,
+          "a proxy has presented a node's certificate; give the proxy only the authority's"
+              + " certificate");
 
   private final AllowedHosts hosts;
 
@@ -89,7 +98,7 @@ final class RequestCheck {
   /**
    * Returns why a request may come from a foreign web page, or null. Such a page may send neither
    * requests to an unknown host (DNS rebinding) nor requests that change something (cross-site
-   * request forgery).
+   * request forgery). A proxy that presents a node's certificate would make every page a node.
    */
   @Nullable Problem crossSite(HttpRequest request, Channel channel) {
     HttpHeaders headers = request.headers();
@@ -102,6 +111,10 @@ final class RequestCheck {
                 .formatted(host, AllowedHosts.SETTING));
       }
       allowedHost = host.length() <= MAX_CACHED_HOST ? host : null;
+    }
+    if ((headers.contains(FORWARDED_FOR) || headers.contains(FORWARDED))
+        && new ClientConnection(channel).isNode()) {
+      return PROXY_AS_NODE;
     }
     String origin = headers.get(HttpHeaderNames.ORIGIN);
     boolean foreign =

@@ -6,41 +6,78 @@ import io.netty.util.internal.PlatformDependent;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Reports a fatal error if the memory for network buffers stays exhausted. Netty only closes the
- * connection that needed a buffer, and {@code -XX:+ExitOnOutOfMemoryError} covers only the heap. A
- * master would keep its role with small heartbeats, and fail its clients. On one thread only.
+ * Closes the connections of clients when the memory for network buffers runs low, and reports a
+ * fatal error if the memory stays exhausted nevertheless. Netty only closes the connection that
+ * needed a buffer, and {@code -XX:+ExitOnOutOfMemoryError} covers only the heap. A master would
+ * keep its role with small heartbeats, and fail its clients. On one thread only.
  */
 final class DirectMemoryWatch {
-  /** Netty allocates buffers in chunks of up to 2 MiB, or 8 MiB if the heap is above 512 MiB. */
-  private static final long MIN_FREE_BYTES =
-      Runtime.getRuntime().maxMemory() > 512 << 20 ? 8 << 20 : 2 << 20;
+  private static final Logger LOG = LoggerFactory.getLogger(DirectMemoryWatch.class);
+
+  /** Netty allocates buffers in chunks of this size; see {@link #chooseAllocator}. */
+  private static final long MIN_FREE_BYTES = 2 << 20;
 
   /** A shorter peak ends when Netty has closed some connections. */
   private static final int MAX_EXHAUSTED_SECONDS = 10;
 
-  private final LongSupplier freeBytes;
+  private final long limitBytes;
+  private final LongSupplier usedBytes;
+  private final IntSupplier shedConnections;
   private final Consumer<Throwable> onFatalError;
   private int exhaustedSeconds;
 
-  DirectMemoryWatch(LongSupplier freeBytes, Consumer<Throwable> onFatalError) {
-    this.freeBytes = freeBytes;
+  /**
+   * @param shedConnections closes connections, and returns their number
+   */
+  DirectMemoryWatch(
+      long limitBytes,
+      LongSupplier usedBytes,
+      IntSupplier shedConnections,
+      Consumer<Throwable> onFatalError) {
+    this.limitBytes = limitBytes;
+    this.usedBytes = usedBytes;
+    this.shedConnections = shedConnections;
     this.onFatalError = onFatalError;
   }
 
+  /**
+   * Selects Netty's pooled allocator. Must run before Netty's first use. With the default
+   * (adaptive) allocator one waiting buffer keeps its whole chunk, so 245 slow readers kept 167
+   * MiB.
+   */
+  static void chooseAllocator() {
+    System.setProperty("io.netty.allocator.type", "pooled");
+    System.setProperty("io.netty.allocator.maxOrder", "8"); // 2^8 pages of 8 KiB
+  }
+
   /** Checks Netty's default allocator once a second, until the executor shuts down. */
-  static void start(ScheduledExecutorService executor, Consumer<Throwable> onFatalError) {
+  static void start(
+      ScheduledExecutorService executor,
+      IntSupplier shedConnections,
+      Consumer<Throwable> onFatalError) {
     var buffers = ((ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT).metric();
     var watch =
         new DirectMemoryWatch(
-            () -> PlatformDependent.maxDirectMemory() - buffers.usedDirectMemory(), onFatalError);
+            PlatformDependent.maxDirectMemory(),
+            buffers::usedDirectMemory,
+            shedConnections,
+            onFatalError);
     var _ = executor.scheduleWithFixedDelay(watch::check, 1, 1, TimeUnit.SECONDS);
   }
 
   void check() {
-    exhaustedSeconds = freeBytes.getAsLong() < MIN_FREE_BYTES ? exhaustedSeconds + 1 : 0;
+    long freeBytes = limitBytes - usedBytes.getAsLong();
+    int closed = freeBytes < limitBytes / 8 ? shedConnections.getAsInt() : 0;
+    if (closed > 0) {
+      LOG.warn("little memory for network buffers: closed {} connections", closed);
+    }
+    exhaustedSeconds = freeBytes < MIN_FREE_BYTES ? exhaustedSeconds + 1 : 0;
     if (exhaustedSeconds == MAX_EXHAUSTED_SECONDS) {
       onFatalError.accept(
           new OutOfMemoryError(

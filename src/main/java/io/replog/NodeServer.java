@@ -18,6 +18,7 @@ import io.replog.config.NodeSettings;
 import io.replog.config.Settings;
 import io.replog.core.NodeRole;
 import io.replog.evidence.BadKeyException;
+import io.replog.http.ServerPipeline;
 import io.replog.http.access.TokenRevocation;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.AppendDefaults;
@@ -116,6 +117,7 @@ final class NodeServer {
    * @param disks creates the disk of a data directory
    */
   static int run(Settings all, Function<Path, Disk> disks) {
+    DirectMemoryWatch.chooseAllocator();
     NodeSettings settings;
     NodeTrust trust;
     try {
@@ -205,7 +207,8 @@ final class NodeServer {
                 },
                 "orderly-stop"));
     SupervisorWatch.start(settings.supervisedBy());
-    DirectMemoryWatch.start(loops.node(), this::onFatalError);
+    DirectMemoryWatch.start(
+        loops.node(), context.getBean(ServerPipeline.class)::shedConnections, this::onFatalError);
     trust.watch(
         () -> {
           context.findBean(TokenRevocation.class).ifPresent(TokenRevocation::closeRevoked);

@@ -10,6 +10,7 @@ import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
@@ -55,12 +56,19 @@ import org.jspecify.annotations.Nullable;
  */
 @Singleton
 @Requires(beans = HttpSettings.class)
-final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustomizer.Registry> {
+public final class ServerPipeline
+    implements BeanCreatedEventListener<NettyServerCustomizer.Registry> {
   /**
    * Number of pending flushes after which a connection is flushed at once. The flushes of one event
    * loop iteration are combined, so that pipelined responses share a system call.
    */
   private static final int MAX_PENDING_FLUSHES = 64;
+
+  /** Linux doubles this size. Without a size, Linux lets each buffer grow to 4 MiB or more. */
+  private static final int SMALL_SOCKET_BUFFER_BYTES = 64 << 10;
+
+  /** Up to this number of connections, a client's socket buffers may grow for a distant client. */
+  private static final int MAX_CONNECTIONS_FOR_LARGE_BUFFERS = 32;
 
   private static final long TENANT_CHECK_INTERVAL_NANOS = 1_000_000_000;
 
@@ -96,6 +104,11 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
     NettyServerCustomizer.Registry registry = created.getBean();
     registry.register(new Customizer(null));
     return registry;
+  }
+
+  /** Closes the connections of the tenant that has the most. Returns their number. Thread-safe. */
+  public int shedConnections() {
+    return connections.shed();
   }
 
   private final class Customizer implements NettyServerCustomizer {
@@ -183,6 +196,7 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
     private Tenant tenant = Tenant.Unauthenticated.NEW;
     private long checkedNanos;
     private int unanswered;
+    private boolean hasSmallBuffers;
 
     /**
      * The last valid {@code Authorization}. A proxy sends several clients' tokens over one
@@ -204,6 +218,7 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
         tenant = tenantOf(request, context.channel());
         queue.assign(tenant);
         connections.assign(context.channel(), tenant);
+        limitSocketBuffers(context.channel());
       }
       if (message instanceof HttpRequest request
           && tenant instanceof Tenant.Nodes
@@ -227,6 +242,21 @@ final class ServerPipeline implements BeanCreatedEventListener<NettyServerCustom
         var _ = context.write(message, promise.unvoid()).addListener(_ -> queue.assign(tenant));
       } else {
         var _ = context.write(message, promise);
+      }
+    }
+
+    /**
+     * The kernel's buffers count toward the memory of a container, but toward no limit of the node.
+     */
+    private void limitSocketBuffers(Channel channel) {
+      boolean mayGrow =
+          tenant instanceof Tenant.Nodes
+              || (tenant instanceof Tenant.Client
+                  && connections.open() <= MAX_CONNECTIONS_FOR_LARGE_BUFFERS);
+      if (!mayGrow && !hasSmallBuffers && channel.isActive()) {
+        hasSmallBuffers = true;
+        channel.config().setOption(ChannelOption.SO_SNDBUF, SMALL_SOCKET_BUFFER_BYTES);
+        channel.config().setOption(ChannelOption.SO_RCVBUF, SMALL_SOCKET_BUFFER_BYTES);
       }
     }
 

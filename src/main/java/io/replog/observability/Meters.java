@@ -10,6 +10,7 @@ public final class Meters {
   public static final String DURABLE_SEQUENCE = "replog.durable.sequence";
   public static final String COMMITTED_SEQUENCE = "replog.committed.sequence";
   public static final String EPOCH = "replog.epoch";
+  public static final String NETWORK_BUFFERS = "replog.network.buffers.bytes";
   public static final String ROLE = "replog.role";
   public static final String WRITABLE = "replog.writable";
   public static final String DISK_WRITABLE = "replog.disk.writable";

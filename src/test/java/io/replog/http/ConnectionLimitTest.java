@@ -3,10 +3,13 @@ package io.replog.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.connection.AcceptThrottle;
+import io.replog.http.tenant.ConnectionLimit;
+import io.replog.http.tenant.Tenant;
 import io.replog.trust.MutualTls;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
@@ -93,6 +96,25 @@ class ConnectionLimitTest {
       survivors += isServed(socket, "") ? 1 : 0;
     }
     assertThat(survivors).isLessThan("an-unknown-token".equals(token) ? LIMIT / 4 : LIMIT);
+  }
+
+  @Test
+  void sheddingClosesTheConnectionsOfTheLargestTenantAndNeverThoseOfNodes() {
+    ConnectionLimit limit = new ConnectionLimit(LIMIT);
+    List<EmbeddedChannel> channels = new ArrayList<>();
+    for (String name : List.of("greedy", "greedy", "web", "", "", "")) {
+      channels.add(new EmbeddedChannel(DefaultChannelId.newInstance()));
+      limit.admit(channels.getLast());
+      limit.assign(
+          channels.getLast(), name.isEmpty() ? new Tenant.Nodes() : new Tenant.Client(name));
+    }
+
+    assertThat(List.of(limit.shed(), limit.shed(), limit.shed())).containsExactly(2, 1, 0);
+
+    channels.forEach(EmbeddedChannel::runPendingTasks);
+    assertThat(channels)
+        .map(EmbeddedChannel::isOpen)
+        .containsExactly(false, false, false, true, true, true);
   }
 
   private Socket connect() throws IOException {

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a client cannot keep a node busy with TLS records that carry no data. */
 @Timeout(60)
@@ -222,14 +223,17 @@ class TlsRecordsTest {
     return context;
   }
 
-  @Test
-  void aHandshakeRecordAfterTheHandshakeClosesTheConnection() throws Exception {
+  /** The header of a handshake record, and of application data of 18 KiB and one byte. */
+  @ParameterizedTest
+  @ValueSource(strings = {"1603030100", "1703034801"})
+  void aHandshakeRecordOrALongRecordAfterTheHandshakeClosesTheConnection(String header)
+      throws Exception {
     try (Socket raw = api.connect()) {
       var sockets = trustingAll(MutualTls.VERSION).getSocketFactory();
       ((SSLSocket) sockets.createSocket(raw, "localhost", 0, false)).startHandshake();
       raw.setSoTimeout(10_000);
 
-      raw.getOutputStream().write(new byte[] {22, 3, 3, 1, 0}); // only the record's header
+      raw.getOutputStream().write(HexFormat.of().parseHex(header));
 
       assertThat(raw.getInputStream().readAllBytes()).as("at most an alert").hasSizeLessThan(64);
     }

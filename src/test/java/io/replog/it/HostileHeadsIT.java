@@ -48,7 +48,7 @@ class HostileHeadsIT {
   @ParameterizedTest(name = "{index}")
   @MethodSource("heads")
   void theMemoryOfAllHeadsIsLimited(String head) throws IOException {
-    long before = NodeMemory.of(node.process()).heap();
+    long before = NodeMemory.of(node).heap();
     for (int i = 0; i < CONNECTIONS; i++) {
       held.add(new Socket(InetAddress.getLoopbackAddress(), node.port()));
       try {
@@ -59,7 +59,7 @@ class HostileHeadsIT {
     }
     node.api().append(Append.of("during the attack").w(1)).expect(201);
 
-    long growth = NodeMemory.of(node.process()).heap() - before;
+    long growth = NodeMemory.of(node).heap() - before;
     assertThat(held).as("a connection whose request waits").anyMatch(HostileHeadsIT::isWaiting);
     System.out.println("hostile heads: " + growth / CONNECTIONS + " bytes a connection");
     assertThat(growth / CONNECTIONS).isLessThan(MAX_BYTES_PER_CONNECTION);

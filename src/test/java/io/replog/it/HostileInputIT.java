@@ -72,7 +72,7 @@ class HostileInputIT {
     node.start();
     node.awaitReady();
     node.api().append(Append.of("the only one").w(1)).expect(201);
-    atTheStart = NodeMemory.of(node.process());
+    atTheStart = NodeMemory.of(node);
   }
 
   /**
@@ -88,7 +88,7 @@ class HostileInputIT {
         "the node holds no more memory than before",
         java.time.Duration.ofSeconds(20),
         () -> {
-          NodeMemory after = NodeMemory.of(node.process());
+          NodeMemory after = NodeMemory.of(node);
           assertThat(after.heap())
               .as("%s, then %s", before, after)
               .isLessThan(before.heap() + more);
@@ -96,7 +96,7 @@ class HostileInputIT {
               .as("%s, then %s", before, after)
               .isLessThan(before.buffers() + MAX_BUFFERS);
         });
-    System.out.println("hostile input: " + before + "; then " + NodeMemory.of(node.process()));
+    System.out.println("hostile input: " + before + "; then " + NodeMemory.of(node));
   }
 
   @AfterEach
@@ -222,7 +222,7 @@ class HostileInputIT {
   @Test
   void maliciousRequestsLeaveNothingInMemory() throws InterruptedException {
     round();
-    NodeMemory before = NodeMemory.of(node.process());
+    NodeMemory before = NodeMemory.of(node);
     long sent = 0;
     for (int i = 0; i < ROUNDS; i++) {
       sent += round();

@@ -26,16 +26,28 @@ record NodeMemory(long heap, long buffers) {
 
   private static final Pattern BUFFERS =
       Pattern.compile("Other \\(reserved=\\d+KB, committed=(\\d+)KB\\)");
+  private static final Pattern NETTY =
+      Pattern.compile("(?m)^replog_network_buffers_bytes\\S* (\\S+)$");
   private static final long KIB = 1024;
 
   /** Runs a garbage collection in the node, and measures the remaining memory. */
-  static NodeMemory of(ReplogProcess node) {
+  static NodeMemory of(TestNode testNode) {
+    ReplogProcess node = testNode.process();
     String objects = jcmd(node, "GC.class_histogram");
     long fillers =
         FILLERS.matcher(objects).results().mapToLong(found -> Long.parseLong(found.group(1))).sum();
     return new NodeMemory(
         number(OBJECTS, objects) - fillers,
-        number(BUFFERS, jcmd(node, "VM.native_memory", "summary")) * KIB);
+        number(BUFFERS, jcmd(node, "VM.native_memory", "summary")) * KIB + nettyBytes(testNode));
+  }
+
+  /** Netty calls malloc itself, which the JVM does not track. */
+  private static long nettyBytes(TestNode node) {
+    Matcher gauge = NETTY.matcher(node.api().get("/prometheus").expect(200).body());
+    if (!gauge.find()) {
+      throw new AssertionError(NETTY + " is not in the metrics");
+    }
+    return (long) Double.parseDouble(gauge.group(1));
   }
 
   private static long number(Pattern where, String text) {

@@ -33,13 +33,13 @@ class SlowForwardReadersIT {
       active.api().append(Append.of("x".repeat(1_000_000))).expect(201);
     }
     standby.api().append(Append.of("before the attack")).expect(201);
-    long before = NodeMemory.of(standby.process()).heap();
+    long before = NodeMemory.of(standby).heap();
 
     for (int i = 0; i < CLIENTS; i++) {
       assertThat(statusOfAnUnreadResponse(standby)).isEqualTo("HTTP/1.1 201");
     }
 
-    long growth = NodeMemory.of(standby.process()).heap() - before;
+    long growth = NodeMemory.of(standby).heap() - before;
     System.out.println("slow readers of a standby: " + growth / CLIENTS + " bytes a client");
     assertThat(growth / CLIENTS).isLessThan(BODY.length() / 4);
   }

@@ -32,12 +32,12 @@ class WaitingAppendsIT {
     List<CompletableFuture<Answer>> waiting = new ArrayList<>();
     waiting.addAll(appends(cluster, 5, MIB));
     waiting.addAll(appends(cluster, 20, 15 * KIB));
-    NodeMemory before = NodeMemory.of(cluster.master().process());
+    NodeMemory before = NodeMemory.of(cluster.master());
 
     waiting.addAll(appends(cluster, 60, MIB));
-    NodeMemory withLong = NodeMemory.of(cluster.master().process());
+    NodeMemory withLong = NodeMemory.of(cluster.master());
     waiting.addAll(appends(cluster, 300, 15 * KIB));
-    NodeMemory withAll = NodeMemory.of(cluster.master().process());
+    NodeMemory withAll = NodeMemory.of(cluster.master());
 
     System.out.printf("waiting appends: %s; %s; %s%n", before, withLong, withAll);
     assertThat(withLong.heap() - before.heap()).as("60 of 1 MiB").isLessThan(3L * MIB);

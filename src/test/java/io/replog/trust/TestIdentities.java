@@ -1,6 +1,8 @@
 package io.replog.trust;
 
+import io.replog.cli.access.SecurityFiles;
 import java.util.List;
+import javax.net.ssl.TrustManager;
 
 /** Creates certificates for the nodes of a test. */
 public final class TestIdentities {
@@ -14,6 +16,12 @@ public final class TestIdentities {
   public static MutualTls tls(String... secrets) {
     NodeIdentity identity = identity(secrets);
     return new MutualTls(() -> identity);
+  }
+
+  /** Returns a trust manager for a client of the nodes that have this secret. */
+  public static TrustManager trusting(String secret) {
+    return Certificates.trusting(
+        Certificates.parse(SecurityFiles.authorityPem(secret + "-".repeat(32))));
   }
 
   public static NodeIdentity identity(String... secrets) {

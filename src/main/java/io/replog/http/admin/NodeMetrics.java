@@ -9,6 +9,8 @@ import io.micrometer.core.instrument.Tags;
 import io.micronaut.context.annotation.Requires;
 import io.micronaut.runtime.event.annotation.EventListener;
 import io.micronaut.runtime.server.event.ServerStartupEvent;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.node.api.ClusterView.Quorum;
@@ -67,6 +69,13 @@ final class NodeMetrics {
         Meters.DISK_WRITABLE,
         "1 while this node's disk takes entries: it is neither full nor failed",
         n -> toNumber(takesEntries(n.cluster().readOnlyReason())));
+    gauge(
+        Meters.NETWORK_BUFFERS,
+        "Memory outside the heap for network buffers; the metrics of the JVM do not count it",
+        _ ->
+            ((ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT)
+                .metric()
+                .usedDirectMemory());
     gauge(Meters.READY, "1 while this node is ready for requests", n -> toNumber(n.isReady()));
     gauge(
         Meters.COPIES,

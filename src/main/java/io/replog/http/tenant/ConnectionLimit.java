@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,22 @@ public final class ConnectionLimit {
     }
   }
 
+  /**
+   * Closes all connections of the tenant that has the most, to free memory. Never closes the
+   * connections of nodes.
+   *
+   * @return the number of closed connections
+   */
+  public synchronized int shed() {
+    if (tenants.isEmpty() || largest().getKey() instanceof Tenant.Nodes) {
+      return 0;
+    }
+    List<Channel> shed = List.copyOf(largest().getValue());
+    shed.forEach(this::remove);
+    shed.forEach(ConnectionLimit::abort);
+    return shed.size();
+  }
+
   /** Returns the number of open connections. */
   public synchronized int open() {
     return tenants.size();
@@ -84,13 +101,15 @@ public final class ConnectionLimit {
     if (tenants.size() <= limit) {
       return null;
     }
-    var largest =
-        Collections.max(
-            connections.entrySet(),
-            Comparator.comparingInt(entry -> weight(entry.getKey()) * entry.getValue().size()));
-    Channel evicted = largest.getValue().getFirst();
+    Channel evicted = largest().getValue().getFirst();
     remove(evicted);
     return evicted;
+  }
+
+  private Map.Entry<Tenant, SequencedSet<Channel>> largest() {
+    return Collections.max(
+        connections.entrySet(),
+        Comparator.comparingInt(entry -> weight(entry.getKey()) * entry.getValue().size()));
   }
 
   private static int weight(Tenant tenant) {

@@ -23,7 +23,10 @@ import javax.net.ssl.SSLException;
  * <p>On the event loop only.
  */
 public final class StrictSslHandler extends SslHandler {
-  /** More than the largest TLS record, which can arrive in parts (RFC 5246, 6.2.3). */
+  /** The largest TLS record, without its header (RFC 5246, 6.2.3). */
+  private static final int MAX_RECORD_BYTES = 18 << 10;
+
+  /** More than the largest TLS record, which can arrive in parts. */
   private static final int MAX_WAITING_BYTES = 20 << 10;
 
   /** A handshake has at most five such records. */
@@ -112,10 +115,13 @@ public final class StrictSslHandler extends SslHandler {
       return false; // Netty would read the length as in DTLS, and pass further records unchecked
     }
     int type = in.getByte(start);
+    int length = in.getUnsignedShort(start + RECORD_LENGTH);
+    if (length > MAX_RECORD_BYTES) {
+      return false; // Netty would keep up to 64 KiB until the record is complete
+    }
     if (handshakeFuture().isDone()) {
       return type == APPLICATION_DATA || type == ALERT;
     }
-    int length = in.getUnsignedShort(start + RECORD_LENGTH);
     if (!isClient && handshakeBytes == 0) {
       return type == HANDSHAKE
           && !ClientHello.isInvalid(length, in.slice().skipBytes(RECORD_HEADER_BYTES));

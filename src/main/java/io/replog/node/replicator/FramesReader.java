@@ -4,6 +4,9 @@ import io.replog.core.Hash;
 import io.replog.node.local.LocalLog;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +20,11 @@ final class FramesReader {
    * @param hashBefore hash of the entry before the first frame
    */
   record Next(Hash hashBefore, LogRead.Frames frames) {}
+
+  private static final int MIN_SHARED_BYTES = 256 << 10;
+
+  /** The long frames that still wait in a send queue, each with the hash of its last entry. */
+  private static final Map<byte[], Hash> LONG_FRAMES = new WeakHashMap<>();
 
   private final LocalLog localLog;
   private final int batchBytes;
@@ -88,10 +96,34 @@ final class FramesReader {
       cursor = from;
     }
     return switch (from.next(batchBytes, localLog.lastSequence())) {
-      case LogRead.Frames frames -> frames;
+      case LogRead.Frames frames ->
+          frames.bytes().remaining() >= Math.max(batchBytes + 1, MIN_SHARED_BYTES)
+              ? share(frames)
+              : frames;
       case LogRead.Trimmed trimmed -> null;
       case LogRead.AtEnd _, LogRead.Truncated _, LogRead.TooLong _ -> throw missing(sequence);
     };
+  }
+
+  /**
+   * Returns the same frame, in the array of another reader if one has it. A frame can have 12 MB,
+   * so a copy for each of 20 secondaries would exhaust the default heap.
+   *
+   * @param frame a single frame that fills its array
+   */
+  @SuppressWarnings("ByteBufferBackingArray") // the frame fills the array
+  static synchronized LogRead.Frames share(LogRead.Frames frame) {
+    for (Map.Entry<byte[], Hash> known : LONG_FRAMES.entrySet()) {
+      if (known.getValue().equals(frame.lastHash())) {
+        return new LogRead.Frames(
+            ByteBuffer.wrap(known.getKey()),
+            frame.firstSequence(),
+            frame.lastSequence(),
+            frame.lastHash());
+      }
+    }
+    LONG_FRAMES.put(frame.bytes().array(), frame.lastHash());
+    return frame;
   }
 
   private static IllegalStateException missing(long sequence) {

@@ -120,7 +120,6 @@ public record Equivocation(Signed<?> first, Signed<?> second) implements SignedE
     if (text.has("type") && !text.text("type").equals(TYPE)) {
       throw new BadEvidenceException("member type must be '" + TYPE + "'");
     }
-    text.allowOnly(Set.of("type", "node", "epoch", "kind", "first", "second"));
     Kind kind = null;
     for (Kind one : Kind.values()) {
       kind = one.text().equals(text.text("kind")) ? one : kind;
@@ -138,6 +137,7 @@ public record Equivocation(Signed<?> first, Signed<?> second) implements SignedE
     if (text.number("epoch", 1) != read.epoch()) {
       throw new BadEvidenceException("member epoch must be that of the statements");
     }
+    text.allowOnly(Set.of("type", "node", "epoch", "kind", "first", "second"));
     return read;
   }
 

@@ -55,13 +55,28 @@ final class StrictSslEngine extends SSLEngine {
       }
       throwIfFailed();
       int start = source.position();
-      SSLEngineResult result = inner.unwrap(source, targets, offset, length);
+      SSLEngineResult result = unwrapSlice(source, targets, offset, length);
       if ((filter != null || inner.getUseClientMode())
           && !peer.accept(source.slice(start, result.bytesConsumed()))) {
         failure = INVALID_ORDER;
       }
       throwIfFailed();
       return result;
+    }
+  }
+
+  /**
+   * If a record has a wrong tag, the JDK (25.0.3, {@code GaloisCounterMode}) fills a direct buffer
+   * with zeros from index 0 instead of from its position. In Netty's pool, those bytes belong to
+   * other connections. A slice begins with the record.
+   */
+  private SSLEngineResult unwrapSlice(
+      ByteBuffer source, ByteBuffer[] targets, int offset, int length) throws SSLException {
+    ByteBuffer slice = source.slice();
+    try {
+      return inner.unwrap(slice, targets, offset, length);
+    } finally {
+      source.position(source.position() + slice.position());
     }
   }
 

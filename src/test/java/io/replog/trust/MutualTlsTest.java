@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +19,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
@@ -100,6 +103,48 @@ class MutualTlsTest {
     assertThat(serverHello.position()).isGreaterThan(40);
     assertThat(HexFormat.of().formatHex(serverHello.array(), 0, serverHello.position()))
         .doesNotContain(emptyTicket);
+  }
+
+  /**
+   * Netty passes a buffer of its pool, which has the data of other connections before the record.
+   */
+  @Test
+  void aRecordWithAWrongTagChangesNoByteBeforeIt() throws Exception {
+    SSLContext context = TestIdentities.tls("ours").context();
+    SSLEngine client = context.createSSLEngine("localhost", 1);
+    client.setUseClientMode(true);
+    client.setEnabledProtocols(new String[] {MutualTls.VERSION});
+    client.setEnabledCipherSuites(new String[] {"TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"});
+    SSLEngine server = context.createSSLEngine();
+    server.setUseClientMode(false);
+    server.setWantClientAuth(true);
+    for (int flight = 0; flight < 2; flight++) {
+      sendFlight(client, server);
+      sendFlight(server, client);
+    }
+    byte[] ofOthers = "data of other connections".getBytes(StandardCharsets.US_ASCII);
+    ByteBuffer pool = ByteBuffer.allocateDirect(32768).put(ofOthers);
+    assertThat(client.wrap(ByteBuffer.allocate(100), pool).bytesConsumed()).isEqualTo(100);
+    int last = pool.position() - 1;
+    pool.put(last, (byte) ~pool.get(last)).flip().position(ofOthers.length);
+
+    assertThatThrownBy(() -> server.unwrap(pool, ByteBuffer.allocate(32768)))
+        .isInstanceOf(SSLException.class);
+
+    assertThat(pool.slice(0, ofOthers.length)).isEqualTo(ByteBuffer.wrap(ofOthers));
+  }
+
+  private static void sendFlight(SSLEngine from, SSLEngine to) throws SSLException {
+    ByteBuffer records = ByteBuffer.allocate(1 << 17);
+    do {
+      from.wrap(ByteBuffer.allocate(0), records);
+    } while (from.getHandshakeStatus() == HandshakeStatus.NEED_WRAP);
+    for (records.flip(); records.hasRemaining(); ) {
+      assertThat(to.unwrap(records, ByteBuffer.allocate(32768)).bytesConsumed()).isPositive();
+      for (Runnable task = to.getDelegatedTask(); task != null; task = to.getDelegatedTask()) {
+        task.run();
+      }
+    }
   }
 
   @Test

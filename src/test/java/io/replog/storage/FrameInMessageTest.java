@@ -11,10 +11,11 @@ import io.replog.storage.log.LogOptions;
 import io.replog.storage.recovery.LogRepair;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -34,16 +35,18 @@ class FrameInMessageTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3, 4, 5, 6, 7})
   void aFrameInAMessageDoesNotPreventARepair(long sequence) throws IOException {
-    repair(frame(HashChain.origin(UUID.randomUUID()), sequence));
+    repair(frame(HashChain.origin(UUID.randomUUID()), sequence, 1), 4);
   }
 
   /** Every reader knows the hash of the last entry, so a client can continue the hash chain. */
-  @Test
-  void aFrameInAMessageThatContinuesTheHashChainDoesNotPreventARepair() throws IOException {
-    repair(frame(new FrameSource().next("first").last().hash(), 2));
+  @ParameterizedTest
+  @CsvSource({"1, 4", "1, 6", "3, 4", "3, 6"})
+  void aFrameInAMessageThatContinuesTheHashChainDoesNotPreventARepair(int entries, int marked)
+      throws IOException {
+    repair(frame(new FrameSource().next("first").last().hash(), 2, entries), marked);
   }
 
-  private static byte[] frame(Hash previous, long sequence) {
+  private static byte[] frame(Hash previous, long sequence, int entries) {
     return bytes(
         FrameCodec.encode(
             new HashChain(),
@@ -52,11 +55,15 @@ class FrameInMessageTest {
             1,
             1_700_000_000_014L,
             null,
-            List.of(new byte[] {'x'})));
+            Collections.nCopies(entries, new byte[] {'x'})));
   }
 
-  /** Repairs a log whose entries 2 to 4 are a damaged batch that contains the given message. */
-  private void repair(byte[] claimed) throws IOException {
+  /**
+   * Repairs a log of 6 entries. Entries 2 to 4 are a damaged batch that contains the given message.
+   *
+   * @param marked the durable mark, which can lag behind acknowledged entries: 4 or 6
+   */
+  private void repair(byte[] claimed, int marked) throws IOException {
     int damagedAt;
     try (DataDirectory directory =
         DataDirectory.open(disk, "secondary-0", UUID::randomUUID, OPTIONS)) {
@@ -65,10 +72,18 @@ class FrameInMessageTest {
       Frame second = source.next(null, List.of(claimed, new byte[1], new byte[1]));
       directory.log().append(second);
       damagedAt = indexOf(disk.content(SEGMENT), claimed) - 1;
+      directory.groupCommit(Runnable::run, result -> {}).request();
+    }
+    byte[] markAtFour = disk.content(LogFiles.MARK).clone();
+    try (DataDirectory directory =
+        DataDirectory.open(disk, "secondary-0", UUID::randomUUID, OPTIONS)) {
       for (int i = 5; i <= 6; i++) {
         directory.log().append(source.next("message " + i));
       }
       directory.groupCommit(Runnable::run, result -> {}).request();
+    }
+    if (marked == 4) {
+      disk.put(LogFiles.MARK, markAtFour);
     }
     byte[] sound = disk.content(SEGMENT).clone();
     byte[] damaged = sound.clone();

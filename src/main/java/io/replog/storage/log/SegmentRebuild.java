@@ -58,26 +58,6 @@ public final class SegmentRebuild {
    * @throws StorageException if the replicas do not have the missing frames, or have different ones
    */
   public FrameChecker rebuild(long first, Hash hashBefore, long goal) throws IOException {
-    long fetchedBefore = fetchedFrames;
-    try {
-      return rebuild(first, hashBefore, goal, true);
-    } catch (StorageException failure) {
-      if (!disk.exists(LogFiles.segment(first))) {
-        throw failure;
-      }
-      // A frame behind the damage may be the content of a message, and mislead the rebuild.
-      fetchedFrames = fetchedBefore;
-      try {
-        return rebuild(first, hashBefore, goal, false);
-      } catch (StorageException again) {
-        failure.addSuppressed(again);
-        throw failure;
-      }
-    }
-  }
-
-  private FrameChecker rebuild(long first, Hash hashBefore, long goal, boolean searchesBehindDamage)
-      throws IOException {
     FrameChecker checker = new FrameChecker(first - 1, hashBefore);
     String temporary = LogFiles.rebuiltSegment(first);
     disk.delete(temporary);
@@ -86,7 +66,7 @@ public final class SegmentRebuild {
       out.write(new SegmentHeader(first, hashBefore).encode(), 0);
       if (disk.exists(LogFiles.segment(first))) {
         try (DiskFile damaged = disk.open(LogFiles.segment(first), Disk.Access.READ)) {
-          writeFrames(out, checker, goal, ownFrames(damaged, searchesBehindDamage));
+          writeFrames(out, checker, goal, new SalvagedFrames(damaged));
         }
       } else {
         writeFrames(out, checker, goal, null);
@@ -101,53 +81,44 @@ public final class SegmentRebuild {
     return checker;
   }
 
-  private SalvagedFrames ownFrames(DiskFile damaged, boolean searchesBehindDamage)
-      throws IOException {
-    try {
-      SegmentHeader.read(damaged, "");
-      return new SalvagedFrames(damaged, SegmentHeader.BYTES, searchesBehindDamage);
-    } catch (DamagedFrameException noHeader) {
-      return new SalvagedFrames(damaged, 0, searchesBehindDamage);
-    }
-  }
-
   private void writeFrames(
       DiskFile out, FrameChecker checker, long goal, @Nullable SalvagedFrames own)
       throws IOException {
     long position = SegmentHeader.BYTES;
-    while (true) {
+    ByteBuffer fetched = ByteBuffer.allocate(0);
+    boolean isBehindGap = false;
+    while (checker.sequence() < goal || !disk.exists(LogFiles.segment(checker.sequence() + 1))) {
       long next = checker.sequence() + 1;
-      if (next > goal && disk.exists(LogFiles.segment(next))) {
-        return;
+      Frame frame = own == null ? null : own.next(checker);
+      if (frame == null && next <= goal && !fetched.hasRemaining()) {
+        fetched = source.frames(next, goal).duplicate();
       }
-      Frame ownFrame = own == null ? null : own.nextFrom(next);
-      if (own != null && ownFrame != null && ownFrame.first().sequence() == next) {
-        try {
-          position = write(out, position, checker, ownFrame);
-        } catch (DamagedFrameException notOfThisLog) {
-          own.reject();
+      boolean isFetched = frame == null && next <= goal && fetched.hasRemaining();
+      if (isFetched) {
+        frame = decode(fetched, next);
+        if (own != null) {
+          own.skip(frame);
+        } else if (position + frame.size() > segmentBytes && position > SegmentHeader.BYTES) {
+          return;
         }
-      } else if (next > goal) {
-        return;
+        if (frame.last().sequence() > goal) {
+          throw failed(goal, "another replica has a batch there that extends beyond the gap");
+        }
+        fetchedFrames++;
       } else {
-        long upTo = ownFrame == null ? goal : Math.min(goal, ownFrame.first().sequence() - 1);
-        ByteBuffer bytes = source.frames(next, upTo).duplicate();
-        if (!bytes.hasRemaining()) {
+        fetched.position(fetched.limit());
+        if (frame == null && own != null && (next <= goal || isBehindGap)) {
+          frame = own.search(checker);
+        }
+      }
+      if (frame == null) {
+        if (next <= goal) {
           throw failed(next, "no other replica has it");
         }
-        while (bytes.hasRemaining() && checker.sequence() < upTo) {
-          Frame frame = decode(bytes, checker.sequence() + 1);
-          boolean room = position + frame.size() <= segmentBytes;
-          if (own == null && !room && position > SegmentHeader.BYTES) {
-            return;
-          }
-          position = writeFetched(out, position, checker, frame);
-          fetchedFrames++;
-        }
-        if (checker.sequence() > upTo) {
-          throw failed(upTo, "another replica has a batch there that extends beyond the gap");
-        }
+        return;
       }
+      position = write(out, position, checker, frame);
+      isBehindGap = isFetched;
     }
   }
 
@@ -159,18 +130,13 @@ public final class SegmentRebuild {
     }
   }
 
-  private long writeFetched(DiskFile out, long position, FrameChecker checker, Frame frame)
+  private long write(DiskFile out, long position, FrameChecker checker, Frame frame)
       throws IOException {
     try {
-      return write(out, position, checker, frame);
+      checker.check(frame);
     } catch (DamagedFrameException e) {
       throw failed(frame.first().sequence(), "the replicas differ: " + e.getMessage());
     }
-  }
-
-  private long write(DiskFile out, long position, FrameChecker checker, Frame frame)
-      throws IOException, DamagedFrameException {
-    checker.check(frame);
     if (checker.sequence() == mark.durableSequence()
         && !checker.hash().equals(mark.durableHash())) {
       throw failed(checker.sequence(), "its hash differs from the durable mark");

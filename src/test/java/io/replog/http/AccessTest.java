@@ -284,6 +284,15 @@ class AccessTest {
     }
   }
 
+  /** The quotas would treat such a request as anonymous. */
+  @Test
+  void aPaddedAuthorizationHeaderIsRejected() {
+    String token = TOKENS.get(Role.READ);
+    assertThat(api.get("/cluster", "Authorization", "Bearer  " + token).status()).isEqualTo(200);
+    assertThat(api.get("/cluster", "Authorization", "Bearer" + " ".repeat(1100) + token).status())
+        .isEqualTo(401);
+  }
+
   @Test
   void differentlyEncodedPathsDoNotBypassTheCheck() throws IOException {
     for (String path :

@@ -11,7 +11,6 @@ import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
@@ -67,15 +66,17 @@ public final class RequestAuthenticator implements AuthenticationFetcher<HttpReq
       return reject(request, "the request has more than one Authorization header");
     }
     if (scheme.equalsIgnoreCase(BEARER)) {
-      return authenticateToken(request, space < 0 ? NO_TOKEN : first.substring(space + 1).strip());
+      return authenticateToken(
+          request, first, space < 0 ? NO_TOKEN : first.substring(space + 1).strip());
     }
     return reject(request, "the authentication scheme must be " + BEARER);
   }
 
-  private @Nullable Authentication authenticateToken(HttpRequest<?> request, String token) {
+  private @Nullable Authentication authenticateToken(
+      HttpRequest<?> request, String header, String token) {
     revocation.trackToken(request, token);
-    Supplier<Tokens> tokens = access.tokens();
-    Tokens.Holder holder = tokens == null ? null : tokens.get().holder(token);
+    // the same check as for the tenant: a request with a role must never escape its quotas
+    Tokens.Holder holder = access.holder(header);
     return holder == null
         ? reject(request, "unknown token")
         : authentication(holder.name(), holder.role().text());

@@ -101,7 +101,9 @@ public final class AccessProperty {
   public static final Property<Path> TOKEN_FILE =
       ALL.setting("token-file", file())
           .option("--token-file")
-          .describedAs("A file that contains only the token. Ignored if `token` is set.");
+          .describedAs(
+              "A file that contains only the token. Ignored if `token` is set, except that the"
+                  + " option overrides `REPLOG_TOKEN`.");
   // Limits
   public static final Property<Integer> CONNECTIONS =
       ALL.setting("limits.connections", number(10, 1_000_000), "2000")

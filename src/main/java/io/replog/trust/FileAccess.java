@@ -65,6 +65,17 @@ public final class FileAccess {
     return Optional.empty();
   }
 
+  /**
+   * Like {@link #replaceableAt}, but also returns the directory itself if it is shared like {@code
+   * /tmp}: the sticky bit protects existing files, but does not keep others from creating files.
+   */
+  public static Optional<Path> writableAt(Path directory) throws IOException {
+    int mode = (Integer) Files.getAttribute(directory, "unix:mode");
+    return (mode & STICKY) != 0 && isWritableByOthers(directory, mode & ~STICKY)
+        ? Optional.of(directory)
+        : replaceableAt(directory);
+  }
+
   /** Many systems give each user a group with the user's name, and let this group write. */
   private static boolean isWritableByOthers(Path file, int mode) throws IOException {
     PosixFileAttributes found = Files.readAttributes(file, PosixFileAttributes.class);

@@ -90,6 +90,21 @@ public class CommandsTest {
     assertThat(err.toString()).contains("is not encrypted; use --url https://");
   }
 
+  @Test
+  void theOptionForATokenFileOverridesTheTokenOfTheEnvironment(@TempDir Path directory)
+      throws IOException {
+    Path file = Files.writeString(directory.resolve("token"), "the-token-of-this-cluster");
+    node.answers(200, JSON, "{\"node\":\"m\",\"role\":\"MASTER\",\"mode\":\"READ_WRITE\"}");
+    System.setProperty("replog.token", "a-token-of-production");
+    try {
+      var _ = asking("status", "--token-file", file.toString());
+    } finally {
+      System.clearProperty("replog.token");
+    }
+    assertThat(node.requests().getFirst().header("Authorization"))
+        .isEqualTo("Bearer the-token-of-this-cluster");
+  }
+
   private int asking(String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--url", node.url().toString()));

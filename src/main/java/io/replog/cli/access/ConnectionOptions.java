@@ -1,5 +1,6 @@
 package io.replog.cli.access;
 
+import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.Credentials;
 import io.replog.client.Limits;
@@ -142,7 +143,7 @@ public final class ConnectionOptions {
   }
 
   private PrintWriter err() {
-    return Objects.requireNonNull(command).commandLine().getErr();
+    return TerminalWriter.escaping(Objects.requireNonNull(command).commandLine().getErr());
   }
 
   private boolean answers(URI one) {

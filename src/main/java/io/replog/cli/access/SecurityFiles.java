@@ -100,6 +100,24 @@ public record SecurityFiles(Path directory) {
     KeyFiles.write(authorityFile(), authorityPem(Files.readString(secretFile(), UTF_8)));
   }
 
+  /**
+   * Creates a missing directory with mode 700. An existing directory must be safe from other users:
+   * they could plant links in it, through which this user would read or write other files.
+   *
+   * @throws CommandFailedException if another user can create files in the directory, or replace it
+   */
+  public static void createPrivate(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      Files.createDirectories(directory, OWNER_ALONE);
+    }
+    Path shared = FileAccess.writableAt(directory).orElse(null);
+    if (shared != null) {
+      throw new CommandFailedException(
+          "another user owns %s or may write to it, and so could change the cluster's files. Run chmod go-w on it, or choose another directory with --data"
+              .formatted(shared));
+    }
+  }
+
   private static void writeIfMissing(Path file, String text) throws IOException {
     if (!Files.exists(file)) {
       KeyFiles.write(file, text, KeyFiles.OWNER_ONLY);

@@ -100,10 +100,10 @@ final class Supervisor {
     Runtime.getRuntime().addShutdownHook(new Thread(this::stopAndHalt, "stop"));
     checkHost();
     checkPorts();
+    SecurityFiles.createPrivate(directory);
     if (security != null) {
-      security.createMissing(); // first, so that a new data directory is private
+      security.createMissing();
     }
-    Files.createDirectories(directory);
     if (keys != null) {
       keys.generateOrCheck(plans.stream().map(NodePlan::id).toList());
     }
@@ -267,8 +267,15 @@ final class Supervisor {
         : security.credentials();
   }
 
+  /** A token with an authority belongs to a cluster with TLS, so an http URL gets no such token. */
+  private static ReplogClient client(NodeProcess node, Credentials credentials) {
+    boolean isForeign = credentials.tls() != null && node.plan().url().getScheme().equals("http");
+    return new ReplogClient(
+        node.plan().url(), isForeign ? new Credentials(null, null) : credentials);
+  }
+
   private static boolean isReady(NodeProcess node, Credentials credentials) {
-    try (ReplogClient client = new ReplogClient(node.plan().url(), credentials)) {
+    try (ReplogClient client = client(node, credentials)) {
       return client.health().ready();
     } catch (ClientException e) {
       return false;
@@ -366,7 +373,7 @@ final class Supervisor {
 
   /** Returns the status of the cluster as a node knows it, null if the node has just stopped. */
   private @Nullable ClusterView viewOf(NodeProcess node) {
-    try (ReplogClient client = new ReplogClient(node.plan().url(), credentials())) {
+    try (ReplogClient client = client(node, credentials())) {
       return client.cluster();
     } catch (ClientException e) {
       return null;

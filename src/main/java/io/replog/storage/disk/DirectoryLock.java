@@ -2,11 +2,13 @@ package io.replog.storage.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -118,8 +120,10 @@ final class DirectoryLock implements Closeable {
    * earlier process.
    */
   private static String holder(Path file) throws IOException {
-    try {
-      return "process " + Files.readString(file, StandardCharsets.US_ASCII).strip();
+    // another user may have planted the file: follow no link, and repeat nothing but a number
+    try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+      String id = new String(in.readNBytes(20), StandardCharsets.US_ASCII).strip();
+      return id.matches("\\d{1,10}") ? "process " + id : "another process";
     } catch (NoSuchFileException e) {
       return "a process whose lock file was deleted";
     }

@@ -60,6 +60,23 @@ class SecurityFilesTest {
     assertThat(files.exist()).isEqualTo(isAccepted);
   }
 
+  /** The sticky bit does not keep another user from planting a link under a new name. */
+  @ParameterizedTest
+  @CsvSource({"1777, 0", "755, 65534"})
+  void rejectsADataDirectoryInWhichOthersCanCreateFiles(String mode, int owner) throws IOException {
+    assumeTrue(Files.getAttribute(data, "unix:uid").equals(0), "only root can change an owner");
+    Path directory = data.resolve("new/data");
+    SecurityFiles.createPrivate(directory);
+    assertThat(Files.getPosixFilePermissions(directory))
+        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+
+    Files.setAttribute(directory, "unix:uid", owner);
+    Files.setAttribute(directory, "unix:mode", Integer.parseInt(mode, 8));
+
+    assertThatThrownBy(() -> SecurityFiles.createPrivate(directory))
+        .hasMessageContaining("another user owns " + directory);
+  }
+
   @Test
   void rejectsALinkThatLeadsThroughADirectoryOfAnotherUser() throws IOException {
     assumeTrue(Files.getAttribute(data, "unix:uid").equals(0), "only root can change an owner");

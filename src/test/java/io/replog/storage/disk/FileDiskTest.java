@@ -178,6 +178,23 @@ class FileDiskTest extends DiskContract {
   }
 
   @Test
+  void theErrorForALockedDirectoryRepeatsOnlyANumberFromTheLockFile() throws Exception {
+    Process other = lockHolder();
+    try {
+      Path lock = directory.resolve("lock");
+      Files.writeString(lock, "touch planted");
+      assertThatThrownBy(() -> disk().lock("lock", false))
+          .hasMessageEndingWith("in use by another process");
+
+      Files.delete(lock);
+      Files.createSymbolicLink(lock, Files.writeString(directory.resolve("pin"), "87654321"));
+      assertThatThrownBy(() -> disk().lock("lock", false)).hasMessageNotContaining("87654321");
+    } finally {
+      kill(other);
+    }
+  }
+
+  @Test
   void theLockOfAnotherProcessSurvivesTheDeletionOfItsFile() throws Exception {
     Process other = lockHolder();
     try {

@@ -149,7 +149,7 @@ tokens. The Service and the open NetworkPolicy select this label, so that they n
 {{- range dig "spec" "template" "spec" "containers" list .live -}}
 {{- range .env -}}
 {{- if and (eq .name "REPLOG_AUTH_TOKENS_FILE") (not (has . $.root.Values.extraEnv)) -}}
-{{- fail "security.enabled: this release requires tokens, and the upgrade would turn them off. Use --reuse-values, or repeat the values of the installation. To turn tokens off, set security.allowAnonymous=true" -}}
+{{- fail "security.enabled: this release requires tokens, and the upgrade would turn them off. Use --reuse-values, or repeat the values of the installation. To turn tokens off, set security.allowAnonymous=true for one upgrade; this value also opens the masters to all namespaces, unless you set networkPolicy.clients" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

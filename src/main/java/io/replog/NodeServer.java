@@ -117,7 +117,7 @@ final class NodeServer {
    * @param disks creates the disk of a data directory
    */
   static int run(Settings all, Function<Path, Disk> disks) {
-    DirectMemoryWatch.chooseAllocator();
+    DirectMemoryWatch.configureBuffers();
     NodeSettings settings;
     NodeTrust trust;
     try {

@@ -47,6 +47,7 @@ import jakarta.inject.Singleton;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,8 +68,8 @@ public final class ServerPipeline
   /** Linux doubles this size. Without a size, Linux lets each buffer grow to 4 MiB or more. */
   private static final int SMALL_SOCKET_BUFFER_BYTES = 64 << 10;
 
-  /** Up to this number of connections, a client's socket buffers may grow for a distant client. */
-  private static final int MAX_CONNECTIONS_FOR_LARGE_BUFFERS = 32;
+  /** The socket buffers of this many connections of clients may grow, for distant clients. */
+  private static final int MAX_LARGE_BUFFERS = 32;
 
   private static final long TENANT_CHECK_INTERVAL_NANOS = 1_000_000_000;
 
@@ -82,6 +83,7 @@ public final class ServerPipeline
   private final MemoryLimit begunRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
   private final MemoryLimit output = new MemoryLimit(Runtime.getRuntime().maxMemory() / 3);
   private final Map<EventLoop, Map<Tenant, TimeSlice>> slices = new ConcurrentHashMap<>();
+  private final Semaphore largeBuffers = new Semaphore(MAX_LARGE_BUFFERS);
   final ConnectionLimit connections;
 
   ServerPipeline(
@@ -106,7 +108,9 @@ public final class ServerPipeline
     return registry;
   }
 
-  /** Closes the connections of the tenant that has the most. Returns their number. Thread-safe. */
+  /**
+   * Closes all connections except those of authenticated nodes. Returns their number. Thread-safe.
+   */
   public int shedConnections() {
     return connections.shed();
   }
@@ -196,7 +200,7 @@ public final class ServerPipeline
     private Tenant tenant = Tenant.Unauthenticated.NEW;
     private long checkedNanos;
     private int unanswered;
-    private boolean hasSmallBuffers;
+    private boolean hasChosenBuffers;
 
     /**
      * The last valid {@code Authorization}. A proxy sends several clients' tokens over one
@@ -218,13 +222,15 @@ public final class ServerPipeline
         tenant = tenantOf(request, context.channel());
         queue.assign(tenant);
         connections.assign(context.channel(), tenant);
-        limitSocketBuffers(context.channel());
       }
       if (message instanceof HttpRequest request
           && tenant instanceof Tenant.Nodes
           && access != null) {
         String client = request.headers().get(Tenant.HEADER);
         queue.assign(client == null ? tenant : new Tenant.Client(client));
+      }
+      if (message instanceof HttpRequest && !hasChosenBuffers) {
+        chooseSocketBuffers(context.channel());
       }
       unanswered += message instanceof HttpRequest ? 1 : 0;
       context.fireChannelRead(message);
@@ -248,13 +254,15 @@ public final class ServerPipeline
     /**
      * The kernel's buffers count toward the memory of a container, but toward no limit of the node.
      */
-    private void limitSocketBuffers(Channel channel) {
-      boolean mayGrow =
-          tenant instanceof Tenant.Nodes
-              || (tenant instanceof Tenant.Client
-                  && connections.open() <= MAX_CONNECTIONS_FOR_LARGE_BUFFERS);
-      if (!mayGrow && !hasSmallBuffers && channel.isActive()) {
-        hasSmallBuffers = true;
+    private void chooseSocketBuffers(Channel channel) {
+      Tenant charged = queue.tenant(); // a client, also if a node has forwarded its request
+      if (charged instanceof Tenant.Nodes || !channel.isActive()) {
+        return;
+      }
+      hasChosenBuffers = true;
+      if (charged instanceof Tenant.Client && largeBuffers.tryAcquire()) {
+        channel.closeFuture().addListener(_ -> largeBuffers.release());
+      } else {
         channel.config().setOption(ChannelOption.SO_SNDBUF, SMALL_SOCKET_BUFFER_BYTES);
         channel.config().setOption(ChannelOption.SO_RCVBUF, SMALL_SOCKET_BUFFER_BYTES);
       }

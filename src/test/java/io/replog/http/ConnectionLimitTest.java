@@ -99,7 +99,7 @@ class ConnectionLimitTest {
   }
 
   @Test
-  void sheddingClosesTheConnectionsOfTheLargestTenantAndNeverThoseOfNodes() {
+  void sheddingClosesTheConnectionsOfClientsAndNeverThoseOfNodes() {
     ConnectionLimit limit = new ConnectionLimit(LIMIT);
     List<EmbeddedChannel> channels = new ArrayList<>();
     for (String name : List.of("greedy", "greedy", "web", "", "", "")) {
@@ -109,7 +109,7 @@ class ConnectionLimitTest {
           channels.getLast(), name.isEmpty() ? new Tenant.Nodes() : new Tenant.Client(name));
     }
 
-    assertThat(List.of(limit.shed(), limit.shed(), limit.shed())).containsExactly(2, 1, 0);
+    assertThat(List.of(limit.shed(), limit.shed())).containsExactly(3, 0);
 
     channels.forEach(EmbeddedChannel::runPendingTasks);
     assertThat(channels)

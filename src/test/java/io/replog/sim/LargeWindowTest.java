@@ -66,6 +66,24 @@ class LargeWindowTest {
     assertThat(append("key-" + (APPENDS - 4)).replayed()).isFalse();
   }
 
+  @Test
+  void appendsThatAFullDiskRefusesDoNotMoveTheWindow() {
+    start(Records.with(SHAPE, "deduplicationBytes", 2_000_000L));
+    assertThat(append("kept").replayed()).isFalse();
+
+    for (int i = 0; i < 5; i++) {
+      master.disk().setCapacity(100_000);
+      assertThat(outcome("refused-" + i)).isInstanceOf(AppendOutcome.Refused.class);
+      master.disk().setCapacity(Long.MAX_VALUE);
+      var _ =
+          clock.until(
+              Duration.ofSeconds(5), () -> false); // the master notices the room at a heartbeat
+    }
+
+    assertThat(append("next").replayed()).isFalse();
+    assertThat(append("kept").replayed()).isTrue();
+  }
+
   private void start(SimCluster.Shape shape) {
     SimCluster cluster = SimCluster.of(shape, clock, 7, PlantedPortBug.NONE);
     master = cluster.node("master-0");
@@ -90,12 +108,16 @@ class LargeWindowTest {
   }
 
   private Appended append(String key) {
+    return (Appended) outcome(key);
+  }
+
+  private AppendOutcome outcome(String key) {
     AtomicReference<AppendOutcome> outcome = new AtomicReference<>();
     var request =
         new AppendRequest(
             List.of(new byte[600_000]), new WriteConcern.Majority(), true, null, null, key);
     var _ = master.node().append(request, outcome::set);
     assertThat(clock.until(SOON, () -> outcome.get() != null)).isTrue();
-    return (Appended) outcome.get();
+    return outcome.get();
   }
 }

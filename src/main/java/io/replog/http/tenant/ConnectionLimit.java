@@ -62,16 +62,16 @@ public final class ConnectionLimit {
   }
 
   /**
-   * Closes all connections of the tenant that has the most, to free memory. Never closes the
-   * connections of nodes.
+   * Closes all connections except those of authenticated nodes, as the last way to free memory. The
+   * number of a tenant's connections does not tell how much memory they keep.
    *
    * @return the number of closed connections
    */
   public synchronized int shed() {
-    if (tenants.isEmpty() || largest().getKey() instanceof Tenant.Nodes) {
-      return 0;
-    }
-    List<Channel> shed = List.copyOf(largest().getValue());
+    List<Channel> shed =
+        tenants.keySet().stream()
+            .filter(channel -> !(tenants.get(channel) instanceof Tenant.Nodes))
+            .toList();
     shed.forEach(this::remove);
     shed.forEach(ConnectionLimit::abort);
     return shed.size();
@@ -101,15 +101,13 @@ public final class ConnectionLimit {
     if (tenants.size() <= limit) {
       return null;
     }
-    Channel evicted = largest().getValue().getFirst();
+    var largest =
+        Collections.max(
+            connections.entrySet(),
+            Comparator.comparingInt(entry -> weight(entry.getKey()) * entry.getValue().size()));
+    Channel evicted = largest.getValue().getFirst();
     remove(evicted);
     return evicted;
-  }
-
-  private Map.Entry<Tenant, SequencedSet<Channel>> largest() {
-    return Collections.max(
-        connections.entrySet(),
-        Comparator.comparingInt(entry -> weight(entry.getKey()) * entry.getValue().size()));
   }
 
   private static int weight(Tenant tenant) {

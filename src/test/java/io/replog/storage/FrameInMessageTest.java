@@ -1,6 +1,7 @@
 package io.replog.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
@@ -8,12 +9,14 @@ import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
+import io.replog.storage.log.SegmentHeader;
 import io.replog.storage.recovery.LogRepair;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -46,6 +49,36 @@ class FrameInMessageTest {
     repair(frame(new FrameSource().next("first").last().hash(), 2, entries), marked);
   }
 
+  /** No hash proves a frame above the mark, so the repair must not take one out of a message. */
+  @Test
+  void aFrameInAMessageAboveTheMarkIsNeverInstalled() throws IOException {
+    Frame first = source.next("first");
+    Frame second = source.next(null, List.of(frame(first.last().hash(), 2, 1)));
+    byte[] markAtOne = append(first);
+    append(second);
+    disk.put(LogFiles.MARK, markAtOne);
+    disk.damage(SEGMENT, SegmentHeader.BYTES + first.size() - 1, 1);
+    disk.damage(SEGMENT, SegmentHeader.BYTES + first.size() + second.size() - 1, 1);
+    byte[] damaged = disk.content(SEGMENT).clone();
+
+    assertThatThrownBy(() -> LogRepair.repair(disk, OPTIONS, this::frames))
+        .hasMessageContaining("entry 2 cannot be repaired");
+    assertThat(disk.content(SEGMENT)).isEqualTo(damaged);
+  }
+
+  /** Appends a frame durably, and returns the mark. */
+  private byte[] append(Frame frame) {
+    try (DataDirectory directory =
+        DataDirectory.open(disk, "secondary-0", UUID::randomUUID, OPTIONS)) {
+      if (directory.state().clusterId() == null) {
+        directory.saveState(directory.state().withCluster(FrameSource.CLUSTER));
+      }
+      directory.log().append(frame);
+      directory.groupCommit(Runnable::run, result -> {}).request();
+    }
+    return disk.content(LogFiles.MARK).clone();
+  }
+
   private static byte[] frame(Hash previous, long sequence, int entries) {
     return bytes(
         FrameCodec.encode(
@@ -64,24 +97,11 @@ class FrameInMessageTest {
    * @param marked the durable mark, which can lag behind acknowledged entries: 4 or 6
    */
   private void repair(byte[] claimed, int marked) throws IOException {
-    int damagedAt;
-    try (DataDirectory directory =
-        DataDirectory.open(disk, "secondary-0", UUID::randomUUID, OPTIONS)) {
-      directory.saveState(directory.state().withCluster(FrameSource.CLUSTER));
-      directory.log().append(source.next("first"));
-      Frame second = source.next(null, List.of(claimed, new byte[1], new byte[1]));
-      directory.log().append(second);
-      damagedAt = indexOf(disk.content(SEGMENT), claimed) - 1;
-      directory.groupCommit(Runnable::run, result -> {}).request();
-    }
-    byte[] markAtFour = disk.content(LogFiles.MARK).clone();
-    try (DataDirectory directory =
-        DataDirectory.open(disk, "secondary-0", UUID::randomUUID, OPTIONS)) {
-      for (int i = 5; i <= 6; i++) {
-        directory.log().append(source.next("message " + i));
-      }
-      directory.groupCommit(Runnable::run, result -> {}).request();
-    }
+    append(source.next("first"));
+    byte[] markAtFour = append(source.next(null, List.of(claimed, new byte[1], new byte[1])));
+    append(source.next("message 5"));
+    append(source.next("message 6"));
+    int damagedAt = indexOf(disk.content(SEGMENT), claimed) - 1;
     if (marked == 4) {
       disk.put(LogFiles.MARK, markAtFour);
     }

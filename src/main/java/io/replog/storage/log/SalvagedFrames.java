@@ -4,7 +4,9 @@ import io.replog.core.DamagedFrameException;
 import io.replog.core.Frame;
 import io.replog.core.FrameChecker;
 import io.replog.core.FrameCodec;
+import io.replog.core.UncheckedFrameHeader;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,9 @@ final class SalvagedFrames {
   /** Where the next frame belongs, in bytes. */
   private long position = SegmentHeader.BYTES;
 
+  /** The end of the last intact frame, in bytes. */
+  private long intactEnd;
+
   /** Reads on at {@link #position}; null behind damage. */
   private @Nullable SegmentScanner scanner;
 
@@ -35,12 +40,27 @@ final class SalvagedFrames {
    * chain.
    */
   @Nullable Frame next(FrameChecker chain) throws IOException {
+    if (scanner == null && !claims(chain.sequence() + 1)) {
+      return null; // a scanner for each frame of a long gap would read the file again and again
+    }
     SegmentScanner at =
         scanner == null ? new SegmentScanner(file, position, size, SegmentScanner.LARGE) : scanner;
     Frame frame = at.next() == SegmentScanner.Step.FRAME ? continuing(chain, at.bytes()) : null;
     scanner = frame == null ? null : at;
-    position += frame == null ? 0 : frame.size();
+    if (frame != null) {
+      position += frame.size();
+      intactEnd = position;
+    }
     return frame;
+  }
+
+  private boolean claims(long sequence) throws IOException {
+    ByteBuffer head = ByteBuffer.allocate(FrameCodec.CLAIM_BYTES);
+    if (position < size) {
+      file.read(head, position);
+    }
+    UncheckedFrameHeader claim = FrameCodec.claim(head.flip());
+    return claim != null && claim.sequence() == sequence;
   }
 
   /** Moves behind a damaged frame, whose copy has come from another replica. */
@@ -49,11 +69,23 @@ final class SalvagedFrames {
     scanner = null;
   }
 
-  /** Like {@link #next}, but searches the whole file: damage may have moved the frames. */
+  /**
+   * Like {@link #next}, but searches behind the last intact frame: damage may have moved the
+   * frames. The result may be the content of a message.
+   *
+   * @throws StorageException if the search exceeds its limit
+   */
   @Nullable Frame search(FrameChecker chain) throws IOException {
     ValidFrameSearch search = new ValidFrameSearch(file, chain.sequence() + 1, 0);
-    var found = search.from(0).orElse(null);
-    while (found != null && found.header() != null) {
+    var found = search.from(intactEnd).orElse(null);
+    while (found != null) {
+      if (found.header() == null) {
+        throw new StorageException(
+            LogFiles.LOG,
+            "entry %d cannot be repaired: too many bytes behind the damage look like frames"
+                .formatted(chain.sequence() + 1),
+            null);
+      }
       if (found.header().firstSequence() == chain.sequence() + 1) {
         position = found.position();
         scanner = null;

@@ -109,6 +109,10 @@ public final class SegmentRebuild {
         fetched.position(fetched.limit());
         if (frame == null && own != null && (next <= goal || isBehindGap)) {
           frame = own.search(checker);
+          if (frame != null && next > goal) {
+            // The node may have acknowledged this frame, and no known hash proves the frame.
+            throw failed(next, "the file has it at another place, behind the durable mark");
+          }
         }
       }
       if (frame == null) {

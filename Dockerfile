@@ -25,6 +25,7 @@ RUN bash /tmp/train && rm /tmp/train
 
 ENV REPLOG_HOST=0.0.0.0 \
     REPLOG_DATA=/data \
+    REPLOG_CLUSTER_SHARED_DATA=true \
     LANG=C.UTF-8
 USER 10001:10001
 WORKDIR /data

@@ -294,6 +294,12 @@ public record Property<T>(
           .describedAs(
               "The number of masters that `replog cluster` starts. One becomes the active master,"
                   + " the others are standbys.");
+  public static final Property<Boolean> CLUSTER_SHARED_DATA =
+      ALL.setting("cluster.shared-data", bool(), "false")
+          .describedAs(
+              "Whether `replog cluster` accepts a data directory that another user owns or may"
+                  + " write to. Such a user can reach your files through links. The image sets"
+                  + " `true`: a container has no other users.");
   public static final Property<List<Duration>> CLUSTER_DELAYS =
       ALL.setting("cluster.delays", delays(LONGEST_DELAY))
           .option("--delays")

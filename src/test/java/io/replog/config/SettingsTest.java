@@ -139,6 +139,7 @@ class SettingsTest {
           Map.entry("replog.log.format", "json"),
           Map.entry("replog.tracing.endpoint", "http://c:4318"),
           Map.entry("replog.faults.enabled", "true"),
+          Map.entry("replog.cluster.shared-data", "true"),
           Map.entry("replog.in-flight-limit", "3MiB"),
           Map.entry("replog.segment-size", "3MiB"),
           Map.entry("replog.retention.bytes", "3MiB"),

@@ -106,14 +106,16 @@ public record SecurityFiles(Path directory) {
    *
    * @throws CommandFailedException if another user can create files in the directory, or replace it
    */
-  public static void createPrivate(Path directory) throws IOException {
+  public static void checkPrivate(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       Files.createDirectories(directory, OWNER_ALONE);
     }
     Path shared = FileAccess.writableAt(directory).orElse(null);
     if (shared != null) {
       throw new CommandFailedException(
-          "another user owns %s or may write to it, and so could change the cluster's files. Run chmod go-w on it, or choose another directory with --data"
+          ("another user owns %s or may write to it, and could have planted links to your files."
+               + " Choose another directory with --data, or use --ephemeral. If you trust all users"
+               + " of this machine, set REPLOG_CLUSTER_SHARED_DATA=true")
               .formatted(shared));
     }
   }

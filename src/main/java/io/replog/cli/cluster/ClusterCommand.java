@@ -111,6 +111,11 @@ public final class ClusterCommand extends ReplogCommand {
         ephemeral
             ? Files.createTempDirectory("replog-")
             : Settings.of(NodeKind.MASTER, given(null)).clusterData();
+    boolean mustBePrivate =
+        !ephemeral && !Settings.of(NodeKind.MASTER, given(null)).get(Property.CLUSTER_SHARED_DATA);
+    if (mustBePrivate && Files.exists(directory)) {
+      SecurityFiles.checkPrivate(directory); // before anything reads the directory
+    }
     SecurityFiles security = security(directory);
     ClusterSettings cluster = settings(security, directory).cluster();
     if (certified && cluster.masters() + cluster.secondaries() < KeyRing.MIN_NODES) {
@@ -130,7 +135,7 @@ public final class ClusterCommand extends ReplogCommand {
             verbose,
             isText ? out : err,
             isText ? null : out)
-        .run();
+        .run(mustBePrivate);
   }
 
   /** Returns the files for TLS and access tokens, null if the cluster has neither. */

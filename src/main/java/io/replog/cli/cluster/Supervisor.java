@@ -95,15 +95,20 @@ final class Supervisor {
   /**
    * Starts the nodes and returns the exit code after all have ended. After Ctrl-C or SIGTERM, the
    * shutdown hook stops the nodes and ends this process, so this method does not return.
+   *
+   * @param mustBePrivate whether to refuse a directory that another user can change
    */
-  int run() throws IOException, InterruptedException {
+  int run(boolean mustBePrivate) throws IOException, InterruptedException {
     Runtime.getRuntime().addShutdownHook(new Thread(this::stopAndHalt, "stop"));
     checkHost();
     checkPorts();
-    SecurityFiles.createPrivate(directory);
-    if (security != null) {
-      security.createMissing();
+    if (mustBePrivate) {
+      SecurityFiles.checkPrivate(directory);
     }
+    if (security != null) {
+      security.createMissing(); // first, so that a new data directory is private
+    }
+    Files.createDirectories(directory);
     if (keys != null) {
       keys.generateOrCheck(plans.stream().map(NodePlan::id).toList());
     }

@@ -66,14 +66,14 @@ class SecurityFilesTest {
   void rejectsADataDirectoryInWhichOthersCanCreateFiles(String mode, int owner) throws IOException {
     assumeTrue(Files.getAttribute(data, "unix:uid").equals(0), "only root can change an owner");
     Path directory = data.resolve("new/data");
-    SecurityFiles.createPrivate(directory);
+    SecurityFiles.checkPrivate(directory);
     assertThat(Files.getPosixFilePermissions(directory))
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));
 
     Files.setAttribute(directory, "unix:uid", owner);
     Files.setAttribute(directory, "unix:mode", Integer.parseInt(mode, 8));
 
-    assertThatThrownBy(() -> SecurityFiles.createPrivate(directory))
+    assertThatThrownBy(() -> SecurityFiles.checkPrivate(directory))
         .hasMessageContaining("another user owns " + directory);
   }
 

@@ -56,6 +56,17 @@ class DeduplicatorTest {
     assertThat(byBytes.find("a")).isPresent();
   }
 
+  /** With two classes of keys, a {@code HashMap} searches colliding keys one by one. */
+  @Test
+  void allIdentitiesHaveOneComparableClass() {
+    assertThat(
+            List.<Object>of(
+                Deduplicator.identityOf("short"),
+                Deduplicator.identityOf("k".repeat(200)),
+                Deduplicator.identityOf(CONTENT)))
+        .hasOnlyElementsOfType(String.class);
+  }
+
   @Test
   void longKeysAreKeptAsDigests() {
     String longKey = "k".repeat(200);

@@ -221,6 +221,7 @@ final class NodeTrust {
             data,
             data);
       }
+      warnIfReplaceable("the log", data);
       for (Path file : secretFiles()) {
         warnAboutSecrets(file);
         warnIfReplaceable("the secrets", file);

@@ -19,6 +19,7 @@ import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -272,11 +273,13 @@ final class Supervisor {
         : security.credentials();
   }
 
-  /** A token with an authority belongs to a cluster with TLS, so an http URL gets no such token. */
+  /** An http URL gets no token: another user of the machine may have taken the port. */
   private static ReplogClient client(NodeProcess node, Credentials credentials) {
-    boolean isForeign = credentials.tls() != null && node.plan().url().getScheme().equals("http");
-    return new ReplogClient(
-        node.plan().url(), isForeign ? new Credentials(null, null) : credentials);
+    return new ReplogClient(node.plan().url(), credentialsFor(node.plan().url(), credentials));
+  }
+
+  static Credentials credentialsFor(URI url, Credentials credentials) {
+    return url.getScheme().equals("http") ? new Credentials(null, null) : credentials;
   }
 
   private static boolean isReady(NodeProcess node, Credentials credentials) {

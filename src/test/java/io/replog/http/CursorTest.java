@@ -2,21 +2,26 @@ package io.replog.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.http.Api.Answer;
+import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.ReadPermit;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.http.HttpRequest;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadPoolExecutor;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -262,6 +267,28 @@ class CursorTest {
     node.cutAfter(1);
     assertThat(api.get("/messages?concern=majority&after=" + second).problem())
         .isEqualTo("log-truncated");
+  }
+
+  /** Four short readers with a long frame each took a fifth of the heap. */
+  @Test
+  void onlyLookupsInLongFramesUseTheLongReaders() {
+    api.node.append("short");
+    api.node.append("x".repeat(200_000), "in the same frame");
+    api.node.append("last");
+    ThreadPoolExecutor longReaders = api.threads(ReaderThreads.LONG_READERS);
+    CountDownLatch release = new CountDownLatch(1);
+    for (int i = 0; i < longReaders.getMaximumPoolSize(); i++) {
+      longReaders.execute(() -> assertThatCode(release::await).doesNotThrowAnyException());
+    }
+    try {
+      assertThat(api.get("/hash/1").status()).isEqualTo(200);
+      var hash = CompletableFuture.supplyAsync(() -> api.get("/hash/2").status());
+      assertThat(hash).failsWithin(Duration.ofMillis(500));
+      release.countDown();
+      assertThat(hash).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(200);
+    } finally {
+      release.countDown();
+    }
   }
 
   @Test

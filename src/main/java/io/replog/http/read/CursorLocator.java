@@ -5,16 +5,13 @@ import io.replog.core.Hash;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.ReadPermit;
 import io.replog.storage.log.RollbackFile.Truncation;
 import io.replog.storage.log.SegmentedLog;
-import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,11 +35,11 @@ import org.jspecify.annotations.Nullable;
 @Singleton
 final class CursorLocator {
   private final Node node;
-  private final ExecutorService readers;
+  private final HashLookups lookups;
 
-  CursorLocator(Node node, @Named(ReaderThreads.READERS) ExecutorService readers) {
+  CursorLocator(Node node, HashLookups lookups) {
     this.node = node;
-    this.readers = readers;
+    this.lookups = lookups;
   }
 
   /** The result of looking up a cursor. */
@@ -69,8 +66,8 @@ final class CursorLocator {
    * quorum that it is the active master and looks again.
    */
   CompletableFuture<Location> locate(Cursor cursor, ClientConnection client) {
-    return client
-        .supply(readers, () -> locate(cursor, false))
+    return lookups
+        .run(cursor.sequence(), client, () -> locate(cursor, false))
         .thenCompose(
             location ->
                 location instanceof Location.Unknown
@@ -83,7 +80,10 @@ final class CursorLocator {
     node.readIndex(pending::complete);
     return pending.thenCompose(
         permit ->
-            client.supply(readers, () -> locate(cursor, permit instanceof ReadPermit.Granted)));
+            lookups.run(
+                cursor.sequence(),
+                client,
+                () -> locate(cursor, permit instanceof ReadPermit.Granted)));
   }
 
   /**

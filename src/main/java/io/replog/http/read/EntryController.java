@@ -31,12 +31,17 @@ import org.jspecify.annotations.Nullable;
 final class EntryController {
   private final Node node;
   private final ListResponses lists;
+  private final HashLookups lookups;
   private final ExecutorService readers;
 
   EntryController(
-      Node node, ListResponses lists, @Named(ReaderThreads.READERS) ExecutorService readers) {
+      Node node,
+      ListResponses lists,
+      HashLookups lookups,
+      @Named(ReaderThreads.READERS) ExecutorService readers) {
     this.node = node;
     this.lists = lists;
+    this.lookups = lookups;
     this.readers = readers;
   }
 
@@ -66,7 +71,7 @@ final class EntryController {
   CompletableFuture<HttpResponse<?>> hash(HttpRequest<?> request, @PathVariable String sequence) {
     QueryParameters.of(request, List.of());
     long wanted = sequence(sequence);
-    return ClientConnection.of(request).supply(readers, () -> hash(wanted));
+    return lookups.run(wanted, ClientConnection.of(request), () -> hash(wanted));
   }
 
   @Serdeable.Serializable

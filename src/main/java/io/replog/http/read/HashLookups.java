@@ -1,0 +1,54 @@
+package io.replog.http.read;
+
+import io.replog.http.response.ClientConnection;
+import io.replog.http.response.ReaderThreads;
+import io.replog.node.api.Node;
+import io.replog.storage.log.LogRead;
+import io.replog.storage.log.SegmentedLog;
+import jakarta.inject.Named;
+import jakarta.inject.Singleton;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
+
+/**
+ * Chooses the threads for a lookup of an entry's hash. The lookup reads the entry's whole frame,
+ * which can have 12 MB, so a long frame belongs on {@link ReaderThreads#LONG_READERS}. Thread-safe.
+ */
+@Singleton
+final class HashLookups {
+  private final Node node;
+  private final ExecutorService readers;
+  private final ExecutorService longReaders;
+
+  HashLookups(
+      Node node,
+      @Named(ReaderThreads.READERS) ExecutorService readers,
+      @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders) {
+    this.node = node;
+    this.readers = readers;
+    this.longReaders = longReaders;
+  }
+
+  /** Runs a lookup that reads the hash at {@code sequence}, unless the client has disconnected. */
+  <T> CompletableFuture<T> run(long sequence, ClientConnection client, Supplier<T> lookup) {
+    return client
+        .supply(
+            readers,
+            () -> isInLongFrame(sequence) ? Optional.<T>empty() : Optional.of(lookup.get()))
+        .thenCompose(
+            found ->
+                found
+                    .map(CompletableFuture::completedFuture)
+                    .orElseGet(() -> client.supply(longReaders, lookup)));
+  }
+
+  /** The log has the hash of its last entry in memory. */
+  private boolean isInLongFrame(long sequence) {
+    SegmentedLog log = node.log();
+    return sequence < log.lastSequence()
+        && log.cursor(sequence).next(1, EntryReader.BULK_READ_BYTES, Long.MAX_VALUE)
+            instanceof LogRead.TooLong;
+  }
+}

@@ -49,6 +49,9 @@ public final class Deduplicator {
   /** Maximum length of a key, in characters, that the index keeps itself. */
   private static final int MAX_PLAIN_KEY = 64;
 
+  /** Most displaced identities of written entries that the index keeps one by one. */
+  private static final int MAX_DISPLACED = 10_000;
+
   private final long windowEntries;
   private final long windowBytes;
   private final long windowMillis;
@@ -61,6 +64,10 @@ public final class Deduplicator {
 
   private final ArrayDeque<Remembered> order = new ArrayDeque<>();
   private final ArrayDeque<Displaced> displaced = new ArrayDeque<>();
+
+  /** For each block that {@link #written} has dropped: its first identity, its last displacer. */
+  private final ArrayDeque<Displaced> displacedBlocks = new ArrayDeque<>();
+
   private long committed;
   private final ElapsedTime elapsed = new ElapsedTime();
   private long newestSequence;
@@ -141,6 +148,22 @@ public final class Deduplicator {
     while (!displaced.isEmpty() && displaced.getFirst().displacedBy() <= committed) {
       displaced.removeFirst();
     }
+    while (!displacedBlocks.isEmpty() && displacedBlocks.getFirst().displacedBy() <= committed) {
+      displacedBlocks.removeFirst();
+    }
+  }
+
+  /**
+   * Records that the log has all entries so far, so that {@link #truncateAfter} will not remove
+   * them. This bounds the memory while the commit lags; {@link #oldest} may then be too low until
+   * these entries are committed.
+   */
+  public void written() {
+    if (displaced.size() > MAX_DISPLACED) {
+      displacedBlocks.addLast(
+          new Displaced(displaced.getFirst().remembered(), displaced.getLast().displacedBy()));
+      displaced.clear();
+    }
   }
 
   /**
@@ -179,8 +202,9 @@ public final class Deduplicator {
    * the committed sequence to the newest entry). Returns {@code otherwise} if the window is empty.
    */
   public long oldest(long otherwise) {
-    if (!displaced.isEmpty()) {
-      return displaced.getFirst().remembered().sequence();
+    Displaced first = displacedBlocks.isEmpty() ? displaced.peek() : displacedBlocks.peek();
+    if (first != null) {
+      return first.remembered().sequence();
     }
     return order.isEmpty() ? otherwise : order.getFirst().sequence();
   }

@@ -43,6 +43,21 @@ class DeduplicatorTest {
   }
 
   @Test
+  void aLaggingCommitProtectsDisplacedEntriesInBlocks() {
+    Deduplicator lagging = new Deduplicator(1, 100, 1000);
+    for (long sequence = 1; sequence <= 25_000; sequence++) {
+      lagging.remember("key" + sequence, new Earlier(sequence, sequence, 1, CONTENT), 1);
+      lagging.written();
+    }
+
+    for (long committed = 1; committed <= 25_000; committed++) {
+      lagging.committed(committed);
+      long blockStart = committed - (committed - 1) % 10_001;
+      assertThat(lagging.oldest(0)).isEqualTo(committed > 20_002 ? committed : blockStart);
+    }
+  }
+
+  @Test
   void truncatedFramesDoNotFillTheWindow() {
     Deduplicator byBytes = new Deduplicator(1000, 100, 1000);
     byBytes.remember("a", new Earlier(1, 1, 1, CONTENT), 1);

@@ -315,6 +315,7 @@ final class Appends {
       refuseUnwritten(written, batch.stream().mapToLong(Frame::size).sum(), e);
       return;
     }
+    deduplicator.written();
     appendedTimes.passed(lastSequence, loop.nanoTime());
     onStored.run();
   }

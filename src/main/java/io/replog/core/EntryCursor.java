@@ -4,6 +4,8 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Iterates over the entries of frames without allocating objects: the methods return offsets into
@@ -138,6 +140,17 @@ public final class EntryCursor {
       }
     }
     throw new DamagedFrameException("a varint has more than 9 bytes");
+  }
+
+  /** Returns a copy of the current entry. */
+  public Entry entry() {
+    return new Entry(
+        sequence,
+        epoch,
+        timestamp,
+        hasKey() ? new String(bytes, keyAt, keyLength, StandardCharsets.UTF_8) : null,
+        Arrays.copyOfRange(bytes, payloadAt, hashAt()),
+        Hash.read(ByteBuffer.wrap(bytes, hashAt(), Hash.BYTES)));
   }
 
   /** The array that all offsets refer to. Callers must not modify it. */

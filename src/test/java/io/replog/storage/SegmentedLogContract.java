@@ -114,6 +114,9 @@ public abstract class SegmentedLogContract {
         assertThat(log.hashAt(entry.sequence())).contains(entry.hash());
       }
       assertThat(log.frameAt(frame.last().sequence())).contains(frame);
+      for (var entry : frame.entries()) {
+        assertThat(log.entryAt(entry.sequence())).get().usingRecursiveComparison().isEqualTo(entry);
+      }
     }
     assertThat(log.hashAt(source.last() + 1)).isEmpty();
     assertThat(log.hashAt(-1)).isEmpty();

@@ -11,6 +11,7 @@ import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.read.HashLookups;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.BufferedResponses;
@@ -33,17 +34,20 @@ final class ReceiptController {
   private static final long DEFAULT_TIMEOUT_MILLIS = 5_000;
 
   private final Node node;
+  private final HashLookups lookups;
   private final BufferedResponses responses;
   private final ExecutorService readers;
   private final Quota waiting = new Quota(ReceiptResult.MAX_WAITING);
 
   ReceiptController(
       Node node,
+      HashLookups lookups,
       BufferedResponses responses,
       @Named(ReaderThreads.LONG_READERS) ExecutorService readers) {
     this.responses = responses;
     this.readers = readers;
     this.node = node;
+    this.lookups = lookups;
   }
 
   @Get("/messages/{sequence}/receipt")
@@ -59,6 +63,19 @@ final class ReceiptController {
     }
     AsyncResponse pending = new AsyncResponse(connection);
     pending.closeWhenDone(() -> waiting.release(tenant, 1));
+    return lookups
+        .prefetch(wanted, connection)
+        .whenComplete(
+            (_, failure) -> {
+              if (failure != null) { // releases the quota
+                pending.answerAsync(() -> CompletableFuture.failedFuture(failure));
+              }
+            })
+        .thenCompose(_ -> await(wanted, timeout, pending, connection));
+  }
+
+  private CompletableFuture<HttpResponse<?>> await(
+      long wanted, Duration timeout, AsyncResponse pending, ClientConnection connection) {
     pending.closeWhenDone(
         node.receipt(
             wanted,

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * which can have 12 MB, so a long frame belongs on {@link ReaderThreads#LONG_READERS}. Thread-safe.
  */
 @Singleton
-final class HashLookups {
+public final class HashLookups {
   private final Node node;
   private final ExecutorService readers;
   private final ExecutorService longReaders;
@@ -42,6 +42,14 @@ final class HashLookups {
                 found
                     .map(CompletableFuture::completedFuture)
                     .orElseGet(() -> client.supply(longReaders, lookup)));
+  }
+
+  /**
+   * Looks up an entry of a long frame, so that the log has its hash and epoch in memory when the
+   * node's thread needs them.
+   */
+  public CompletableFuture<?> prefetch(long sequence, ClientConnection client) {
+    return run(sequence, client, () -> node.log().hashAt(sequence));
   }
 
   /** The log has the hash of its last entry in memory. */

@@ -289,9 +289,7 @@ final class Certification {
     return new ReceiptResult.Given(
         () -> {
           Optional<Hash> previous = log.hashAt(sequence - 1);
-          Optional<Entry> entry =
-              log.frameAt(sequence)
-                  .map(frame -> frame.entries().get((int) (sequence - frame.first().sequence())));
+          Optional<Entry> entry = log.entryAt(sequence);
           return previous.flatMap(
               hash ->
                   entry.map(

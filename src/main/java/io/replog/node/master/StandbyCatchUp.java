@@ -196,12 +196,8 @@ final class StandbyCatchUp {
 
   /** Returns the epoch of the local entry after a sequence. */
   private long epochAfter(long sequence) {
-    return context
-        .localLog()
-        .log()
-        .frameAt(sequence + 1)
-        .map(frame -> frame.first().epoch())
-        .orElse(Long.MAX_VALUE);
+    long epoch = context.localLog().log().epochAt(sequence + 1);
+    return epoch == 0 ? Long.MAX_VALUE : epoch;
   }
 
   /**

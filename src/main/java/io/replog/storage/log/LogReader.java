@@ -1,6 +1,7 @@
 package io.replog.storage.log;
 
 import io.replog.core.DamagedFrameException;
+import io.replog.core.Entry;
 import io.replog.core.EntryCursor;
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
@@ -10,6 +11,9 @@ import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -22,6 +26,26 @@ import org.jspecify.annotations.Nullable;
  * therefore never reported as damage, and truncated entries are never returned.
  */
 final class LogReader {
+  private static final int MIN_CACHED_FRAME_BYTES = 128 << 10;
+  private static final int MAX_CACHED = 256;
+
+  private record Key(long generation, long sequence) {}
+
+  private record EpochAndHash(long epoch, Hash hash) {}
+
+  /**
+   * The latest lookups in long frames. To certify an entry, a node looks it up several times on its
+   * own thread, and each lookup would read and check up to 12 MB.
+   */
+  private final Map<Key, EpochAndHash> cache =
+      Collections.synchronizedMap(
+          new LinkedHashMap<>() {
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<Key, EpochAndHash> eldest) {
+              return size() > MAX_CACHED;
+            }
+          });
+
   private final Disk disk;
   private final Supplier<LogView> views;
   private final SealedSegmentCache sealedFiles;
@@ -105,26 +129,45 @@ final class LogReader {
           if (sequence < view.first() || sequence > view.last()) {
             return Optional.empty();
           }
-          try (OpenSegment segment = open(view, sequence)) {
-            return segment == null ? null : Optional.of(hash(segment, sequence));
-          }
+          EpochAndHash found = lookUp(view, sequence);
+          return found == null ? null : Optional.of(found.hash());
         });
   }
 
-  private static Hash hash(OpenSegment segment, long sequence) throws IOException {
-    SegmentScanner found = segment.find(sequence);
-    FrameHeader header = found.header();
-    if (header.lastSequence() == sequence) {
-      return header.lastHash();
+  /** Returns null if the view is outdated. */
+  private @Nullable EpochAndHash lookUp(LogView view, long sequence) throws IOException {
+    Key key = new Key(view.generation(), sequence);
+    EpochAndHash cached = cache.get(key);
+    if (cached != null) {
+      return cached;
     }
-    // a batch can have 100,000 entries, so do not decode them
+    try (OpenSegment segment = open(view, sequence)) {
+      if (segment == null) {
+        return null;
+      }
+      SegmentScanner frame = segment.find(sequence);
+      FrameHeader header = frame.header();
+      Hash hash =
+          header.lastSequence() == sequence
+              ? header.lastHash()
+              : entry(segment, frame, sequence).hash();
+      EpochAndHash found = new EpochAndHash(header.epoch(), hash);
+      if (header.size() >= MIN_CACHED_FRAME_BYTES) {
+        cache.put(key, found);
+      }
+      return found;
+    }
+  }
+
+  /** Decodes only one entry, because a batch can have 100,000. */
+  private static Entry entry(OpenSegment segment, SegmentScanner frame, long sequence) {
     EntryCursor entries = new EntryCursor();
-    entries.reset(found.bytes());
+    entries.reset(frame.bytes());
     try {
       while (entries.next() && entries.sequence() < sequence) {}
-      return Hash.read(ByteBuffer.wrap(entries.bytes(), entries.hashAt(), Hash.BYTES));
+      return entries.entry();
     } catch (DamagedFrameException e) {
-      throw segment.damaged(found.position(), sequence, String.valueOf(e.getMessage()));
+      throw segment.damaged(frame.position(), sequence, String.valueOf(e.getMessage()));
     }
   }
 
@@ -148,8 +191,24 @@ final class LogReader {
           if (sequence < view.first() || sequence > view.last()) {
             return 0L;
           }
+          if (sequence == view.last()) {
+            return view.epoch();
+          }
+          EpochAndHash found = lookUp(view, sequence);
+          return found == null ? null : Long.valueOf(found.epoch());
+        });
+  }
+
+  Optional<Entry> entryAt(long sequence) {
+    return read(
+        view -> {
+          if (sequence < view.first() || sequence > view.last()) {
+            return Optional.empty();
+          }
           try (OpenSegment segment = open(view, sequence)) {
-            return segment == null ? null : Long.valueOf(segment.find(sequence).header().epoch());
+            return segment == null
+                ? null
+                : Optional.of(entry(segment, segment.find(sequence), sequence));
           }
         });
   }

@@ -2,6 +2,7 @@ package io.replog.storage.log;
 
 import io.replog.core.Cursor;
 import io.replog.core.ElapsedTime;
+import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.FrameHeader;
 import io.replog.core.Hash;
@@ -390,10 +391,7 @@ public final class SegmentedLog {
     }
   }
 
-  /**
-   * Returns where the log would begin if it kept only its newest segments with at least this many
-   * bytes together.
-   */
+  /** Returns where the log would begin with the fewest newest segments that have these bytes. */
   public long startKeeping(long bytes) {
     return view.startKeeping(bytes);
   }
@@ -420,6 +418,11 @@ public final class SegmentedLog {
   /** Returns the epoch of an entry; 0 if the log does not have the entry. */
   public long epochAt(long sequence) {
     return reader.epochAt(sequence);
+  }
+
+  /** Returns an entry, or empty if the log does not have it. */
+  public Optional<Entry> entryAt(long sequence) {
+    return reader.entryAt(sequence);
   }
 
   /** Returns the frame that contains a sequence, or empty if the log does not have it. */

@@ -13,6 +13,7 @@ import io.replog.storage.SimDiskListener;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +43,28 @@ class SegmentedLogTest extends SegmentedLogContract {
       disk.onOpen(path -> {});
       log.append(next);
       assertThat(log.lastSequence()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aLookupInALongFrameIsCachedUntilATruncation() {
+    SimDisk disk = new SimDisk("data");
+    FrameSource source = new FrameSource();
+    try (var directory = DataDirectory.open(disk, "n", UUID::randomUUID, LogOptions.DEFAULT)) {
+      directory.saveState(directory.state().withCluster(FrameSource.CLUSTER));
+      SegmentedLog log = directory.log();
+      for (String first : List.of("truncated", "replacement")) {
+        log.truncateAfter(0);
+        source.cutAfter(0);
+        log.append(source.next(first, "x".repeat(200_000)));
+        assertThat(log.hashAt(1)).contains(source.frames().getFirst().first().hash());
+      }
+
+      disk.damage(LogFiles.segment(1), 100_000, 1); // shows which lookups read the disk
+
+      assertThat(log.hashAt(1)).contains(source.frames().getFirst().first().hash());
+      assertThat(log.epochAt(1)).isPositive();
+      assertThatThrownBy(() -> log.entryAt(1)).isInstanceOf(DamagedLogException.class);
     }
   }
 

@@ -24,7 +24,7 @@ public abstract class PeerTransportContract {
   /** The transport under test must close a link when more bytes than this are queued. */
   protected static final long QUEUE_LIMIT = 8 << 20;
 
-  private final RecordingHandler opener = new RecordingHandler();
+  protected final RecordingHandler opener = new RecordingHandler();
   private final RecordingHandler accepter = new RecordingHandler();
 
   /** The transport under test. */

@@ -6,6 +6,8 @@ import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerTransport;
 import io.replog.trust.MutualTls;
 import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -27,8 +29,18 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
    */
   public static final long DEFAULT_QUEUE_LIMIT_BYTES = 64 << 20;
 
+  /**
+   * Each registration of a secondary can start a link, which keeps its socket until {@code
+   * openTimeout} if nobody answers.
+   */
+  private static final int MAX_OPENING = 256;
+
   private final EventLoop loop;
   private final Set<ClientLink> links = ConcurrentHashMap.newKeySet();
+
+  /** The links that wait for the peer's hello, the oldest first. On the event loop only. */
+  private final SequencedSet<HttpLink> opening = new LinkedHashSet<>();
+
   private volatile boolean closed;
   private final @Nullable MutualTls tls;
   private final Duration connectTimeout;
@@ -78,6 +90,10 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
       handler.closed("this node is stopping");
       return;
     }
+    if (opening.size() >= MAX_OPENING) {
+      // a reachable node answers within milliseconds, so the oldest link has the least chance
+      opening.removeFirst().end("no answer before " + MAX_OPENING + " newer connections");
+    }
     StreamTarget target;
     try {
       target = StreamTarget.of(url);
@@ -94,7 +110,21 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
     }
     ClientLink link =
         new ClientLink(
-            loop, target, tls, connectTimeout, openTimeout, queueLimitBytes, opened, links::remove);
+            loop,
+            target,
+            tls,
+            connectTimeout,
+            openTimeout,
+            queueLimitBytes,
+            open -> {
+              opening.removeIf(open::equals);
+              opened.accept(open);
+            },
+            ended -> {
+              opening.remove(ended);
+              links.remove(ended);
+            });
+    opening.add(link);
     links.add(link);
     link.setHandler(handler);
     link.start();

@@ -1,9 +1,11 @@
 package io.replog.replication.http;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
+import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerTransport;
 import io.replog.replication.PeerTransportContract;
 import java.io.IOException;
@@ -12,12 +14,14 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 60, unit = SECONDS)
@@ -35,6 +39,33 @@ class HttpPeerTransportTest extends PeerTransportContract {
   void stop() {
     transport.close();
     server.close();
+  }
+
+  @Test
+  void onlyALimitedNumberOfLinksWaitForSilentPeers() throws IOException {
+    List<String> reasons = new CopyOnWriteArrayList<>();
+    PeerLinkHandler handler =
+        new PeerLinkHandler() {
+          @Override
+          public void received(PeerMessage message) {}
+
+          @Override
+          public void closed(String why) {
+            reasons.add(why);
+          }
+        };
+    try (ServerSocket silent = new ServerSocket(0, 300, InetAddress.getLoopbackAddress())) {
+      for (int i = 0; i < 257; i++) {
+        transport.open("http://127.0.0.1:" + silent.getLocalPort(), _ -> {}, handler);
+      }
+      await(() -> !reasons.isEmpty());
+      assertThat(reasons).containsExactly("no answer before 256 newer connections");
+
+      transport.open(listen(_ -> handler), opener::opened, opener);
+      await(opener::isOpen);
+      opener.link().close();
+      await(() -> !opener.isOpen());
+    }
   }
 
   @Override

@@ -131,7 +131,7 @@ public final class MutualTls {
     }
   }
 
-  /** Returns whether a new handshake would still accept the peer as a node. */
+  /** Returns whether the peer's certificate is still valid, and of a trusted authority. */
   public boolean stillTrusts(SSLSession session) {
     try {
       X509Certificate[] chain = (X509Certificate[]) session.getPeerCertificates();

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -68,11 +69,18 @@ public record NodeIdentity(
   }
 
   /**
-   * Returns when the certificate expires if less than a tenth of its validity is left. Other nodes
-   * and clients reject an expired certificate.
+   * Returns when the certificate or its authority expires, if less than a tenth of its validity is
+   * left. Other nodes and clients reject an expired certificate.
    */
   public Optional<Instant> imminentExpiry(Instant now) {
-    for (X509Certificate certificate : chain) {
+    // of an authority with several certificates, only the newest matters
+    Optional<X509Certificate> authority =
+        Stream.of(nodes.getAcceptedIssuers())
+            .filter(
+                one ->
+                    one.getSubjectX500Principal().equals(chain.getLast().getIssuerX500Principal()))
+            .max(Comparator.comparing(X509Certificate::getNotAfter));
+    for (X509Certificate certificate : Stream.concat(chain.stream(), authority.stream()).toList()) {
       Instant begin = certificate.getNotBefore().toInstant();
       Instant end = certificate.getNotAfter().toInstant();
       if (Duration.between(now, end).compareTo(Duration.between(begin, end).dividedBy(10)) < 0) {
@@ -100,6 +108,7 @@ public record NodeIdentity(
       throw new CertificateException("a chain may have each certificate only once");
     }
     List<X509Certificate> issuers = new ArrayList<>(List.of(nodes.getAcceptedIssuers()));
+    issuers.removeIf(NodeIdentity::hasExpired); // PKIX does not check the dates of a trust anchor
     for (int i = presented.size() - 1; i >= 0; i--) {
       byte[] encoded = presented.get(i);
       if (contains(issuers, encoded)) {
@@ -111,17 +120,24 @@ public record NodeIdentity(
             (X509Certificate)
                 CertificateFactory.getInstance("X.509")
                     .generateCertificate(new ByteArrayInputStream(encoded));
-        if (certificate.getBasicConstraints() >= 0) {
-          issuers.add(certificate);
-        } else if (i > 0) { // the nodes' public certificates would cost a signature each
+        boolean isAuthority = certificate.getBasicConstraints() >= 0;
+        if (!isAuthority && i > 0) { // the nodes' public certificates would cost a signature each
           throw new CertificateException("only the first certificate of a chain may be a node's");
+        } else if (i == 0 && hasExpired(certificate)) { // PKIX would accept it as a trust anchor
+          throw new CertificateException("the certificate has expired");
+        } else if (isAuthority && !hasExpired(certificate)) {
+          issuers.add(certificate);
         }
       } else if (!contains(chain.subList(1, chain.size()), encoded)) {
         throw new CertificateException(
-            "no authority of this cluster has signed the certificate; in a chain, each certificate"
-                + " must precede its issuer");
+            "no authority of this cluster has signed the certificate, or the authority has expired;"
+                + " in a chain, each certificate must precede its issuer");
       }
     }
+  }
+
+  private static boolean hasExpired(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant().isBefore(Instant.now());
   }
 
   private static boolean contains(List<X509Certificate> known, byte[] certificate)

@@ -38,6 +38,12 @@ class NodeIdentityTest {
 
   private static X509Certificate issue(
       KeyPair subject, KeyPair issuer, String algorithm, boolean isAuthority) throws Exception {
+    return issue(subject, issuer, algorithm, isAuthority, Instant.now().plusSeconds(3600));
+  }
+
+  private static X509Certificate issue(
+      KeyPair subject, KeyPair issuer, String algorithm, boolean isAuthority, Instant end)
+      throws Exception {
     var signer = new JcaContentSignerBuilder(algorithm);
     if (algorithm.endsWith("MGF1")) {
       signer.setProvider(new BouncyCastleProvider()); // the JDK has another name for RSASSA-PSS
@@ -47,7 +53,7 @@ class NodeIdentityTest {
     return new JcaX509CertificateConverter()
         .getCertificate(
             new JcaX509v3CertificateBuilder(
-                    name, BigInteger.ONE, date, date, name, subject.getPublic())
+                    name, BigInteger.ONE, date, Date.from(end), name, subject.getPublic())
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(isAuthority))
                 .build(signer.build(issuer.getPrivate())));
   }
@@ -86,6 +92,41 @@ class NodeIdentityTest {
     assertRejected(node, intermediate, leaf.getEncoded());
     assertRejected(node, leaf.getEncoded(), issue(middle, root, algorithm, false).getEncoded());
     assertRejected(node, leaf.getEncoded(), intermediate, genuine.getEncoded());
+  }
+
+  @Test
+  void anExpiredAuthorityAdmitsNeitherItselfNorItsCertificates() throws Exception {
+    KeyPairGenerator keys = KeyPairGenerator.getInstance("Ed25519");
+    KeyPair root = keys.generateKeyPair();
+    X509Certificate expired = issue(root, root, "Ed25519", true, Instant.now().minusSeconds(60));
+    var node = new NodeIdentity(ours.key(), ours.chain(), Certificates.trusting(List.of(expired)));
+
+    assertRejected(node, expired.getEncoded());
+    assertRejected(node, issue(keys.generateKeyPair(), root, "Ed25519", false).getEncoded());
+  }
+
+  @Test
+  void aValidRootDoesNotReviveAnExpiredIntermediate() throws Exception {
+    KeyPairGenerator keys = KeyPairGenerator.getInstance("Ed25519");
+    KeyPair root = keys.generateKeyPair();
+    KeyPair middle = keys.generateKeyPair();
+    X509Certificate expired = issue(middle, root, "Ed25519", true, Instant.now().minusSeconds(60));
+    var trusted = Certificates.trusting(List.of(issue(root, root, "Ed25519", true), expired));
+    var node = new NodeIdentity(ours.key(), ours.chain(), trusted);
+    byte[] leaf = issue(keys.generateKeyPair(), middle, "Ed25519", false).getEncoded();
+
+    assertRejected(node, leaf, expired.getEncoded());
+    assertRejected(node, expired.getEncoded());
+  }
+
+  @Test
+  void theExpiryOfTheAuthorityIsAnnouncedToo() throws Exception {
+    KeyPair root = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
+    X509Certificate authority = issue(root, root, "Ed25519", true);
+    var chain = List.of(issue(root, root, "Ed25519", false, Instant.parse("9000-01-01T00:00:00Z")));
+    var node = new NodeIdentity(ours.key(), chain, Certificates.trusting(List.of(authority)));
+
+    assertThat(node.imminentExpiry(Instant.now())).contains(authority.getNotAfter().toInstant());
   }
 
   /** The signature does not cover the algorithm that stands between content and signature. */

@@ -156,6 +156,21 @@ tokens. The Service and the open NetworkPolicy select this label, so that they n
 {{- end -}}
 {{- end -}}
 
+{{/*
+Rejects an upgrade that returns from the user's Secret to the chart's by omission. The chart's Secret of an earlier
+revision may still exist, with secrets that the user has replaced because they leaked.
+*/}}
+{{- define "replog.checkSecret" -}}
+{{- if include "replog.ownSecret" .root -}}
+{{- $own := include "replog.secret" .root -}}
+{{- range dig "spec" "template" "spec" "volumes" list .live -}}
+{{- if and (eq .name "auth") (ne (dig "secret" "secretName" $own .) $own) (lookup "v1" "Secret" $.root.Release.Namespace $own) -}}
+{{- fail (printf "auth.existingSecret: this release uses the Secret %s, and the upgrade would switch to %s, which has earlier secrets. Use --reuse-values, or repeat the value. To switch, first delete the Secret %s; the chart then makes new secrets" .secret.secretName $own $own) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The Secret with the nodes' certificate. Empty if the nodes issue certificates with the cluster secret. */}}
 {{- define "replog.tlsSecret" -}}
 {{- if .Values.tls.certManager }}{{ include "replog.fullname" . }}-node{{ else }}{{ .Values.tls.existingSecret }}{{ end -}}

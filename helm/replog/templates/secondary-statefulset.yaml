@@ -2,6 +2,7 @@
 {{- if .Release.IsUpgrade }}{{ $live = lookup "apps/v1" "StatefulSet" .Release.Namespace (include "replog.secondary" .) }}{{ end -}}
 {{- include "replog.checkClaims" (dict "live" $live "persistence" .Values.persistence) -}}
 {{- include "replog.checkTokens" (dict "live" $live "root" .) -}}
+{{- include "replog.checkSecret" (dict "live" $live "root" .) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -36,6 +36,17 @@ class ChartUpgradeTest {
   }
 
   @Test
+  void anUpgradeDoesNotReturnToTheChartsSecretByOmission() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(Map.of("auth.existingSecret", "mine"))) {
+      cluster.addSecret("replog-security");
+      assertThatThrownBy(() -> cluster.upgrade(Map.of("security.enabled", true)))
+          .hasMessageContaining("uses the Secret mine");
+      assertThatCode(() -> cluster.upgrade(Map.of("auth.existingSecret", "another")))
+          .doesNotThrowAnyException();
+    }
+  }
+
+  @Test
   void turningTokensOnDoesNotExposeTheOldMasters() {
     var before = Chart.parsed(Chart.text(Map.of()));
     var after =

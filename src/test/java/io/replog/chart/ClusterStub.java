@@ -12,7 +12,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -43,7 +42,7 @@ final class ClusterStub implements AutoCloseable {
   private final HttpServer server;
 
   /** Responses by path. */
-  private final Map<String, Map<String, ?>> responses = new HashMap<>();
+  private final Map<String, Map<String, ?>> responses = new ConcurrentHashMap<>();
 
   /** The last patch by path. */
   private final Map<String, Map<String, Object>> patches = new ConcurrentHashMap<>();
@@ -81,6 +80,13 @@ final class ClusterStub implements AutoCloseable {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 50);
     server.createContext("/", this::respond);
     server.start();
+  }
+
+  /** Adds a Secret that Helm does not manage, as a hook leaves it. Call before {@link #upgrade}. */
+  void addSecret(String name) {
+    responses.put(
+        "/api/v1" + NAMESPACE + "/secrets/" + name,
+        Map.of("kind", "Secret", "apiVersion", "v1", "metadata", Map.of("name", name)));
   }
 
   private static Map<String, ?> group(String version) {

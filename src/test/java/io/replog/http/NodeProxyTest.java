@@ -10,6 +10,8 @@ import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
 import io.replog.http.dashboard.BoundedBodySubscriber;
 import io.replog.http.dashboard.NodeProxy;
+import io.replog.http.response.MemoryLimit;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,7 +20,6 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.Flow;
-import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -193,29 +194,30 @@ class NodeProxyTest {
   }
 
   @Test
-  void largeResponsesNeedAPermit() {
-    Semaphore permits = new Semaphore(1);
-    BoundedBodySubscriber first = body(permits);
-    BoundedBodySubscriber second = body(permits);
-    BoundedBodySubscriber small = body(permits);
+  void largeResponsesCountTowardTheMemoryLimit() {
+    MemoryLimit memory = new MemoryLimit(600_000);
+    BoundedBodySubscriber first = body(memory);
+    BoundedBodySubscriber second = body(memory);
+    BoundedBodySubscriber small = body(memory);
     first.onNext(List.of(ByteBuffer.allocate(300_000)));
     second.onNext(List.of(ByteBuffer.allocate(300_000)));
-    small.onNext(List.of(ByteBuffer.allocate(200_000)));
+    small.onNext(List.of(ByteBuffer.allocate(30_000)));
     small.onComplete();
     assertThat(second.getBody().toCompletableFuture()).isCompletedExceptionally();
-    assertThat(small.getBody().toCompletableFuture().join()).hasSize(200_000);
+    assertThat(small.getBody().toCompletableFuture().join()).hasSize(30_000);
     second.release();
     small.release();
-    assertThat(permits.availablePermits()).isZero();
+    assertThat(memory.usedBytes()).isEqualTo(2 * (300_000 - (32 << 10)));
     first.onComplete();
     first.release();
     first.release();
-    assertThat(permits.availablePermits()).isEqualTo(1);
+    assertThat(memory.usedBytes()).isZero();
     assertThat(first.getBody().toCompletableFuture().join()).hasSize(300_000);
   }
 
-  private static BoundedBodySubscriber body(Semaphore permits) {
-    BoundedBodySubscriber body = new BoundedBodySubscriber(permits, 1 << 20);
+  private static BoundedBodySubscriber body(MemoryLimit memory) {
+    BoundedBodySubscriber body =
+        new BoundedBodySubscriber(memory.newShare(() -> new Tenant.Client("")), 1 << 20);
     body.onSubscribe(
         new Flow.Subscription() {
           @Override

@@ -27,6 +27,9 @@ final class HeaderFilter {
   /** The heads of browsers, Prometheus and the commands take less memory in the framework. */
   private static final int ORDINARY_BYTES = 10 << 10;
 
+  /** The filtered head itself is a small part of that, even with the longest token. */
+  private static final int ORDINARY_HEAD_BYTES = 4 << 10;
+
   private static final List<String> LISTS = List.of("accept", "content-type", "prefer");
   private static final String OWN_PREFIX = "replog-";
 
@@ -77,11 +80,12 @@ final class HeaderFilter {
    */
   static long excessBytes(HttpRequest request) {
     String lists = lists(request);
+    long head = MessageSize.of(request);
     long bytes =
-        MessageSize.of(request)
+        head
             + COPIES * (long) (request.uri().length() + lists.length())
             + ELEMENT_BYTES * countElements(request.uri(), lists);
-    return Math.max(0, bytes - ORDINARY_BYTES);
+    return Math.max(0, Math.max(bytes - ORDINARY_BYTES, head - ORDINARY_HEAD_BYTES));
   }
 
   /** Makes the framework discard the body of a read, which it would keep until the response. */

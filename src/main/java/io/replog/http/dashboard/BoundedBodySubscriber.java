@@ -1,5 +1,6 @@
 package io.replog.http.dashboard;
 
+import io.replog.http.response.MemoryLimit.Share;
 import java.io.IOException;
 import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
@@ -7,43 +8,36 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects another node's response to {@link NodeProxy} in memory, up to a limit. A response above
- * 256 KiB needs one of a few shared permits, so that concurrent large responses cannot fill the
- * heap. The HTTP client's thread calls the subscriber methods; any thread may call {@link
+ * Collects another node's response to {@link NodeProxy} in memory, within the memory limit of all
+ * responses. The HTTP client's thread calls the subscriber methods; any thread may call {@link
  * #release}.
  */
 public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
-  /** Number of permits for large responses. */
-  static final int MAX_LARGE = 8;
+  /** Bytes of a response that need no part of the limit. {@link NodeProxy} limits their number. */
+  private static final int UNCOUNTED_BYTES = 32 << 10;
 
-  /** Largest response in bytes that needs no permit. */
-  private static final int SMALL = 256 << 10;
+  /** The JDK keeps the received buffers while it copies them into one array. */
+  private static final int COPIES = 2;
 
   private final BodySubscriber<byte[]> collected = BodySubscribers.ofByteArray();
-  private final Semaphore permits;
+  private final Share memory;
   private final int maxBytes;
   private Flow.@Nullable Subscription upstream;
   private int length;
-  private boolean holdsPermit;
   private boolean ended;
 
-  /** Thrown if a large response gets no permit. */
-  static final class TooManyLargeException extends IOException {
-    TooManyLargeException() {
-      super("already receiving " + MAX_LARGE + " large responses from other nodes");
-    }
-  }
+  /** Thrown if a response exceeds the memory limit. */
+  static final class NoMemoryException extends IOException {}
 
   /**
-   * @param permits {@link #MAX_LARGE} permits, shared by all responses
+   * @param memory a share of the limit, which {@link #release} closes
    * @param maxBytes largest accepted response in bytes
    */
-  public BoundedBodySubscriber(Semaphore permits, int maxBytes) {
-    this.permits = permits;
+  public BoundedBodySubscriber(Share memory, int maxBytes) {
+    this.memory = memory;
     this.maxBytes = maxBytes;
   }
 
@@ -63,15 +57,15 @@ public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
     if (ended) {
       return;
     }
+    int counted = Math.max(length, UNCOUNTED_BYTES);
     for (ByteBuffer buffer : bytes) {
       length += buffer.remaining();
     }
     if (length > maxBytes) {
       reject(new IOException("the response has more than " + maxBytes + " bytes"));
-    } else if (length > SMALL && !holdsPermit && !permits.tryAcquire()) {
-      reject(new TooManyLargeException());
+    } else if (length > counted && !memory.tryReserve((long) COPIES * (length - counted))) {
+      reject(new NoMemoryException());
     } else {
-      holdsPermit = length > SMALL;
       collected.onNext(bytes);
     }
   }
@@ -96,14 +90,11 @@ public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
   }
 
   /**
-   * Returns the permit and ignores all further bytes. {@link NodeProxy} calls this method after the
-   * response or its timeout.
+   * Releases the memory and ignores all further bytes. {@link NodeProxy} calls this method after
+   * the response or its timeout.
    */
   public synchronized void release() {
-    if (holdsPermit) {
-      permits.release();
-    }
-    holdsPermit = false;
+    memory.close();
     ended = true;
   }
 }

@@ -13,6 +13,7 @@ import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.OpenResponses;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
@@ -33,7 +34,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -64,17 +64,19 @@ public final class NodeProxy {
   private final ProxyTimeouts timeouts;
   private final PeerHttp peers;
   private final Quota permits = new Quota(MAX_REQUESTS);
-  private final Semaphore largePermits = new Semaphore(BoundedBodySubscriber.MAX_LARGE);
+  private final MemoryLimit memory;
   private final Supplier<HttpClient> client;
 
   NodeProxy(
       Node node,
       OpenResponses openResponses,
       BufferedResponses bufferedResponses,
+      MemoryLimit memory,
       HttpSettings settings,
       PeerHttp peers) {
     this.timeouts = settings.proxy();
     this.peers = peers;
+    this.memory = memory;
     this.client = peers.currentClient(timeouts.connect());
     this.bufferedResponses = bufferedResponses;
     this.node = node;
@@ -130,7 +132,8 @@ public final class NodeProxy {
     if (json.length > 0) {
       builder.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
     }
-    BoundedBodySubscriber body = new BoundedBodySubscriber(largePermits, MAX_RESPONSE_BYTES);
+    BoundedBodySubscriber body =
+        new BoundedBodySubscriber(memory.newShare(() -> tenant), MAX_RESPONSE_BYTES);
     var sent = client.get().sendAsync(builder.build(), head -> body);
 
     Cancellable stopping = openResponses.add(() -> sent.cancel(true));
@@ -220,16 +223,9 @@ public final class NodeProxy {
 
   private static HttpResponse<?> failed(String id, URI target, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
-    boolean tooManyLarge =
-        cause instanceof BoundedBodySubscriber.TooManyLargeException
-            || (cause != null
-                && cause.getCause() instanceof BoundedBodySubscriber.TooManyLargeException);
-    if (tooManyLarge) {
-      return new Problem(
-              Kind.OVERLOADED,
-              "already receiving "
-                  + BoundedBodySubscriber.MAX_LARGE
-                  + " large responses from other nodes")
+    if (cause instanceof BoundedBodySubscriber.NoMemoryException
+        || (cause != null && cause.getCause() instanceof BoundedBodySubscriber.NoMemoryException)) {
+      return new Problem(Kind.OVERLOADED, "too many long responses at the same time, try again")
           .response();
     }
     String why =

@@ -108,8 +108,12 @@ public final class RequestBody {
 
   private <T> CompletableFuture<T> parsed(
       ServerHttpRequest<?> request, CompletableFuture<byte[]> bytes, Function<byte[], T> parser) {
+    ClientConnection connection = ClientConnection.of(request);
     return bytes
-        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(toProblem(failure)))
+        // in turn: a client can abort thousands of bodies at once
+        .exceptionallyComposeAsync(
+            failure -> CompletableFuture.failedFuture(toProblem(failure)),
+            connection::executeInTurn)
         .thenCompose(body -> parse(request, body, parser));
   }
 

@@ -87,7 +87,9 @@ public final class AsyncResponse {
    */
   private void abandon() {
     if (answered.compareAndSet(false, true)) {
-      response.complete(HttpResponse.status(499, "Client Closed Request"));
+      // in turn: a client can close thousands of connections at once
+      connection.executeInTurn(
+          () -> response.complete(HttpResponse.status(499, "Client Closed Request")));
     }
     closeSubscriptions();
   }

@@ -80,7 +80,7 @@ public final class ClientConnection {
    * Runs a task on the event loop within the time slice of the connection's tenant, after the
    * earlier tasks of this method.
    */
-  void executeInTurn(Runnable task) {
+  public void executeInTurn(Runnable task) {
     execute(queue == null ? task : () -> queue.execute(task));
   }
 

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 final class DirectMemoryWatch {
   private static final Logger LOG = LoggerFactory.getLogger(DirectMemoryWatch.class);
 
-  /** Netty allocates buffers in chunks of this size; see {@link #configureBuffers}. */
+  /** Netty allocates buffers in chunks of this size; see {@link EventLoops#configureBuffers}. */
   private static final long MIN_FREE_BYTES = 2 << 20;
 
   /** A shorter peak ends when Netty has closed some connections. */
@@ -44,19 +44,6 @@ final class DirectMemoryWatch {
     this.usedBytes = usedBytes;
     this.shedConnections = shedConnections;
     this.onFatalError = onFatalError;
-  }
-
-  /**
-   * Selects Netty's pooled allocator. Must run before Netty's first use. With the default
-   * (adaptive) allocator one waiting buffer keeps its whole chunk, so 245 slow readers kept 167
-   * MiB.
-   */
-  static void configureBuffers() {
-    System.setProperty("io.netty.allocator.type", "pooled");
-    System.setProperty("io.netty.allocator.maxOrder", "8"); // 2^8 pages of 8 KiB
-    // a client that does not read a forwarded response would fill a buffer of megabytes in the
-    // kernel
-    System.setProperty("jdk.httpclient.receiveBufferSize", String.valueOf(128 << 10));
   }
 
   /** Checks Netty's default allocator once a second, until the executor shuts down. */

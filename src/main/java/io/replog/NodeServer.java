@@ -117,7 +117,7 @@ final class NodeServer {
    * @param disks creates the disk of a data directory
    */
   static int run(Settings all, Function<Path, Disk> disks) {
-    DirectMemoryWatch.configureBuffers();
+    EventLoops.configureBuffers();
     NodeSettings settings;
     NodeTrust trust;
     try {
@@ -134,8 +134,9 @@ final class NodeServer {
   private int run() {
     try {
       checkPort();
-    } catch (IOException e) {
-      System.err.println(cannotListen(e));
+      trust.requirePrivateFiles(settings);
+    } catch (IOException | BadTrustFileException e) {
+      System.err.println(e instanceof IOException ? cannotListen(e) : e.getMessage());
       return FAILED;
     }
     EventLoops loops = new EventLoops(Runtime.getRuntime().availableProcessors());
@@ -207,8 +208,9 @@ final class NodeServer {
                 },
                 "orderly-stop"));
     SupervisorWatch.start(settings.supervisedBy());
-    DirectMemoryWatch.start(
-        loops.node(), context.getBean(ServerPipeline.class)::shedConnections, this::onFatalError);
+    var connections = context.getBean(ServerPipeline.class).connections();
+    DirectMemoryWatch.start(loops.node(), () -> connections.shedTo(0), this::onFatalError);
+    HeapWatch.start(loops.node(), connections);
     trust.watch(
         () -> {
           context.findBean(TokenRevocation.class).ifPresent(TokenRevocation::closeRevoked);

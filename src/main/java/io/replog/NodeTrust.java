@@ -18,6 +18,7 @@ import io.replog.trust.NodeIdentity;
 import io.replog.trust.Tokens;
 import io.replog.trust.WatchedFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -221,17 +222,8 @@ final class NodeTrust {
             data,
             data);
       }
-      warnIfReplaceable("the log", data);
       for (Path file : secretFiles()) {
         warnAboutSecrets(file);
-        warnIfReplaceable("the secrets", file);
-      }
-      if (settings.certificate() instanceof Certificate.OfFiles(_, _, Path authorities)) {
-        warnIfReplaceable("the trusted authorities", authorities);
-      }
-      Path ring = settings.ring();
-      if (ring != null) {
-        warnIfReplaceable("the trusted keys", ring);
       }
     } catch (IOException e) {
       LOG.warn("cannot read the permissions of a file: {}", e.getMessage());
@@ -260,15 +252,52 @@ final class NodeTrust {
     }
   }
 
-  private static void warnIfReplaceable(String content, Path file) throws IOException {
-    Path replaceable = FileAccess.replaceableAt(file).orElse(null);
-    if (replaceable != null) {
-      LOG.warn(
-          "another user of this machine can replace {} in {}, because that user owns {} or may"
-              + " write to it",
-          content,
-          file,
-          replaceable);
+  /**
+   * Creates a missing data directory, and checks that no other user of the machine can replace the
+   * directory or a file of credentials, as OpenSSH's {@code StrictModes} does.
+   *
+   * @throws BadTrustFileException if another user can, or if the check fails
+   */
+  void requirePrivateFiles(NodeSettings node) {
+    if (node.kubernetes() != null) { // a pod has no other users
+      return;
     }
+    try {
+      if (!settings.sharedFiles()) {
+        reject(node.data(), FileAccess.createPrivate(node.data()));
+      }
+      List<Path> files = new ArrayList<>(secretFiles());
+      if (settings.certificate() instanceof Certificate.OfFiles(_, _, Path authorities)) {
+        files.add(authorities);
+      }
+      Path ring = settings.ring();
+      if (ring != null) {
+        try (Stream<Path> keys = Files.list(ring)) {
+          reject(ring, FileAccess.createPrivate(ring));
+          files.addAll(keys.toList());
+        }
+      }
+      for (Path file : files) {
+        reject(file, FileAccess.replaceableAt(file));
+      }
+    } catch (IOException e) {
+      throw new BadTrustFileException("cannot use the data directory, a key or a secret: " + e, e);
+    }
+  }
+
+  private void reject(Path file, Optional<Path> replaceableAt) {
+    if (replaceableAt.isEmpty()) {
+      return;
+    }
+    String problem =
+        "another user owns %s or may write to it, and so could replace or change %s"
+            .formatted(replaceableAt.get(), file);
+    if (!settings.sharedFiles()) {
+      throw new BadTrustFileException(
+          problem
+              + ". Choose a place that only you can change. If you trust all users of this machine,"
+              + " set REPLOG_CLUSTER_SHARED_DATA=true");
+    }
+    LOG.warn(problem);
   }
 }

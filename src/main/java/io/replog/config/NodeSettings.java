@@ -98,6 +98,7 @@ public record NodeSettings(
    * @param ring the directory with the nodes' public keys; null: the node neither signs nor checks
    *     statements
    * @param evidenceKey the file with this node's private key; null: the node signs nothing
+   * @param sharedFiles whether the node accepts files and a data directory that others can replace
    */
   public record Trust(
       @Nullable Path tokens,
@@ -105,7 +106,8 @@ public record NodeSettings(
       @Nullable Certificate certificate,
       boolean tlsRequired,
       @Nullable Path ring,
-      @Nullable Path evidenceKey) {
+      @Nullable Path evidenceKey,
+      boolean sharedFiles) {
     /** The scheme of this node's URL: {@code http} or {@code https}. */
     public String scheme() {
       return certificate != null && tlsRequired ? "https" : "http";

@@ -297,9 +297,9 @@ public record Property<T>(
   public static final Property<Boolean> CLUSTER_SHARED_DATA =
       ALL.setting("cluster.shared-data", bool(), "false")
           .describedAs(
-              "Whether `replog cluster` accepts a data directory that another user owns or may"
-                  + " write to. Such a user can reach your files through links. The image sets"
-                  + " `true`: a container has no other users.");
+              "Whether a node and `replog cluster` accept a data directory or a file of credentials"
+                  + " that another user can replace. Such a user can reach your files through"
+                  + " links. The image sets `true`: a container has no other users.");
   public static final Property<List<Duration>> CLUSTER_DELAYS =
       ALL.setting("cluster.delays", delays(LONGEST_DELAY))
           .option("--delays")

@@ -226,9 +226,9 @@ public final class Settings {
             AccessProperty.TOKENS_FILE,
             AccessProperty.SECRET_FILE,
             AccessProperty.CERTIFICATE_FILE)) {
-      String variable = file.variables().getFirst();
-      if (environment.containsKey(variable) && !isSet(file)) {
-        throw new InvalidSettingException(variable + " is empty; name a file, or unset it");
+      var variable = file.variables().stream().filter(environment::containsKey).findFirst();
+      if (variable.isPresent() && !isSet(file)) {
+        throw new InvalidSettingException(variable.get() + " is empty; name a file, or unset it");
       }
     }
     Path tokens = find(AccessProperty.TOKENS_FILE).orElse(null);
@@ -265,7 +265,8 @@ public final class Settings {
         certificate,
         get(AccessProperty.TLS_REQUIRED),
         ring,
-        key);
+        key,
+        get(Property.CLUSTER_SHARED_DATA));
   }
 
   private NodeSettings.@Nullable Certificate certificate() {

@@ -84,7 +84,7 @@ public final class ServerPipeline
   private final MemoryLimit output = new MemoryLimit(Runtime.getRuntime().maxMemory() / 3);
   private final Map<EventLoop, Map<Tenant, TimeSlice>> slices = new ConcurrentHashMap<>();
   private final Semaphore largeBuffers = new Semaphore(MAX_LARGE_BUFFERS);
-  final ConnectionLimit connections;
+  private final ConnectionLimit connections;
 
   ServerPipeline(
       HttpSettings settings,
@@ -108,11 +108,9 @@ public final class ServerPipeline
     return registry;
   }
 
-  /**
-   * Closes all connections except those of authenticated nodes. Returns their number. Thread-safe.
-   */
-  public int shedConnections() {
-    return connections.shed();
+  /** Returns the open connections of the server. */
+  public ConnectionLimit connections() {
+    return connections;
   }
 
   private final class Customizer implements NettyServerCustomizer {

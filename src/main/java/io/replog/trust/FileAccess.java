@@ -5,6 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -66,10 +68,22 @@ public final class FileAccess {
   }
 
   /**
-   * Like {@link #replaceableAt}, but also returns the directory itself if it is shared like {@code
-   * /tmp}: the sticky bit protects existing files, but does not keep others from creating files.
+   * Creates a missing directory and its parents with mode 700. Then returns the same as {@link
+   * #replaceableAt}, or the directory itself if it is shared like {@code /tmp}: the sticky bit
+   * protects existing files, but does not keep others from creating files.
    */
-  public static Optional<Path> writableAt(Path directory) throws IOException {
+  public static Optional<Path> createPrivate(Path directory) throws IOException {
+    Path existing = directory.toAbsolutePath();
+    while (!Files.exists(existing)) {
+      existing = Objects.requireNonNull(existing.getParent()); // the root exists
+    }
+    Optional<Path> replaceable = replaceableAt(existing);
+    if (replaceable.isPresent()) {
+      return replaceable; // and create nothing behind another user's link
+    }
+    Files.createDirectories(
+        directory,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     int mode = (Integer) Files.getAttribute(directory, "unix:mode");
     return (mode & STICKY) != 0 && isWritableByOthers(directory, mode & ~STICKY)
         ? Optional.of(directory)

@@ -44,6 +44,27 @@ class AbandonedReadsTest {
     }
   }
 
+  @Test
+  void theLinearizableReadsOfDisconnectedClientsAreLimited() throws Exception {
+    String path = "/messages?concern=linearizable&limit=1";
+    CompletableFuture<Boolean> quorum = new CompletableFuture<>();
+    api.node.confirmation = quorum;
+    try {
+      for (int i = 1; i <= 2000; i++) {
+        try (Socket socket = api.connect()) {
+          String request = "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+          socket.getOutputStream().write(request.getBytes(UTF_8));
+        }
+      }
+      await().until(() -> quorum.getNumberOfDependents() == 2000);
+
+      assertThat(api.get(path).problem()).isEqualTo("overloaded");
+    } finally {
+      quorum.complete(true);
+    }
+    await().until(() -> api.get(path).status() == 200);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "GET /messages, application/json, none",
@@ -71,7 +92,7 @@ class AbandonedReadsTest {
             .replace("\n", "\r\n")
             .getBytes(UTF_8);
     CountedReads reads = api.node.reads;
-    var connections = api.bean(ServerPipeline.class).connections;
+    var connections = api.bean(ServerPipeline.class).connections();
     List<CompletableFuture<Api.Answer>> busy = new ArrayList<>();
     CompletableFuture<Api.Answer> next;
     var longReaders = api.threads(ReaderThreads.LONG_READERS);

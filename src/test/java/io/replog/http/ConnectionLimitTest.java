@@ -109,7 +109,11 @@ class ConnectionLimitTest {
           channels.getLast(), name.isEmpty() ? new Tenant.Nodes() : new Tenant.Client(name));
     }
 
-    assertThat(List.of(limit.shed(), limit.shed())).containsExactly(3, 0);
+    assertThat(limit.shedTo(2)).isEqualTo(1);
+    channels.forEach(EmbeddedChannel::runPendingTasks);
+    assertThat(channels).filteredOn(one -> !one.isOpen()).containsExactly(channels.getFirst());
+
+    assertThat(List.of(limit.shedTo(0), limit.shedTo(0))).containsExactly(2, 0);
 
     channels.forEach(EmbeddedChannel::runPendingTasks);
     assertThat(channels)

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -66,6 +67,10 @@ final class FakeNode implements Node, AutoCloseable {
   volatile boolean answers = true;
   volatile boolean ready = true;
   volatile boolean alive = true;
+
+  /** Linearizable reads wait for this. */
+  volatile CompletableFuture<?> confirmation = CompletableFuture.completedFuture(true);
+
   volatile ReadPermit permit = new ReadPermit.Granted(0);
   volatile RegistrationResult registration = new RegistrationResult.Added();
   volatile RegistrationResult deregistration = new RegistrationResult.Leaving();
@@ -331,7 +336,7 @@ final class FakeNode implements Node, AutoCloseable {
 
   @Override
   public void readIndex(Consumer<ReadPermit> onResult) {
-    thread.execute(() -> onResult.accept(permit));
+    var _ = confirmation.thenRunAsync(() -> onResult.accept(permit), thread);
   }
 
   @Override

@@ -242,7 +242,7 @@ class ForwardTest {
       try (Socket client = sendAppends(1);
           Socket forwarded = listening.accept()) {
         client.shutdownOutput();
-        var connections = standby.bean(ServerPipeline.class).connections;
+        var connections = standby.bean(ServerPipeline.class).connections();
         await().until(() -> connections.open() == otherConnections);
         var out = forwarded.getOutputStream();
         out.write(

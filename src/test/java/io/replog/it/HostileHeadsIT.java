@@ -8,10 +8,12 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -63,6 +65,32 @@ class HostileHeadsIT {
     assertThat(held).as("a connection whose request waits").anyMatch(HostileHeadsIT::isWaiting);
     System.out.println("hostile heads: " + growth / CONNECTIONS + " bytes a connection");
     assertThat(growth / CONNECTIONS).isLessThan(MAX_BYTES_PER_CONNECTION);
+  }
+
+  /** No limit counts bodies of 16 KiB, or the buffer in which the codec has read a long line. */
+  @Test
+  void theNodeClosesConnectionsBeforeTheyExhaustItsHeap() throws IOException {
+    byte[] request =
+        ("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nUnused: "
+                + "v".repeat(7900)
+                + "\r\nContent-Length: 16384\r\n\r\n"
+                + " ".repeat(16383))
+            .getBytes(US_ASCII);
+    for (int i = 0; i < 1950; i++) {
+      held.add(new Socket(InetAddress.getLoopbackAddress(), node.port()));
+      try {
+        held.getLast().getOutputStream().write(request);
+      } catch (SocketException closed) {
+        // the node has enforced a limit
+      }
+    }
+
+    Wait.until(
+        "the node has closed connections",
+        Duration.ofSeconds(60),
+        () -> node.process().output().contains("little free heap"));
+    node.api().append(Append.of("x".repeat(1 << 20)).w(1)).expect(201);
+    assertThat(isWaiting(held.getLast())).as("the newest connection is open").isTrue();
   }
 
   private static boolean isWaiting(Socket socket) {

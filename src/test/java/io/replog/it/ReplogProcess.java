@@ -108,6 +108,8 @@ final class ReplogProcess {
                             "NUM_SECONDARIES",
                             "JAVA_TOOL_OPTIONS")
                         .contains(name));
+    // the nodes' directories are in the checkout, which may belong to another user
+    builder.environment().put("REPLOG_CLUSTER_SHARED_DATA", "true");
     builder.environment().putAll(environment);
     return builder;
   }

@@ -1,9 +1,10 @@
 package io.replog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.attribute.PosixFilePermission.OTHERS_EXECUTE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.replog.trust.FileAccess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -26,6 +27,9 @@ import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two masters and two secondaries with tokens and certificates from files. */
 class TrustIT {
@@ -47,11 +51,9 @@ class TrustIT {
     Path files = Files.createDirectories(processes.newDirectory("trust"));
     tokens = files.resolve("tokens");
     Files.writeString(tokens, "reader read " + READER + "\nwriter append " + WRITER + "\n");
-    Files.setPosixFilePermissions(tokens, PosixFilePermissions.fromString("rw-r--rw-"));
+    Files.setPosixFilePermissions(tokens, PosixFilePermissions.fromString("rw-r--r--"));
     certificates = new TestCertificates(files.resolve("tls"));
     certificates.issue();
-    Files.setPosixFilePermissions(
-        certificates.roots(), PosixFilePermissions.fromString("rw-r--rw-"));
   }
 
   private Map<String, String> environment(TestCertificates shown) {
@@ -101,6 +103,45 @@ class TrustIT {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"tokens", "authorities", "data"})
+  void aNodeRefusesFilesThatOthersCanReplace(String replaceable, @TempDir Path parent)
+      throws Exception {
+    // others may enter: the check accepts every mode below a private directory
+    Files.setPosixFilePermissions(parent, PosixFilePermissions.fromString("rwxr-xr-x"));
+    assumeTrue(Files.getPosixFilePermissions(parent.getParent()).contains(OTHERS_EXECUTE));
+    Files.copy(tokens, parent.resolve("tokens"));
+    Files.copy(certificates.roots(), parent.resolve("authorities"));
+    Path data = Files.createDirectory(parent.resolve("data")).resolve("node");
+    Path shared = parent.resolve(replaceable);
+    Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
+    Map<String, String> environment = new HashMap<>(environment(certificates));
+    environment.put("REPLOG_AUTH_TOKENS_FILE", parent.resolve("tokens").toString());
+    environment.put("REPLOG_TLS_CA_FILE", parent.resolve("authorities").toString());
+    environment.put("REPLOG_CLUSTER_SHARED_DATA", "false");
+
+    var refused =
+        processes.run(environment, "", "master", "--port", "" + Ports.free(), "--data", "" + data);
+
+    assertThat(refused.err()).contains("another user owns " + shared, "SHARED_DATA=true");
+    assertThat(data.resolve("state")).doesNotExist();
+  }
+
+  @Test
+  void aNodeAcceptsAPrivateDirectoryBelowASharedOne(@TempDir Path directory) {
+    List<String> arguments =
+        List.of("master", "--port", "" + Ports.free(), "--data", "" + directory.resolve("a/b"));
+    var strict = Map.of("REPLOG_CLUSTER_SHARED_DATA", "false");
+    ReplogProcess node = processes.add("master-0", ReplogProcess.SMALL, arguments, strict);
+    node.start();
+
+    Wait.until(
+        "the master is active",
+        Duration.ofSeconds(60),
+        () -> node.output().contains("active node="));
+    node.kill();
+  }
+
   @Test
   void nodesAndClientsAreAuthenticatedAndTheFilesMayChange() throws Exception {
     int masterPort = Ports.free();
@@ -123,11 +164,6 @@ class TrustIT {
     assertThat(get(https(one), READER, "/messages").body()).contains("first");
     assertThat(nodes.getFirst().output())
         .contains("other users of this machine can read the secrets in " + tokens);
-    if (FileAccess.replaceableAt(tokens).isPresent()) { // not in a private checkout
-      assertThat(nodes.getFirst().output())
-          .contains("can replace the secrets in " + tokens)
-          .contains("can replace the trusted authorities in " + certificates.roots());
-    }
 
     // a command with an authority sends no token over the network in clear text
     var plain = Map.of("REPLOG_TOKEN", READER, "REPLOG_URL", "node.invalid:8080");

@@ -56,9 +56,9 @@ public record SecurityFiles(Path directory) {
     return directory.resolve("ca.pem");
   }
 
-  /** Returns whether the files have been created. */
+  /** Returns whether the files have been created, also if a user has deleted one to renew it. */
   public boolean exist() {
-    return Files.exists(secretFile());
+    return Files.exists(secretFile()) || Files.exists(tokensFile());
   }
 
   /**
@@ -107,10 +107,7 @@ public record SecurityFiles(Path directory) {
    * @throws CommandFailedException if another user can create files in the directory, or replace it
    */
   public static void checkPrivate(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      Files.createDirectories(directory, OWNER_ALONE);
-    }
-    Path shared = FileAccess.writableAt(directory).orElse(null);
+    Path shared = FileAccess.createPrivate(directory).orElse(null);
     if (shared != null) {
       throw new CommandFailedException(
           ("another user owns %s or may write to it, and could have planted links to your files."

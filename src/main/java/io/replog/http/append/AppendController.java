@@ -33,6 +33,8 @@ import io.replog.node.api.Node;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Handles the appends ({@code POST /messages}, also {@code POST /}) that {@link DirectAppends} does
@@ -42,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Controller
 final class AppendController {
+  private static final Logger LOG = LoggerFactory.getLogger(AppendController.class);
   private static final int CREATED = HttpStatus.CREATED.getCode();
 
   private final Node node;
@@ -178,10 +181,13 @@ final class AppendController {
     return CompletableFuture.completedFuture(appended)
         .thenCompose(_ -> list(appended, connection))
         .handle(
-            (list, _) ->
-                list != null && list.code() < HttpStatus.BAD_REQUEST.getCode()
-                    ? list
-                    : OutcomeMapper.response(appended));
+            (list, failure) -> {
+              if (list != null && list.code() < HttpStatus.BAD_REQUEST.getCode()) {
+                return list;
+              }
+              LOG.debug("answering an append without the list of messages", failure);
+              return OutcomeMapper.response(appended);
+            });
   }
 
   private CompletableFuture<? extends HttpResponse<?>> list(

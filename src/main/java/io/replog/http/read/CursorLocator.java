@@ -36,8 +36,10 @@ import org.jspecify.annotations.Nullable;
 final class CursorLocator {
   private final Node node;
   private final HashLookups lookups;
+  private final ReadBarrier barrier;
 
-  CursorLocator(Node node, HashLookups lookups) {
+  CursorLocator(Node node, HashLookups lookups, ReadBarrier barrier) {
+    this.barrier = barrier;
     this.node = node;
     this.lookups = lookups;
   }
@@ -77,7 +79,7 @@ final class CursorLocator {
 
   private CompletableFuture<Location> locateAsMaster(Cursor cursor, ClientConnection client) {
     CompletableFuture<ReadPermit> pending = new CompletableFuture<>();
-    node.readIndex(pending::complete);
+    barrier.readIndex(client, pending::complete);
     return pending.thenCompose(
         permit ->
             lookups.run(

@@ -7,12 +7,15 @@ import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.OpenResponses;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.ReadPermit;
 import io.replog.node.api.Node.Watermarks;
 import jakarta.inject.Singleton;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -23,6 +26,10 @@ import java.util.function.Function;
  */
 @Singleton
 final class ReadBarrier {
+  /** Each such read can keep a closed connection of about 15 KB. */
+  private static final int MAX_UNCONFIRMED = 2000;
+
+  private final Quota unconfirmed = new Quota(MAX_UNCONFIRMED);
   private final Node node;
   private final OpenResponses openResponses;
 
@@ -55,7 +62,8 @@ final class ReadBarrier {
       await(query, 0, connection, pending, answer);
       return pending.response();
     }
-    node.readIndex(
+    readIndex(
+        connection,
         permit -> {
           switch (permit) {
             case ReadPermit.Granted(long readIndex) ->
@@ -72,6 +80,23 @@ final class ReadBarrier {
           }
         });
     return pending.response();
+  }
+
+  /**
+   * Like {@link Node#readIndex}, within the quota of the connection's tenant. The node keeps the
+   * callback, and so the connection, even after the client has disconnected.
+   */
+  void readIndex(ClientConnection connection, Consumer<ReadPermit> onResult) {
+    Tenant tenant = connection.tenant();
+    if (!unconfirmed.tryAcquire(tenant, 1)) {
+      onResult.accept(new ReadPermit.Overloaded());
+      return;
+    }
+    node.readIndex(
+        permit -> {
+          unconfirmed.release(tenant, 1);
+          onResult.accept(permit);
+        });
   }
 
   /**

@@ -5,7 +5,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
@@ -62,19 +61,23 @@ public final class ConnectionLimit {
   }
 
   /**
-   * Closes all connections except those of authenticated nodes, as the last way to free memory. The
-   * number of a tenant's connections does not tell how much memory they keep.
+   * Closes connections to free memory, in the order in which new connections would evict them.
    *
+   * @param kept the number of connections that stay open, beside those of nodes; at least 0
    * @return the number of closed connections
    */
-  public synchronized int shed() {
-    List<Channel> shed =
-        tenants.keySet().stream()
-            .filter(channel -> !(tenants.get(channel) instanceof Tenant.Nodes))
-            .toList();
-    shed.forEach(this::remove);
-    shed.forEach(ConnectionLimit::abort);
-    return shed.size();
+  public synchronized int shedTo(int kept) {
+    int excess = Math.max(0, ofClients() - kept);
+    for (int i = 0; i < excess; i++) {
+      abort(evict());
+    }
+    return excess;
+  }
+
+  /** Returns the number of open connections that are not those of nodes. */
+  public synchronized int ofClients() {
+    SequencedSet<Channel> ofNodes = connections.get(new Tenant.Nodes());
+    return tenants.size() - (ofNodes == null ? 0 : ofNodes.size());
   }
 
   /** Returns the number of open connections. */
@@ -98,9 +101,10 @@ public final class ConnectionLimit {
 
   private synchronized @Nullable Channel addAndEvict(Channel channel) {
     add(channel, Tenant.Unauthenticated.NEW);
-    if (tenants.size() <= limit) {
-      return null;
-    }
+    return tenants.size() <= limit ? null : evict();
+  }
+
+  private Channel evict() {
     var largest =
         Collections.max(
             connections.entrySet(),

@@ -1,0 +1,93 @@
+package io.replog;
+
+import io.replog.http.tenant.ConnectionLimit;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Closes connections of the tenant that has the most, before they exhaust the heap (load shedding,
+ * docs/adr/0025). A connection keeps between 6 and 60 KB, and only a part of that counts toward a
+ * limit. On one thread only.
+ */
+final class HeapWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(HeapWatch.class);
+  private static final long INTERVAL_MILLIS = 200;
+
+  /** So few connections are not the reason for a full heap, so the watch does nothing. */
+  static final int KEPT_CONNECTIONS = 256;
+
+  /** After a collection the watch rests this many times as long, so that the node can work. */
+  private static final int REST_FACTOR = 4;
+
+  private final long heapBytes;
+  private final LongSupplier nanoClock;
+  private final LongSupplier oldBytes;
+  private final Runnable collectGarbage;
+  private final ConnectionLimit connections;
+  private long restEndNanos;
+
+  /**
+   * @param oldBytes returns the used bytes of the old generation, including garbage
+   */
+  HeapWatch(
+      long heapBytes,
+      LongSupplier oldBytes,
+      Runnable collectGarbage,
+      ConnectionLimit connections,
+      LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.restEndNanos = nanoClock.getAsLong();
+    this.heapBytes = heapBytes;
+    this.oldBytes = oldBytes;
+    this.collectGarbage = collectGarbage;
+    this.connections = connections;
+  }
+
+  /** Checks the heap of this process until the executor shuts down. */
+  static void start(ScheduledExecutorService executor, ConnectionLimit connections) {
+    // young generations support no threshold
+    List<MemoryPoolMXBean> old =
+        ManagementFactory.getMemoryPoolMXBeans().stream()
+            .filter(pool -> pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported())
+            .toList();
+    var watch =
+        new HeapWatch(
+            Runtime.getRuntime().maxMemory(),
+            () -> old.stream().mapToLong(pool -> pool.getUsage().getUsed()).sum(),
+            System::gc,
+            connections,
+            System::nanoTime);
+    var _ =
+        executor.scheduleWithFixedDelay(
+            watch::check, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  void check() {
+    long began = nanoClock.getAsLong();
+    if (began - restEndNanos < 0
+        || connections.ofClients() <= KEPT_CONNECTIONS
+        || oldBytes.getAsLong() < heapBytes * 5 / 8) {
+      return;
+    }
+    // only a full collection tells garbage from live objects; the JVM would start it too late
+    collectGarbage.run();
+    long ended = nanoClock.getAsLong();
+    restEndNanos = ended + REST_FACTOR * (ended - began);
+    long liveBytes = oldBytes.getAsLong();
+    if (liveBytes > heapBytes / 2) {
+      int closed = connections.shedTo(Math.max(KEPT_CONNECTIONS, connections.ofClients() / 2));
+      LOG.warn(
+          "little free heap: closed {} connections liveMib={} heapMib={}",
+          closed,
+          liveBytes >> 20,
+          heapBytes >> 20);
+    }
+  }
+}

@@ -91,6 +91,22 @@ class ScriptTest {
     }
   }
 
+  @Test
+  void noFileOfTheWorkingDirectoryBecomesAnOptionOfTheJvm() throws Exception {
+    Path jdk = install();
+    Files.createFile(directory.resolve("-Xlog:gc,planted=off"));
+    ProcessBuilder start = script(jdk, "status").directory(directory.toFile());
+    start.environment().put("REPLOG_JAVA_OPTS", "-Xlog:gc*=off");
+
+    assertThat(start.start().waitFor(30, TimeUnit.SECONDS)).isTrue();
+
+    assertThat(calls(jdk))
+        .singleElement()
+        .asString()
+        .contains("-Xlog:gc*=off")
+        .doesNotContain("planted");
+  }
+
   private Path cacheBeingMade() throws IOException {
     try (Stream<Path> made = Files.list(directory.resolve("target"))) {
       return made.filter(Files::isDirectory).findFirst().orElseThrow().resolve("making");

@@ -46,6 +46,10 @@ final class NodeTrust {
   private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
 
   private final NodeSettings.Trust settings;
+
+  /** A pod has no other users, whatever the modes of its volumes are. */
+  private final boolean isInPod;
+
   private final @Nullable WatchedFile<Tokens> tokens;
   private final @Nullable MutualTls tls;
   private final @Nullable WatchedFile<NodeIdentity> identity;
@@ -58,6 +62,7 @@ final class NodeTrust {
    */
   NodeTrust(NodeSettings node) {
     this.settings = node.trust();
+    this.isInPod = node.kubernetes() != null;
     Path file = settings.tokens();
     this.tokens =
         file == null ? null : new WatchedFile<>(file, Tokens.MAX_FILE_BYTES, Tokens::parse);
@@ -162,7 +167,7 @@ final class NodeTrust {
         }
         Thread.sleep(CHECK_INTERVAL);
         for (WatchedFile<?> file : watched) {
-          if (file.reloadIfChanged()) {
+          if (file.reloadIfChanged(this::requirePrivate)) {
             onChanged.run();
           }
         }
@@ -188,7 +193,7 @@ final class NodeTrust {
   /** Logs warnings if the network or other users of this machine can reach the node's data. */
   void warn(NodeSettings node) {
     String host = node.host();
-    if (node.kubernetes() == null) { // a pod has no other users, whatever the modes of its volumes
+    if (!isInPod) {
       warnAboutReadableFiles(node.data());
     }
     if (HostNames.isLoopback(host)) {
@@ -259,7 +264,7 @@ final class NodeTrust {
    * @throws BadTrustFileException if another user can, or if the check fails
    */
   void requirePrivateFiles(NodeSettings node) {
-    if (node.kubernetes() != null) { // a pod has no other users
+    if (isInPod) {
       return;
     }
     try {
@@ -277,11 +282,20 @@ final class NodeTrust {
           files.addAll(keys.toList());
         }
       }
-      for (Path file : files) {
-        reject(file, FileAccess.replaceableAt(file));
-      }
+      files.forEach(this::requirePrivate);
     } catch (IOException e) {
       throw new BadTrustFileException("cannot use the data directory, a key or a secret: " + e, e);
+    }
+  }
+
+  /**
+   * Also after each change: in a directory like {@code /tmp}, anybody can create a deleted file.
+   */
+  private void requirePrivate(Path file) {
+    try {
+      reject(file, isInPod ? Optional.empty() : FileAccess.replaceableAt(file));
+    } catch (IOException e) {
+      throw new BadTrustFileException("cannot read the permissions of " + file + ": " + e, e);
     }
   }
 

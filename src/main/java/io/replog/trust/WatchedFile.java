@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,8 +62,13 @@ public final class WatchedFile<T> implements Supplier<T> {
     return value;
   }
 
-  /** Reads the files again if they have changed. Returns whether there is a new value. */
-  public boolean reloadIfChanged() {
+  /**
+   * Reads the files again if they have changed. Returns whether there is a new value.
+   *
+   * @param check called for each file after a change; throws {@link BadTrustFileException} to keep
+   *     the old value
+   */
+  public boolean reloadIfChanged(Consumer<Path> check) {
     List<String> now = null;
     try {
       now = read();
@@ -70,6 +76,7 @@ public final class WatchedFile<T> implements Supplier<T> {
         reported = null;
         return false;
       }
+      paths.forEach(check);
       T next = parsed(now);
       texts = now;
       value = next;

@@ -22,23 +22,38 @@ class WatchedFileTest {
   }
 
   @Test
+  void aFileThatFailsTheCheckIsNotLoaded(@TempDir Path shared) throws IOException {
+    Path planted = Files.writeString(shared.resolve("number"), "1");
+    WatchedFile<Integer> number = new WatchedFile<>(planted, 10, Integer::valueOf);
+    Files.writeString(planted, "2");
+
+    assertThat(
+            number.reloadIfChanged(
+                path -> {
+                  throw new BadTrustFileException("another user owns " + path);
+                }))
+        .isFalse();
+    assertThat(number.get()).isOne();
+  }
+
+  @Test
   void keepsTheOldValueWhileTheFileIsInvalid() throws IOException {
     Path file = Files.writeString(directory.resolve("tokens"), "a read 0123456789abcdef");
     WatchedFile<Tokens> tokens = watched(file);
     for (String broken : new String[] {"", "a read", "#".repeat(201)}) {
       Files.writeString(file, broken);
-      assertThat(tokens.reloadIfChanged()).isFalse();
+      assertThat(tokens.reloadIfChanged(_ -> {})).isFalse();
       assertThat(tokens.get().holder("0123456789abcdef")).isNotNull();
     }
     Files.delete(file);
-    assertThat(tokens.reloadIfChanged()).isFalse();
+    assertThat(tokens.reloadIfChanged(_ -> {})).isFalse();
     assertThat(tokens.get().holder("0123456789abcdef")).isNotNull();
 
     Files.writeString(file, "a read fedcba9876543210");
-    assertThat(tokens.reloadIfChanged()).isTrue();
+    assertThat(tokens.reloadIfChanged(_ -> {})).isTrue();
     assertThat(tokens.get().holder("0123456789abcdef")).isNull();
     assertThat(tokens.get().holder("fedcba9876543210")).isNotNull();
-    assertThat(tokens.reloadIfChanged()).isFalse();
+    assertThat(tokens.reloadIfChanged(_ -> {})).isFalse();
   }
 
   @Test
@@ -46,9 +61,9 @@ class WatchedFileTest {
     Path file = Files.writeString(directory.resolve("number"), "1");
     WatchedFile<Integer> number = new WatchedFile<>(file, 10, Integer::valueOf);
     Files.writeString(file, "x");
-    assertThat(number.reloadIfChanged()).isFalse();
+    assertThat(number.reloadIfChanged(_ -> {})).isFalse();
     Files.writeString(file, "2");
-    assertThat(number.reloadIfChanged()).isTrue();
+    assertThat(number.reloadIfChanged(_ -> {})).isTrue();
   }
 
   @Test
@@ -62,7 +77,7 @@ class WatchedFileTest {
     logger.addAppender(log);
     for (String broken : new String[] {"a read", "a read", "b read", "b read"}) {
       Files.writeString(file, broken);
-      assertThat(tokens.reloadIfChanged()).isFalse();
+      assertThat(tokens.reloadIfChanged(_ -> {})).isFalse();
     }
     logger.detachAppender(log);
     logger.setLevel(null);
@@ -77,7 +92,7 @@ class WatchedFileTest {
     WatchedFile<Tokens> tokens = watched(file);
     Files.delete(file);
     assertThat(new ProcessBuilder("mkfifo", file.toString()).start().waitFor()).isZero();
-    assertThat(tokens.reloadIfChanged()).isFalse();
+    assertThat(tokens.reloadIfChanged(_ -> {})).isFalse();
   }
 
   @Test
@@ -91,7 +106,7 @@ class WatchedFileTest {
     Files.delete(link);
     Files.createSymbolicLink(link, directory.resolve("two"));
 
-    assertThat(tokens.reloadIfChanged()).isTrue();
+    assertThat(tokens.reloadIfChanged(_ -> {})).isTrue();
     assertThat(tokens.get().holder("fedcba9876543210")).isNotNull();
   }
 

@@ -203,6 +203,15 @@ class EvidenceCommandsTest {
   }
 
   @Test
+  void rejectsTheReceiptOfAnotherCluster() throws IOException {
+    var receipt = receipt("a", "b", "c");
+    String file = file(receipt.toJson());
+    assertThat(verify(file, "--cluster", receipt.cluster().toString())).isZero();
+    assertThat(verify(file, "--cluster", "00000000-0000-0000-0000-00000000000f")).isOne();
+    assertThat(err.toString()).contains("the receipt belongs to cluster " + receipt.cluster());
+  }
+
+  @Test
   void reportsUnreadableEvidence() throws IOException {
     assertThat(verify(file("{\"status\":404}"))).isEqualTo(1);
     assertThat(err.toString()).contains("is not a receipt or proof: member type must be a text");

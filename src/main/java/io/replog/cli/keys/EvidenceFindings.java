@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,9 +40,14 @@ record EvidenceFindings(
    *
    * @param message the expected message, null to accept any
    * @param sequence the expected sequence, null to accept any
+   * @param cluster the expected cluster id, null to accept any
    */
   static EvidenceFindings of(
-      Receipt receipt, KeyRing ring, @Nullable String message, @Nullable Long sequence) {
+      Receipt receipt,
+      KeyRing ring,
+      @Nullable String message,
+      @Nullable Long sequence,
+      @Nullable UUID cluster) {
     Receipt.Verdict verdict = receipt.verify(ring);
     List<String> faults = new ArrayList<>(verdict.faults());
     if (message != null && !message.equals(receipt.message())) {
@@ -50,6 +56,10 @@ record EvidenceFindings(
     if (sequence != null && sequence != receipt.sequence()) {
       faults.add(
           "the receipt belongs to entry %d, not to %d".formatted(receipt.sequence(), sequence));
+    }
+    if (cluster != null && !cluster.equals(receipt.cluster())) {
+      faults.add(
+          "the receipt belongs to cluster %s, not to %s".formatted(receipt.cluster(), cluster));
     }
     List<String> lines = new ArrayList<>();
     lines.add(

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -68,6 +69,12 @@ public final class VerifyReceiptCommand extends ReplogCommand {
   private @Nullable Long sequence;
 
   @Option(
+      names = "--cluster",
+      paramLabel = "ID",
+      description = "The id of the cluster that the receipt must belong to.")
+  private @Nullable UUID cluster;
+
+  @Option(
       names = "--proof",
       description = "Verify a proof that a node has lied, instead of a receipt.")
   private boolean expectsProof;
@@ -82,8 +89,9 @@ public final class VerifyReceiptCommand extends ReplogCommand {
   public Integer call() {
     PrintWriter out = escapingOut();
     PrintWriter err = escapingErr();
-    if (expectsProof && (message != null || sequence != null)) {
-      throw usageError("--message and --sequence are only valid for a receipt, not with --proof");
+    if (expectsProof && (message != null || sequence != null || cluster != null)) {
+      throw usageError(
+          "--message, --sequence and --cluster are only valid for a receipt, not with --proof");
     }
     try {
       KeyRing ring = KeyRing.read(Objects.requireNonNull(keys));
@@ -109,7 +117,7 @@ public final class VerifyReceiptCommand extends ReplogCommand {
     // one node can sign a valid proof alone, so a proof must never pass for a receipt
     return switch (evidence) {
       case Receipt receipt when !expectsProof ->
-          EvidenceFindings.of(receipt, ring, message, sequence);
+          EvidenceFindings.of(receipt, ring, message, sequence, cluster);
       case Equivocation proof when expectsProof -> EvidenceFindings.of(proof, ring);
       case Receipt _ ->
           throw new CommandFailedException(

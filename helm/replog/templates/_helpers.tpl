@@ -77,7 +77,7 @@ default
 {{- if and $exposed (not (include "replog.tokens" .)) (not .Values.security.allowAnonymous) -}}
 {{- fail "security.enabled: service.type, ingress or httpRoute would let everybody read, append and trim the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
 {{- end -}}
-{{- if and .Values.rbac.create (not .Values.serviceAccount.create) (not .Values.serviceAccount.name) -}}
+{{- if and .Values.rbac.create (not .Values.serviceAccount.create) (eq (.Values.serviceAccount.name | default "default") "default") -}}
 {{- fail "serviceAccount.name: name the masters' ServiceAccount, because serviceAccount.create is false. Its Role would otherwise apply to all pods of the namespace that name no account" -}}
 {{- end -}}
 {{- $copies := add1 (int .Values.secondaries.replicaCount) -}}

@@ -1,5 +1,9 @@
 package io.replog.cli.bench;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.client.AppendCommand;
 import io.replog.cli.terminal.CommandFailedException;
@@ -14,6 +18,7 @@ import io.replog.client.ReplogClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
@@ -140,7 +145,8 @@ public final class BenchCommand extends ReplogCommand {
 
   private static void write(Path file, String text) {
     try {
-      Files.writeString(file, text);
+      // another user may have planted a link
+      Files.writeString(file, text, CREATE, TRUNCATE_EXISTING, WRITE, LinkOption.NOFOLLOW_LINKS);
     } catch (IOException e) {
       throw new CommandFailedException("cannot write " + file + ": " + e);
     }

@@ -84,7 +84,7 @@ final class HeapWatch {
     if (liveBytes > heapBytes / 2) {
       int closed = connections.shedTo(Math.max(KEPT_CONNECTIONS, connections.ofClients() / 2));
       LOG.warn(
-          "little free heap: closed {} connections liveMib={} heapMib={}",
+          "little free heap: closed {} connections; live objects have {} of {} MiB",
           closed,
           liveBytes >> 20,
           heapBytes >> 20);

@@ -195,7 +195,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     held.forEach(ReferenceCountUtil::release);
     held.clear();
     memory.close();
-    begun.close();
+    // behind the tasks that release the framework's requests
+    Executor release = excessBytes > 0 || unanswered.size() > 1 ? turns : Runnable::run;
+    release.execute(begun::close);
     unanswered.forEach(Exchange::cancel);
   }
 

@@ -54,7 +54,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /** The chunk to send before those of the source; null once it is sent. */
-  private byte @Nullable [] first;
+  private volatile byte @Nullable [] first;
 
   private volatile @Nullable Subscriber<? super ReadBuffer> subscriber;
   private boolean needsLongRead;
@@ -176,7 +176,8 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       return false;
     }
     try {
-      byte[] chunk = endRequested ? null : first == null ? source.next() : first;
+      byte[] ready = first;
+      byte[] chunk = endRequested ? null : ready == null ? source.next() : ready;
       first = null;
       if (chunk == ChunkSource.LONG_READ) {
         needsLongRead = true;
@@ -204,6 +205,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       if (disconnectListener != null) { // null while the constructor runs
         disconnectListener.close();
       }
+      first = null; // a task in a reader's queue may keep this publisher
       source.closed();
     }
   }

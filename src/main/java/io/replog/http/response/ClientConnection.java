@@ -98,7 +98,7 @@ public final class ClientConnection {
     } else if (!channel.eventLoop().inEventLoop()) {
       execute(() -> handOver(task, costNanos, inTurn));
     } else if (inTurn) {
-      turns.execute(() -> handOver(task, costNanos, false));
+      turns.executeCharged(() -> handOver(task, costNanos, false));
     } else {
       turns.charge(costNanos);
       execute(task);

@@ -9,7 +9,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,13 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
   /** Keeps the tasks of the connection in order when the tenant changes. */
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
+  private final Runnable nextTask = this::runNextTask;
+  private Runnable nextInput = () -> {};
+
+  /** The slices in which this connection may have a task or input. */
+  private final Set<TimeSlice> usedSlices = new HashSet<>();
+
+  private boolean closed;
   private TimeSlice slice;
   private volatile Tenant tenant = Tenant.Unauthenticated.NEW;
   private @Nullable Object queued;
@@ -79,23 +88,64 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
     }
   }
 
-  /** Runs a task of this connection in a later slice. */
+  /**
+   * Runs a task of this connection in a later slice.
+   *
+   * <p>The tasks of a closed connection keep its memory, which no limit counts any more. So they
+   * share the queue of new connections: a client cannot open connections faster than the node
+   * releases them, whatever the debt of its tenant is.
+   */
   @Override
   public void execute(Runnable task) {
-    tasks.add(task);
-    slice.enqueue(network, () -> tasks.remove().run());
+    if (isWanted(task)) {
+      tasks.add(task);
+      enqueue(nextTask);
+    }
+  }
+
+  /** A task that would be skipped may keep a chunk of megabytes. */
+  private static boolean isWanted(Runnable task) {
+    return !(task instanceof RoundRobinExecutor.Task own) || own.isWanted().getAsBoolean();
+  }
+
+  /**
+   * Runs a task in a later slice of the tenant, also if the connection closes. The caller must
+   * limit the number of such tasks. They may overtake those of {@link #execute}.
+   */
+  public void executeCharged(Runnable task) {
+    slice.enqueue(network, task);
+  }
+
+  private void runNextTask() {
+    tasks.remove().run();
+  }
+
+  private void enqueue(Runnable turn) {
+    TimeSlice next = closed ? slices.apply(Tenant.Unauthenticated.NEW) : slice;
+    usedSlices.add(next);
+    next.enqueue(network, turn);
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     context.channel().config().setRecvByteBufAllocator(new ReadSizeLimit());
     network = networkOf(context.channel());
+    nextInput = () -> passQueued(context);
   }
 
   @Override
   public void handlerRemoved(ChannelHandlerContext context) {
-    ReferenceCountUtil.release(queued);
-    queued = null;
+    closed = true;
+    if (queued != null) {
+      usedSlices.forEach(used -> used.cancel(network, nextInput));
+      ReferenceCountUtil.release(queued);
+      queued = null;
+    }
+    if (!tasks.isEmpty()) {
+      usedSlices.forEach(used -> used.cancel(network, nextTask));
+      tasks.removeIf(task -> !isWanted(task));
+      tasks.forEach(_ -> enqueue(nextTask));
+    }
   }
 
   @Override
@@ -106,7 +156,7 @@ public final class FairQueueHandler extends ChannelDuplexHandler implements Exec
     }
     if (mustWait()) {
       queued = input;
-      slice.enqueue(network, () -> passQueued(context));
+      enqueue(nextInput);
     } else {
       slice.run(() -> pass(context, input));
     }

@@ -29,6 +29,19 @@ final class RoundRobinQueue<T> {
     return element;
   }
 
+  /** Removes the elements of one party that match. */
+  void removeIf(Object party, Predicate<T> filter) {
+    Queue<T> ofParty = queues.get(party);
+    if (ofParty != null) {
+      size -= ofParty.size();
+      ofParty.removeIf(filter);
+      size += ofParty.size();
+      if (ofParty.isEmpty()) {
+        queues.remove(party);
+      }
+    }
+  }
+
   void removeIf(Predicate<T> filter) {
     queues.values().forEach(queue -> queue.removeIf(filter));
     queues.values().removeIf(Queue::isEmpty);

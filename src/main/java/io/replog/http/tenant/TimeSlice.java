@@ -12,8 +12,9 @@ import java.util.function.LongSupplier;
  * the slice. An otherwise idle loop renews the slice at once.
  *
  * <p>On the event loop only. A connection queues one input, one pipelined request and the chunks
- * that its client is ready for, so the connection limit bounds the queue. Long appends also wait
- * here, within the limit of the node's append queue.
+ * that its client is ready for, so the connection limit bounds the queue. A connection that closes
+ * leaves the queue of its tenant. Long appends also wait here, within the limit of the node's
+ * append queue.
  */
 public final class TimeSlice {
   /** Long enough to parse a thousand small appends, and far below the interval of heartbeats. */
@@ -75,6 +76,11 @@ public final class TimeSlice {
     scheduleRenewal();
   }
 
+  /** Removes each occurrence of a task that waits. */
+  void cancel(Object source, Runnable task) {
+    queue.removeIf(source, task::equals);
+  }
+
   private void scheduleRenewal() {
     if (!renewalScheduled && !queue.isEmpty()) {
       renewalScheduled = true;
@@ -86,7 +92,8 @@ public final class TimeSlice {
     usedNanos = 0;
     debtNanos = Math.max(0, debtNanos - LENGTH_NANOS);
     try {
-      for (int due = queue.size(); due > 0 && usedNanos + debtNanos < LENGTH_NANOS; due--) {
+      int due = queue.size(); // a task can add and cancel others
+      while (due-- > 0 && !queue.isEmpty() && usedNanos + debtNanos < LENGTH_NANOS) {
         run(queue.remove());
       }
     } finally {

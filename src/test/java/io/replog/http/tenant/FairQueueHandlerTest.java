@@ -83,6 +83,29 @@ class FairQueueHandlerTest {
   }
 
   @Test
+  void aClosedConnectionDoesNotWaitForTheDebtOfItsTenant() {
+    Tenant indebted = new Tenant.Client("greedy");
+    EmbeddedChannel channel = connect(indebted);
+    FairQueueHandler handler = channel.pipeline().get(FairQueueHandler.class);
+    handler.charge(1_000_000_000);
+    handler.execute(() -> served.add("before"));
+    handler.execute(new RoundRobinExecutor.Task(indebted, channel::isActive, () -> {}));
+    channel.writeInbound("input");
+
+    channel.close().syncUninterruptibly();
+    handler.execute(() -> served.add("after"));
+    assertThat(slices.get(Tenant.Unauthenticated.NEW))
+        .as("only the tasks that must run wait")
+        .extracting("queue.size")
+        .isEqualTo(2);
+    nextIteration.remove().run();
+    nextIteration.remove().run();
+
+    assertThat(served).containsExactly("before", "after");
+    assertThat(nextIteration).as("no slice keeps the connection").isEmpty();
+  }
+
+  @Test
   void aConnectionThatSendsMuchWithoutARequestIsClosed() {
     EmbeddedChannel stalling = connect(Tenant.Unauthenticated.NEW);
     stalling.writeInbound(Unpooled.wrappedBuffer(new byte[48 << 10]));

@@ -107,6 +107,12 @@ class ScriptTest {
         .doesNotContain("planted");
   }
 
+  /** Maven reads JVM options from the nearest {@code .mvn} above the project, such as in /tmp. */
+  @Test
+  void mavenReadsNoOptionsFromAboveTheCheckout() {
+    assertThat(Path.of(".mvn", "jvm.config")).isRegularFile();
+  }
+
   private Path cacheBeingMade() throws IOException {
     try (Stream<Path> made = Files.list(directory.resolve("target"))) {
       return made.filter(Files::isDirectory).findFirst().orElseThrow().resolve("making");

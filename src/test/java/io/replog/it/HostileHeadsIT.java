@@ -88,8 +88,11 @@ class HostileHeadsIT {
     Wait.until(
         "the node has closed connections",
         Duration.ofSeconds(60),
-        () -> node.process().output().contains("little free heap"));
-    node.api().append(Append.of("x".repeat(1 << 20)).w(1)).expect(201);
+        () -> {
+          // long appends also move the connections' objects to the old generation
+          node.api().append(Append.of("x".repeat(1 << 20)).w(1)).expect(201);
+          return node.process().output().contains("little free heap");
+        });
     assertThat(isWaiting(held.getLast())).as("the newest connection is open").isTrue();
   }
 

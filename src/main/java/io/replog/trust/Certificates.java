@@ -18,6 +18,7 @@ import java.security.cert.TrustAnchor;
 import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.HashSet;
@@ -82,6 +83,24 @@ public final class Certificates {
       throw new BadTrustFileException(
           "the private key does not belong to the certificate, whose key type is " + algorithm, e);
     }
+  }
+
+  /** Returns whether a certificate has expired. PKIX does not check this for a trust anchor. */
+  static boolean hasExpired(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant().isBefore(Instant.now());
+  }
+
+  /**
+   * Parses the certificates of authorities, and leaves out the expired ones.
+   *
+   * @throws BadTrustFileException if a certificate is invalid, or if all have expired
+   */
+  public static List<X509Certificate> parseUnexpired(String pem) {
+    List<X509Certificate> valid = parse(pem).stream().filter(one -> !hasExpired(one)).toList();
+    if (valid.isEmpty()) {
+      throw new BadTrustFileException("contains only expired certificates");
+    }
+    return valid;
   }
 
   /** Formats a certificate as PEM, with a newline at the end. */

@@ -108,7 +108,7 @@ public record NodeIdentity(
       throw new CertificateException("a chain may have each certificate only once");
     }
     List<X509Certificate> issuers = new ArrayList<>(List.of(nodes.getAcceptedIssuers()));
-    issuers.removeIf(NodeIdentity::hasExpired); // PKIX does not check the dates of a trust anchor
+    issuers.removeIf(Certificates::hasExpired);
     for (int i = presented.size() - 1; i >= 0; i--) {
       byte[] encoded = presented.get(i);
       if (contains(issuers, encoded)) {
@@ -123,9 +123,10 @@ public record NodeIdentity(
         boolean isAuthority = certificate.getBasicConstraints() >= 0;
         if (!isAuthority && i > 0) { // the nodes' public certificates would cost a signature each
           throw new CertificateException("only the first certificate of a chain may be a node's");
-        } else if (i == 0 && hasExpired(certificate)) { // PKIX would accept it as a trust anchor
+        } else if (i == 0
+            && Certificates.hasExpired(certificate)) { // PKIX would accept it as a trust anchor
           throw new CertificateException("the certificate has expired");
-        } else if (isAuthority && !hasExpired(certificate)) {
+        } else if (isAuthority && !Certificates.hasExpired(certificate)) {
           issuers.add(certificate);
         }
       } else if (!contains(chain.subList(1, chain.size()), encoded)) {
@@ -134,10 +135,6 @@ public record NodeIdentity(
                 + " in a chain, each certificate must precede its issuer");
       }
     }
-  }
-
-  private static boolean hasExpired(X509Certificate certificate) {
-    return certificate.getNotAfter().toInstant().isBefore(Instant.now());
   }
 
   private static boolean contains(List<X509Certificate> known, byte[] certificate)

@@ -101,6 +101,10 @@ class NodeIdentityTest {
     X509Certificate expired = issue(root, root, "Ed25519", true, Instant.now().minusSeconds(60));
     var node = new NodeIdentity(ours.key(), ours.chain(), Certificates.trusting(List.of(expired)));
 
+    String pem = Certificates.pem(expired);
+    assertThat(Certificates.parseUnexpired(pem + Certificates.pem(genuine)))
+        .containsExactly(genuine);
+    assertThatThrownBy(() -> Certificates.parseUnexpired(pem)).hasMessageContaining("only expired");
     assertRejected(node, expired.getEncoded());
     assertRejected(node, issue(keys.generateKeyPair(), root, "Ed25519", false).getEncoded());
   }

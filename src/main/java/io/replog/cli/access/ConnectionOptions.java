@@ -184,7 +184,8 @@ public final class ConnectionOptions {
       SSLContext tls =
           settings
               .find(AccessProperty.CA_FILE)
-              .map(file -> trusting(file, Certificates.MAX_FILE_BYTES, Certificates::parse))
+              .map(
+                  file -> trusting(file, Certificates.MAX_FILE_BYTES, Certificates::parseUnexpired))
               .or(
                   () ->
                       settings

@@ -47,8 +47,14 @@ public final class FileAccess {
   public static Optional<Path> replaceableAt(Path file) throws IOException {
     Path part = file.toRealPath().getRoot(); // fails for a cycle of links
     boolean isReachable = true;
-    for (Path name : file.toAbsolutePath()) {
-      part = part.resolve(name);
+    Path path = file.toAbsolutePath();
+    for (int i = 0; i < path.getNameCount(); i++) {
+      part = part.resolve(path.getName(i));
+      if (part.endsWith("..")) { // may leave a private directory, so begin again at the root
+        Path rest =
+            i + 1 < path.getNameCount() ? path.subpath(i + 1, path.getNameCount()) : Path.of("");
+        return replaceableAt(part.toRealPath().resolve(rest));
+      }
       int mode = (Integer) Files.getAttribute(part, "unix:mode");
       boolean isLink = Files.isSymbolicLink(part);
       if (belongsToOther(part, LinkOption.NOFOLLOW_LINKS)

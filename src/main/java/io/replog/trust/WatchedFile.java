@@ -77,6 +77,9 @@ public final class WatchedFile<T> implements Supplier<T> {
         return false;
       }
       paths.forEach(check);
+      if (!read().equals(now)) {
+        return false; // the check may have seen other files
+      }
       T next = parsed(now);
       texts = now;
       value = next;

@@ -34,6 +34,14 @@ class WatchedFileTest {
                 }))
         .isFalse();
     assertThat(number.get()).isOne();
+
+    Path genuine = Files.writeString(shared.resolve("genuine"), "3");
+    assertThat(
+            number.reloadIfChanged(
+                path -> assertThat(genuine.toFile().renameTo(path.toFile())).isTrue()))
+        .as("a file that was swapped before the check")
+        .isFalse();
+    assertThat(number.get()).isOne();
   }
 
   @Test

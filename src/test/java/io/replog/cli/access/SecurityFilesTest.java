@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +76,20 @@ class SecurityFilesTest {
 
     assertThatThrownBy(() -> SecurityFiles.checkPrivate(directory))
         .hasMessageContaining("another user owns " + directory);
+  }
+
+  @Test
+  void aPathThatLeavesAPrivateDirectoryIsCheckedAgain() throws IOException {
+    assumeTrue(
+        Files.getPosixFilePermissions(data.getParent())
+            .contains(PosixFilePermission.OTHERS_EXECUTE));
+    Files.setAttribute(data, "unix:mode", 0755);
+    Path home = Files.setAttribute(Files.createDirectory(data.resolve("home")), "unix:mode", 0700);
+    Files.setAttribute(Files.createDirectory(data.resolve("shared")), "unix:mode", 0777);
+
+    assertThatThrownBy(() -> SecurityFiles.checkPrivate(home.resolve("../shared/log")))
+        .hasMessageContaining("shared or may write to it");
+    SecurityFiles.checkPrivate(home.resolve("../home/log"));
   }
 
   @Test

@@ -197,6 +197,7 @@ public final class ServerPipeline
     private final FairQueueHandler queue;
     private Tenant tenant = Tenant.Unauthenticated.NEW;
     private long checkedNanos;
+    private long markedNanos = System.nanoTime();
     private int unanswered;
     private boolean hasChosenBuffers;
 
@@ -220,6 +221,12 @@ public final class ServerPipeline
         tenant = tenantOf(request, context.channel());
         queue.assign(tenant);
         connections.assign(context.channel(), tenant);
+      }
+      if (!(message instanceof HttpRequest)
+          && tenant instanceof Tenant.Nodes
+          && System.nanoTime() - markedNanos > TENANT_CHECK_INTERVAL_NANOS) {
+        markedNanos = System.nanoTime();
+        connections.assign(context.channel(), tenant); // marks a replication stream as used
       }
       if (message instanceof HttpRequest request
           && tenant instanceof Tenant.Nodes

@@ -99,6 +99,16 @@ class ConnectionLimitTest {
   }
 
   @Test
+  void silentConnectionsOfNodesLockOutNobody() throws IOException {
+    for (int i = 0; i < 2 * LIMIT; i++) {
+      assertThat(isServed(connectAsNode(), "")).isTrue();
+    }
+
+    assertThat(isServed(connect(), WEB)).as("new client").isTrue();
+    assertThat(isServed(connect(), "")).as("probe").isTrue();
+  }
+
+  @Test
   void sheddingClosesTheConnectionsOfClientsAndNeverThoseOfNodes() {
     ConnectionLimit limit = new ConnectionLimit(LIMIT);
     List<EmbeddedChannel> channels = new ArrayList<>();

@@ -6,13 +6,15 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the open connections of the server. At the limit, a new connection evicts a connection of
  * the {@link Tenant} that has the most (longest queue drop). To reject the new connection instead
- * would let idle sockets lock out clients, probes and the other nodes.
+ * would let idle sockets lock out clients, probes and the other nodes. Nodes lose a connection only
+ * while they have more than half of the limit.
  *
  * <p>{@code ServerPipeline} calls this class from all event loops. Thread-safe.
  */
@@ -101,7 +103,17 @@ public final class ConnectionLimit {
 
   private synchronized @Nullable Channel addAndEvict(Channel channel) {
     add(channel, Tenant.Unauthenticated.NEW);
-    return tenants.size() <= limit ? null : evict();
+    if (tenants.size() <= limit) {
+      return null;
+    }
+    // A relay at a stopped node's address can keep the far half of each connection that it passes
+    // on.
+    if (tenants.size() - ofClients() > limit / 2) {
+      Channel silent = Objects.requireNonNull(connections.get(new Tenant.Nodes())).getFirst();
+      remove(silent);
+      return silent;
+    }
+    return evict();
   }
 
   private Channel evict() {

@@ -16,7 +16,7 @@ public sealed interface Tenant {
     return this instanceof Client(String name) && !name.isEmpty();
   }
 
-  /** The other nodes of the cluster. The server neither delays nor evicts their connections. */
+  /** The other nodes of the cluster. The server never delays their connections. */
   record Nodes() implements Tenant {}
 
   /**

@@ -167,7 +167,7 @@ final class NodeTrust {
         }
         Thread.sleep(CHECK_INTERVAL);
         for (WatchedFile<?> file : watched) {
-          if (file.reloadIfChanged(this::requirePrivate)) {
+          if (file.reloadIfChanged(settings.sharedFiles() ? _ -> {} : this::requirePrivate)) {
             onChanged.run();
           }
         }
@@ -271,18 +271,15 @@ final class NodeTrust {
       if (!settings.sharedFiles()) {
         reject(node.data(), FileAccess.createPrivate(node.data()));
       }
-      List<Path> files = new ArrayList<>(secretFiles());
-      if (settings.certificate() instanceof Certificate.OfFiles(_, _, Path authorities)) {
-        files.add(authorities);
-      }
+      watched.forEach(file -> file.verify(this::requirePrivate));
+      Optional.ofNullable(settings.evidenceKey()).ifPresent(this::requirePrivate);
       Path ring = settings.ring();
       if (ring != null) {
         try (Stream<Path> keys = Files.list(ring)) {
           reject(ring, FileAccess.createPrivate(ring));
-          files.addAll(keys.toList());
+          keys.forEach(this::requirePrivate);
         }
       }
-      files.forEach(this::requirePrivate);
     } catch (IOException e) {
       throw new BadTrustFileException("cannot use the data directory, a key or a secret: " + e, e);
     }

@@ -96,6 +96,18 @@ public final class WatchedFile<T> implements Supplier<T> {
     }
   }
 
+  /**
+   * Checks the files of the current value, as {@link #reloadIfChanged} checks those of a new one.
+   *
+   * @throws BadTrustFileException if the check fails, or has seen other files
+   */
+  public void verify(Consumer<Path> check) {
+    paths.forEach(check);
+    if (!read().equals(texts)) {
+      throw new BadTrustFileException(names() + " changed during the start; start the node again");
+    }
+  }
+
   private List<String> read() {
     List<String> all = new ArrayList<>();
     for (Path path : paths) {

@@ -41,6 +41,7 @@ class WatchedFileTest {
                 path -> assertThat(genuine.toFile().renameTo(path.toFile())).isTrue()))
         .as("a file that was swapped before the check")
         .isFalse();
+    assertThatThrownBy(() -> number.verify(_ -> {})).hasMessageContaining("changed during");
     assertThat(number.get()).isOne();
   }
 

@@ -63,7 +63,7 @@ public final class ConnectionLimit {
   }
 
   /**
-   * Closes connections to free memory, in the order in which new connections would evict them.
+   * Closes connections of clients to free memory, those of the tenant that has the most first.
    *
    * @param kept the number of connections that stay open, beside those of nodes; at least 0
    * @return the number of closed connections
@@ -109,9 +109,9 @@ public final class ConnectionLimit {
     // A relay at a stopped node's address can keep the far half of each connection that it passes
     // on.
     if (tenants.size() - ofClients() > limit / 2) {
-      Channel silent = Objects.requireNonNull(connections.get(new Tenant.Nodes())).getFirst();
-      remove(silent);
-      return silent;
+      Channel unused = Objects.requireNonNull(connections.get(new Tenant.Nodes())).getFirst();
+      remove(unused);
+      return unused;
     }
     return evict();
   }

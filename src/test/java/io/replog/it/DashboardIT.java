@@ -30,7 +30,7 @@ class DashboardIT {
   private static final Path PICTURE = Path.of("docs", "images", "dashboard.png");
   private static final int SLOW_MS = 4000;
   private static final Pattern NODE_DOWN =
-      Pattern.compile(".*(502|ERR_CONNECTION|ERR_INCOMPLETE).*");
+      Pattern.compile(".*(502|ERR_CONNECTION|ERR_SOCKET_NOT_CONNECTED|ERR_INCOMPLETE).*");
 
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
 
@@ -392,7 +392,9 @@ class DashboardIT {
     assertThat(lecture.locator("[data-node=" + old.id() + "]")).containsText("role unknown");
     lecture.context().close();
     // the new master does not have every entry that the page requests
-    ignoreErrors(".*(status of (404|409|502|503|507)|ERR_CONNECTION|ERR_INCOMPLETE).*");
+    ignoreErrors(
+        ".*(status of"
+            + " (404|409|502|503|507)|ERR_CONNECTION|ERR_SOCKET_NOT_CONNECTED|ERR_INCOMPLETE).*");
   }
 
   /** Checks that the timeline is on the screen while several nodes have faults. */

@@ -157,8 +157,8 @@ tokens. The Service and the open NetworkPolicy select this label, so that they n
 {{- end -}}
 
 {{/*
-Rejects an upgrade that returns from the user's Secret to the chart's by omission. The chart's Secret of an earlier
-revision may still exist, with secrets that the user has replaced because they leaked.
+Rejects an upgrade that returns from the user's Secret, or from certificates, to the chart's Secret by omission. This
+Secret may still exist, with secrets that the user has replaced because they leaked.
 */}}
 {{- define "replog.checkSecret" -}}
 {{- if include "replog.ownSecret" .root -}}
@@ -166,6 +166,9 @@ revision may still exist, with secrets that the user has replaced because they l
 {{- range dig "spec" "template" "spec" "volumes" list .live -}}
 {{- if and (eq .name "auth") (ne (dig "secret" "secretName" $own .) $own) (lookup "v1" "Secret" $.root.Release.Namespace $own) -}}
 {{- fail (printf "auth.existingSecret: this release uses the Secret %s, and the upgrade would switch to %s, which has earlier secrets. Use --reuse-values, or repeat the value. To switch, first delete the Secret %s; the chart then makes new secrets" .secret.secretName $own $own) -}}
+{{- end -}}
+{{- if and (eq .name "tls") (not (include "replog.tlsSecret" $.root)) (lookup "v1" "Secret" $.root.Release.Namespace $own) -}}
+{{- fail (printf "tls: the nodes of this release have certificates, and the upgrade would switch to the cluster secret in %s, which may be an earlier one. Use --reuse-values, or repeat tls.certManager or tls.existingSecret. To switch, first delete the Secret %s; the chart then makes new secrets" $own $own) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -47,6 +47,16 @@ class ChartUpgradeTest {
   }
 
   @Test
+  void anUpgradeDoesNotDropCertificatesByOmission() throws IOException {
+    Map<String, ?> installed = Map.of("tls.existingSecret", "mine");
+    try (ClusterStub cluster = new ClusterStub(installed)) {
+      cluster.addSecret("replog-security");
+      assertThatThrownBy(() -> cluster.upgrade(Map.of())).hasMessageContaining("have certificates");
+      assertThatCode(() -> cluster.upgrade(installed)).doesNotThrowAnyException();
+    }
+  }
+
+  @Test
   void turningTokensOnDoesNotExposeTheOldMasters() {
     var before = Chart.parsed(Chart.text(Map.of()));
     var after =

@@ -43,7 +43,7 @@ public final class Settings {
   /** Excludes the variables that Kubernetes sets for a Service such as {@code replog-tls}. */
   private static final Pattern SECURITY_SETTING =
       Pattern.compile(
-          "(?i)^replog.(auth|tls|ssl|tokens|secur|(cluster.)?secret|.*(tokens?|secret).file)(?!.*_(SERVICE_|PORT))");
+          "(?i)^replog.(auth|tls|ssl|tokens|(cluster.)?sec(ur|ret)|.*(tokens?|secret).file)(?!.*_(SERVICE_|PORT))");
 
   private static final int MAX_QUOTED_LENGTH = 80;
 

@@ -345,6 +345,8 @@ class SettingsTest {
 
   @Test
   void aMisspelledSecuritySettingStopsTheStart() {
+    assertThatThrownBy(() -> master(Map.of("REPLOG_CLUSTER_SECURE", "true")))
+        .hasMessageStartingWith("unknown security setting REPLOG_CLUSTER_SECURE");
     assertThatThrownBy(() -> master(Map.of("REPLOG_AUTH_TOKEN_FILE", "tokens")))
         .hasMessageStartingWith("unknown security setting REPLOG_AUTH_TOKEN_FILE");
     assertThatThrownBy(() -> master(Map.of("replog.auth.tokens-file", "tokens")))

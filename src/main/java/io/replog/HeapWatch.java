@@ -20,7 +20,7 @@ final class HeapWatch {
   private static final Logger LOG = LoggerFactory.getLogger(HeapWatch.class);
   private static final long INTERVAL_MILLIS = 200;
 
-  /** So few connections are not the reason for a full heap, so the watch does nothing. */
+  /** The watch keeps this many connections open, because so few cannot fill the heap. */
   static final int KEPT_CONNECTIONS = 256;
 
   /** After a collection the watch rests this many times as long, so that the node can work. */

@@ -286,7 +286,8 @@ final class NodeTrust {
   }
 
   /**
-   * Also after each change: in a directory like {@code /tmp}, anybody can create a deleted file.
+   * Rejects a file that another user can replace. The node calls this at each reload too, because
+   * in a directory like {@code /tmp} any user can create a file that its owner has deleted.
    */
   private void requirePrivate(Path file) {
     try {

@@ -65,7 +65,10 @@ public final class Deduplicator {
   private final ArrayDeque<Remembered> order = new ArrayDeque<>();
   private final ArrayDeque<Displaced> displaced = new ArrayDeque<>();
 
-  /** For each block that {@link #written} has dropped: its first identity, its last displacer. */
+  /**
+   * Summarizes each block that {@link #written} has dropped: the block's oldest identity, and the
+   * sequence that displaced the block's newest identity.
+   */
   private final ArrayDeque<Displaced> displacedBlocks = new ArrayDeque<>();
 
   private long committed;

@@ -26,7 +26,7 @@ import java.util.function.Function;
  */
 @Singleton
 final class ReadBarrier {
-  /** Each such read can keep a closed connection of about 15 KB. */
+  /** Most reads that wait for a quorum. Each read can keep a closed connection in memory. */
   private static final int MAX_UNCONFIRMED = 2000;
 
   private final Quota unconfirmed = new Quota(MAX_UNCONFIRMED);

@@ -399,7 +399,8 @@ final class NodeServer {
     return new AllowedHosts(
         !settings.hosts().isEmpty() || (bound != null && bound.isLoopbackAddress()),
         settings.hosts(),
-        List.of(settings.host(), settings.advertise().getHost()));
+        settings.host(),
+        settings.advertise());
   }
 
   private Optional<SelfRegistration.Target> registration() {

@@ -7,7 +7,9 @@ import io.replog.http.settings.AllowedHosts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -274,17 +276,17 @@ class CrossSiteTest {
   })
   void configuredNamesAndTheLocalAddressAreAllowed(String host, boolean allowed)
       throws IOException {
-    AllowedHosts named = new AllowedHosts(true, List.of("Replog.example"), List.of("my-laptop"));
+    AllowedHosts named = hosts(true, List.of("Replog.example"), "my-laptop");
     InetAddress local = InetAddress.getByAddress(new byte[] {10, 1, 2, 3});
 
     assertThat(named.allows(host, local)).isEqualTo(allowed);
-    assertThat(new AllowedHosts(false, List.of(), List.of()).allows(host, local)).isTrue();
+    assertThat(hosts(false, List.of(), "localhost").allows(host, local)).isTrue();
   }
 
   /** For example a web page that reaches a pod through kubectl port-forward. */
   @Test
   void aNodeOnAllAddressesChecksTheHostOfConnectionsOverLoopback() throws IOException {
-    AllowedHosts everywhere = new AllowedHosts(false, List.of(), List.of("replog-master"));
+    AllowedHosts everywhere = hosts(false, List.of(), "replog-master");
     for (String local : List.of("127.0.0.1", "127.0.1.1", "::1")) {
       InetAddress address = InetAddress.ofLiteral(local);
       assertThat(everywhere.allows("evil.example:8080", address)).isFalse();
@@ -295,7 +297,7 @@ class CrossSiteTest {
 
   @Test
   void frameworkAcceptsTheOriginOfAConfiguredHost() {
-    AllowedHosts named = new AllowedHosts(true, List.of("replog.example"), List.of());
+    AllowedHosts named = hosts(true, List.of("replog.example"), "localhost");
     try (Api behindProxy = Api.named(named)) {
       assertThat(behindProxy.post("/messages", APPEND, "Origin", "https://replog.example").status())
           .isEqualTo(201);
@@ -305,14 +307,14 @@ class CrossSiteTest {
   /** A reverse proxy may send another Host than the browser. */
   @Test
   void pagesOfAConfiguredHostMaySendAnyRequest() {
-    AllowedHosts named = new AllowedHosts(true, List.of("replog.example"), List.of("my-laptop"));
+    AllowedHosts named = hosts(true, List.of("replog.example"), "my-laptop");
 
     assertThat(named.allowsOrigin("https://replog.example", "10.0.0.1:8080")).isTrue();
     assertThat(named.allowsOrigin("http://my-laptop:3000", "my-laptop:8080")).isFalse();
     assertThat(named.allowsOrigin("http://my-laptop:8080", "my-laptop:8080")).isTrue();
     assertThat(named.allowsOrigin("http://replog.example:80@evil.example", "x")).isFalse();
     assertThat(named.allowsOrigin("null", null)).isFalse();
-    AllowedHosts published = new AllowedHosts(true, List.of("localhost"), List.of());
+    AllowedHosts published = hosts(true, List.of("localhost"), "localhost");
     assertThat(published.allowsOrigin("http://localhost:3000", "localhost:8080")).isFalse();
     assertThat(published.allowsOrigin("http://localhost:8080", "localhost:8080")).isTrue();
   }
@@ -355,5 +357,36 @@ class CrossSiteTest {
                 "Sec-Fetch-Site: same-site",
                 "Sec-Fetch-Dest: image"))
         .startsWith("HTTP/1.1 403 ");
+  }
+
+  private static AllowedHosts hosts(boolean enforced, List<String> configured, String advertised) {
+    return new AllowedHosts(
+        enforced, configured, "0.0.0.0", URI.create("http://" + advertised + ":9001"));
+  }
+
+  /** The node listens on port 8080, behind a translation of addresses. */
+  @ParameterizedTest
+  @CsvSource({
+    "Node-1:9001, 10.1.2.3, true",
+    "10.1.2.3:8080, 10.1.2.3, true",
+    "[fd00::1]:8080, fd00::1, true",
+    "localhost:8080, 127.0.0.1, true",
+    "node-1:8080, 10.1.2.3, false",
+    "node-1, 10.1.2.3, false",
+    "node-2:9001, 10.1.2.3, false",
+    "shared.example:8080, 10.1.2.3, false",
+    "10.1.2.4:8080, 10.1.2.3, false",
+    "localhost:8081, 127.0.0.1, false",
+    "localhost:8080, 10.1.2.3, false",
+    "localhost:8080, 127.0.0.2, false",
+    "127.0.0.2:8080, 127.0.0.1, false",
+    "'', 10.1.2.3, false",
+  })
+  void onlyItsOwnHostAndPortIdentifyANode(String host, String local, boolean identifies) {
+    assertThat(
+            hosts(true, List.of("shared.example"), "node-1")
+                .identifiesThisNode(
+                    host, new InetSocketAddress(InetAddress.ofLiteral(local), 8080)))
+        .isEqualTo(identifies);
   }
 }

@@ -35,7 +35,9 @@ class TenantTest {
 
   private void sendWaitingAppend(Socket socket, String headers) throws IOException {
     api.node.answers = false;
-    String append = "POST /messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\n";
+    String append =
+        "POST /messages HTTP/1.1\r\nHost: localhost:%d\r\nContent-Type: text/plain\r\n"
+            .formatted(socket.getPort());
     socket
         .getOutputStream()
         .write((append + headers + "Content-Length: 1\r\n\r\na").getBytes(UTF_8));

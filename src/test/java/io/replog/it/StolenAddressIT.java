@@ -182,6 +182,37 @@ class StolenAddressIT {
         .contains("[\"payroll\",\"payroll again\",");
   }
 
+  /** Otherwise the listener could slow down the only link to the other secondary. */
+  @Test
+  void aNodeRejectsRequestsThatWereAddressedToAnotherNode() throws IOException {
+    TestNode stopped = cluster.secondary(1);
+    stopped.process().kill();
+    try (Listener _ = new Listener(stopped.port(), cluster.secondary(0).port())) {
+      HttpResponse<String> proxied =
+          send(cluster.master(), "GET", "/nodes/secondary-1/messages", "");
+      assertThat(proxied.statusCode()).isEqualTo(421);
+      assertThat(proxied.body()).contains("has reached the node at " + cluster.secondary(0).url());
+
+      assertThat(openStream(stopped.port())).isEqualTo(421);
+      assertThat(openStream(cluster.secondary(0).port())).isEqualTo(200);
+    }
+  }
+
+  /** Opens a replication stream as a node. Returns the status of the response. */
+  private static int openStream(int port) throws IOException {
+    try (Socket node =
+        TestIdentities.tls("old").context().getSocketFactory().createSocket("127.0.0.1", port)) {
+      node.setSoTimeout((int) SOON.toMillis());
+      String head =
+          "POST /replicate HTTP/1.1\r\nHost: 127.0.0.1:%d\r\nTransfer-Encoding: chunked\r\n"
+                  .formatted(port)
+              + "Content-Type: application/vnd.replog.stream;version=1\r\n\r\n";
+      node.getOutputStream().write(head.getBytes(ISO_8859_1));
+      return Integer.parseInt(
+          new String(node.getInputStream().readNBytes(12), ISO_8859_1).substring(9));
+    }
+  }
+
   @Test
   void theOpenConnectionOfANodeEndsWhenItsSecretIsRemoved() throws Exception {
     HttpClient node = new PeerHttp(TestIdentities.tls("old")).client(Duration.ofSeconds(5));

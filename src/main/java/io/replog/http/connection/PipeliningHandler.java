@@ -271,7 +271,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   }
 
   private Exchange exchange(ChannelHandlerContext context, HttpRequest request) {
-    Problem problem = check.crossSite(request, context.channel());
+    Problem problem = check.rejection(request, context.channel());
     if (problem != null) {
       return Exchange.rejected(problem);
     }

@@ -12,6 +12,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.AllowedHosts;
+import io.replog.http.tenant.Tenant;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the requests that {@link PipeliningHandler} rejects, whatever their route: malformed ones,
- * and those that a foreign web page sends through a user's browser.
+ * those that a foreign web page sends through a user's browser, and those that a node has addressed
+ * to another node.
  */
 final class RequestCheck {
   private static final AsciiString FETCH_SITE = AsciiString.cached("Sec-Fetch-Site");
@@ -95,12 +97,40 @@ final class RequestCheck {
         : null;
   }
 
+  /** Returns why a well-formed request is rejected, or null. */
+  @Nullable Problem rejection(HttpRequest request, Channel channel) {
+    Problem misdirected = misdirected(request, channel);
+    return misdirected == null ? crossSite(request, channel) : misdirected;
+  }
+
+  /**
+   * Rejects a replication stream, a forwarded request or a repair that a node has addressed to
+   * another node (RFC 9110, 7.4). A certificate names no address, so a listener at a stopped node's
+   * address can relay a connection to any node. TLS keeps the listener from changing {@code Host}.
+   */
+  private @Nullable Problem misdirected(HttpRequest request, Channel channel) {
+    String host = request.headers().get(HttpHeaderNames.HOST, "");
+    if ((Exchange.isReplicationStream(request)
+            || request.headers().contains(Tenant.HEADER)
+            || request.uri().startsWith("/frames?"))
+        && new ClientConnection(channel).isNode()
+        && channel.localAddress() instanceof InetSocketAddress local
+        && !hosts.identifiesThisNode(host, local)) {
+      return new Problem(
+          Kind.UNKNOWN_HOST,
+          ("a request for the node at '%s' has reached the node at %s; other nodes must use this"
+                  + " URL, which --advertise sets")
+              .formatted(host, hosts.advertised()));
+    }
+    return null;
+  }
+
   /**
    * Returns why a request may come from a foreign web page, or null. Such a page may send neither
    * requests to an unknown host (DNS rebinding) nor requests that change something (cross-site
    * request forgery). A proxy that presents a node's certificate would make every page a node.
    */
-  @Nullable Problem crossSite(HttpRequest request, Channel channel) {
+  private @Nullable Problem crossSite(HttpRequest request, Channel channel) {
     HttpHeaders headers = request.headers();
     for (String host : headers.getAll(HttpHeaderNames.HOST)) {
       if (!host.equals(allowedHost) && !hosts.allows(host, localAddress(channel))) {

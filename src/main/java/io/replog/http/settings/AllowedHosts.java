@@ -2,8 +2,11 @@ package io.replog.http.settings;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -15,9 +18,11 @@ import org.jspecify.annotations.Nullable;
  * @param enforced whether requests for other hosts are rejected
  * @param configured names from the setting {@code replog.http.hosts}; pages of these hosts may send
  *     any request
- * @param own the names that this node binds to and advertises
+ * @param bound the name or address that this node binds to
+ * @param advertised the URL that this node advertises
  */
-public record AllowedHosts(boolean enforced, List<String> configured, List<String> own) {
+public record AllowedHosts(
+    boolean enforced, List<String> configured, String bound, URI advertised) {
   /** The setting with additional host names. */
   public static final String SETTING = "replog.http.hosts";
 
@@ -29,12 +34,12 @@ public record AllowedHosts(boolean enforced, List<String> configured, List<Strin
 
   public AllowedHosts {
     configured = configured.stream().map(AllowedHosts::name).toList();
-    own = own.stream().map(AllowedHosts::name).toList();
+    bound = name(bound);
   }
 
   /** Returns the value for a node that binds to a loopback address and has no configured names. */
   public static AllowedHosts loopback() {
-    return new AllowedHosts(true, List.of(), List.of());
+    return new AllowedHosts(true, List.of(), "127.0.0.1", URI.create("http://127.0.0.1"));
   }
 
   /**
@@ -52,13 +57,43 @@ public record AllowedHosts(boolean enforced, List<String> configured, List<Strin
       return false;
     }
     String name = name(host);
-    if (name.startsWith(IPV4_MAPPED) && !own.contains(name)) {
+    boolean isOwn = name.equals(bound) || name.equals(name(advertised.getHost()));
+    if (name.startsWith(IPV4_MAPPED) && !isOwn) {
       return configured.contains(name); // browsers send no Sec-Fetch-Site to such an address
     }
     return isLoopback(name)
-        || own.contains(name)
+        || isOwn
         || configured.contains(name)
         || (local != null && local.equals(address(name)));
+  }
+
+  /**
+   * Returns whether the {@code Host} of another node's request names this node and no other one:
+   * the advertised host and port, or the address and port at which the connection has arrived. The
+   * configured names do not count, because several nodes may share them.
+   */
+  public boolean identifiesThisNode(String host, InetSocketAddress local) {
+    Matcher authority = AUTHORITY.matcher(host);
+    if (!authority.matches()) {
+      return false;
+    }
+    String name = name(host);
+    String port = authority.group(2);
+    InetAddress address = local.getAddress();
+    boolean isLocal =
+        name.equals(LOCALHOST)
+            ? address.equals(NetUtil.LOCALHOST4) || address.equals(NetUtil.LOCALHOST6)
+            : address.equals(address(name));
+    return (isLocal && isPort(port, local.getPort()))
+        || (name.equals(name(advertised.getHost())) && isPort(port, advertised.getPort()));
+  }
+
+  /**
+   * @param given the port of a {@code Host} with its colon; null for the scheme's default port
+   * @param port -1 for the scheme's default port
+   */
+  private static boolean isPort(@Nullable String given, int port) {
+    return given == null ? port == -1 || port == 80 || port == 443 : given.equals(":" + port);
   }
 
   private static boolean isLoopback(String name) {

@@ -15,6 +15,9 @@ final class InFlightWindow {
    */
   private static final int MAX_CATCH_UP_BYTES = 512 * 1024;
 
+  /** Keeps many small messages below the number at which a link ends. */
+  private static final int MAX_MESSAGES_IN_TRANSIT = 8192;
+
   private record Frames(long lastSequence, int bytes) {}
 
   /**
@@ -53,7 +56,9 @@ final class InFlightWindow {
    *     secondary is catching up
    */
   boolean hasRoom(int maxBytes, boolean readsFromLog) {
-    return notStored.bytes < maxBytes && !(readsFromLog && notReceived.bytes >= MAX_CATCH_UP_BYTES);
+    return notStored.bytes < maxBytes
+        && notReceived.sent.size() < MAX_MESSAGES_IN_TRANSIT
+        && !(readsFromLog && notReceived.bytes >= MAX_CATCH_UP_BYTES);
   }
 
   /** Bytes that were sent and are not acknowledged as stored. */

@@ -41,8 +41,6 @@ import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +72,7 @@ public final class SecondaryRole {
   private final Attestor attestor;
   private final Readiness readiness;
 
-  private final Set<IncomingLink> peers = new LinkedHashSet<>();
+  private final MasterLinks peers = new MasterLinks();
   private @Nullable IncomingLink master;
   private ClusterView.@Nullable Active active;
   private long round;
@@ -124,7 +122,7 @@ public final class SecondaryRole {
       return;
     }
     withdrawn = true;
-    for (IncomingLink peer : Set.copyOf(peers)) {
+    for (IncomingLink peer : peers.all()) {
       peer.close();
       closed(peer);
     }
@@ -173,8 +171,7 @@ public final class SecondaryRole {
       return;
     }
     if (toSecondary instanceof StatusRequest request) {
-      peer.setNode(request.node());
-      peers.add(peer);
+      peers.add(peer, request.node());
     }
     if (faults.shouldDrop(peer.node())) {
       return;
@@ -235,7 +232,7 @@ public final class SecondaryRole {
     } else {
       send(peer, new StatusResponse(replicaStatus()));
       if (cluster != null && cluster.equals(request.clusterId())) {
-        peers.stream().filter(other -> other != peer).forEach(other -> send(other, request));
+        peers.except(peer).forEach(other -> send(other, request));
       }
     }
   }
@@ -243,11 +240,7 @@ public final class SecondaryRole {
   private void onStepDown(IncomingLink peer, StepDown stepDown) {
     if (acceptEpoch(peer, stepDown.mastership())) {
       voteGranter.onStepDown();
-      for (IncomingLink other : peers) {
-        if (other != peer) {
-          send(other, new StatusResponse(replicaStatus()));
-        }
-      }
+      peers.except(peer).forEach(other -> send(other, statusResponse()));
     }
   }
 
@@ -389,11 +382,11 @@ public final class SecondaryRole {
    * compare it with earlier ones.
    */
   private void attest(Signed<Attestation> signed) {
-    peers.forEach(peer -> send(peer, new Attest(signed)));
+    peers.all().forEach(peer -> send(peer, new Attest(signed)));
   }
 
   public void broadcast(GossipMessage message) {
-    peers.forEach(peer -> send(peer, message));
+    peers.all().forEach(peer -> send(peer, message));
   }
 
   /**
@@ -422,7 +415,7 @@ public final class SecondaryRole {
    */
   public void requestLeave() {
     if (gracefulLeave.shouldAskAgain(localLog.state().membership())) {
-      for (IncomingLink peer : peers) {
+      for (IncomingLink peer : peers.all()) {
         send(peer, new LeaveRequest(config.id(), localLog.state().store()));
       }
     }

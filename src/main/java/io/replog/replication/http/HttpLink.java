@@ -35,6 +35,9 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
   /** Media type of the stream without parameters. */
   static final String MEDIA_TYPE = "application/vnd.replog.stream";
 
+  /** A short message takes several times its encoded length on the heap while it is queued. */
+  static final int MAX_QUEUED_MESSAGES = 16_384;
+
   final EventLoop loop;
   final Outbox outbox = new Outbox();
 
@@ -129,10 +132,10 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
       return;
     }
     long queued = queuedBytes();
-    if (queued - outbox.longest() > queueLimitBytes) {
+    if (queued - outbox.longest() > queueLimitBytes || outbox.messages() > MAX_QUEUED_MESSAGES) {
       end(
-          "the peer does not read: %d bytes are queued, the limit is %d"
-              .formatted(queued, queueLimitBytes));
+          "the peer does not read: %d bytes are queued, the limit is %d bytes or %d messages"
+              .formatted(queued, queueLimitBytes, MAX_QUEUED_MESSAGES));
       return;
     }
     outbox.add(message);

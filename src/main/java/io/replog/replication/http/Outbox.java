@@ -8,6 +8,7 @@ import io.replog.replication.PeerMessageCodec;
 import java.nio.ByteBuffer;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -18,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * messages into one buffer, so the sending threads do not spend time on encoding. Frames are copied
  * once, as the socket would do otherwise.
  *
- * <p>{@link #add} and {@link #bytes} may be called from any thread, all other methods only on the
- * event loop. {@link HttpLink} limits the size of the queue.
+ * <p>{@link #add}, {@link #messages} and {@link #bytes} may be called from any thread, all other
+ * methods only on the event loop. {@link HttpLink} limits the size of the queue.
  */
 final class Outbox {
   /**
@@ -37,6 +38,7 @@ final class Outbox {
   private int partialPosition;
 
   private volatile long longest;
+  private final AtomicInteger messageCount = new AtomicInteger();
 
   /**
    * Adds a message to the end of the queue.
@@ -48,6 +50,7 @@ final class Outbox {
     synchronized (this) {
       longest = bytes.get() == 0 ? size : Math.max(longest, size);
       bytes.addAndGet(size);
+      messageCount.incrementAndGet();
       messages.add(message);
     }
   }
@@ -55,6 +58,11 @@ final class Outbox {
   /** Size in bytes of the longest message since the queue was last empty. */
   long longest() {
     return longest;
+  }
+
+  /** Number of queued messages that are not encoded yet. */
+  int messages() {
+    return messageCount.get();
   }
 
   /** Number of queued bytes. */
@@ -98,6 +106,7 @@ final class Outbox {
         return;
       }
       messages.remove();
+      messageCount.decrementAndGet();
       PeerMessageCodec.encodeHead(message, head, out);
       ByteBuffer frames = PeerMessageCodec.frames(message);
       if (frames.hasRemaining()) {

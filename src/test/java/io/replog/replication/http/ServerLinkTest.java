@@ -6,11 +6,13 @@ import io.micronaut.buffer.netty.NettyReadBufferFactory;
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.replication.PeerHello;
+import io.replog.replication.PeerMessage;
 import io.replog.replication.RecordingHandler;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,19 +20,20 @@ import org.junit.jupiter.api.Test;
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
-/** Tests the timeout of the server end of a stream with a simulated clock. */
+/** Tests the limits of the server end of a stream with a simulated clock. */
 class ServerLinkTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
   private final EmbeddedChannel channel = new EmbeddedChannel();
   private final RecordingHandler handler = new RecordingHandler();
   private final List<ServerLink> ended = new ArrayList<>();
+  private ServerLink link;
   private Subscriber<? super ReadBuffer> request;
 
   @BeforeEach
   void open() {
     channel.freezeTime();
-    ServerLink link = new ServerLink(channel, LIMIT, 1 << 20, ended::add);
+    link = new ServerLink(channel, LIMIT, 1 << 20, ended::add);
     handler.opened(link);
     link.setHandler(handler);
     link.read(
@@ -83,6 +86,18 @@ class ServerLinkTest {
     advance(LIMIT.multipliedBy(2));
     assertThat(handler.closedBecause()).containsExactly("the peer ended the stream");
     assertThat(ended).hasSize(1);
+  }
+
+  @Test
+  void endsWhenManyShortMessagesAreQueued() {
+    for (int i = 0; i <= HttpLink.MAX_QUEUED_MESSAGES; i++) {
+      link.send(new PeerMessage.WrongCluster(new UUID(0, i)));
+    }
+    assertThat(link.queuedBytes()).isBetween(1L, 1L << 19);
+
+    link.send(new PeerMessage.WrongCluster(new UUID(0, 0)));
+    channel.runPendingTasks();
+    assertThat(handler.closedBecause()).singleElement().asString().contains("does not read");
   }
 
   private void assertNoHello() {

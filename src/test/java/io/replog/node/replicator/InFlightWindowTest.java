@@ -1,0 +1,22 @@
+package io.replog.node.replicator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class InFlightWindowTest {
+  private static final int MAX_BYTES = 16 << 20;
+
+  @Test
+  void smallMessagesFillTheWindowUntilTheSecondaryHasReceivedThem() {
+    InFlightWindow window = new InFlightWindow();
+    long sent = 0;
+    while (window.hasRoom(MAX_BYTES, false)) {
+      window.sent(++sent, 100);
+    }
+    assertThat(sent).isEqualTo(8192);
+
+    window.acknowledged(sent, 0); // an injected delay holds the entries
+    assertThat(window.hasRoom(MAX_BYTES, false)).isTrue();
+  }
+}

@@ -5,10 +5,12 @@ import io.replog.storage.log.RepairSource;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Reads frames from another node with {@code GET /frames}, to repair this node's log. For use by
@@ -30,26 +32,31 @@ final class PeerRepairSource implements RepairSource, AutoCloseable {
 
   @Override
   public ByteBuffer frames(long from, long upTo) throws IOException {
-    HttpRequest request =
-        peers
-            .request(url.resolve("/frames?from=" + from + "&upTo=" + upTo))
-            .timeout(RESPONSE_TIMEOUT)
-            .build();
+    URI target = url.resolve("/frames?from=" + from + "&upTo=" + upTo);
+    var sent =
+        client.sendAsync(peers.request(target).build(), HttpResponse.BodyHandlers.ofByteArray());
     try {
-      HttpResponse<byte[]> response = client.send(request, HttpResponse.BodyHandlers.ofByteArray());
+      // the timeout of the JDK's request would cover only the head of the response
+      HttpResponse<byte[]> response = sent.get(RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
       return switch (response.statusCode()) {
         case 200 -> ByteBuffer.wrap(response.body());
         case 404 -> ByteBuffer.allocate(0);
         default -> throw new IOException(url + " answered " + response.statusCode());
       };
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+    } catch (TimeoutException e) {
+      throw new IOException(url + " sent no complete response in time", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
+    } finally {
+      sent.cancel(true);
     }
   }
 
   @Override
   public void close() {
-    client.close();
+    client.shutdownNow();
   }
 }

@@ -32,7 +32,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -226,11 +225,14 @@ final class Forwarder {
   private static void discard(
       java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received,
       Runnable releasePermit) {
+    var body =
+        Flux.from(FlowAdapters.toPublisher(received.body()))
+            .timeout(TIME_AFTER_DISCONNECT)
+            .onErrorComplete();
     if (received.headers().firstValue(HttpHeaders.CONTENT_LENGTH).isPresent()) {
-      received.body().subscribe(BodySubscribers.discarding());
-      releasePermit.run();
+      body.doOnTerminate(releasePermit).subscribe();
     } else {
-      Flux.from(FlowAdapters.toPublisher(received.body())).next().onErrorComplete().subscribe();
+      body.next().subscribe();
       later(releasePermit);
     }
   }

@@ -29,6 +29,7 @@ import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerMessage.Heads;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -193,6 +194,26 @@ class CertifiedAppendTest {
     withoutAttestations.clear();
     run(Duration.ofSeconds(2));
     assertThat(answers).hasSize(3).hasOnlyElementsOfType(ReceiptResult.Given.class);
+  }
+
+  @Test
+  void requestsForReceiptsThatTimeOutDoNotOutrunTheSecondaries() {
+    start();
+    withoutAttestations.addAll(Set.of("secondary-0", "secondary-1"));
+    var batch = Collections.nCopies(20, new byte[1]);
+    var request = new AppendRequest(batch, new WriteConcern.All(), true, null, null, null);
+    var _ = master().node().append(request, _ -> {});
+    run(Duration.ofSeconds(2));
+
+    for (int sequence = 1; sequence <= 20; sequence++) {
+      var _ = master().node().receipt(sequence, Duration.ofMillis(1), _ -> {});
+      run(Duration.ofMillis(3));
+    }
+    run(Duration.ofSeconds(2));
+
+    // a heartbeat in between may end the first round
+    assertThat(attested.stream().map(one -> one.attestation().statement().sequence()).distinct())
+        .hasSizeBetween(1, 2);
   }
 
   @Test

@@ -47,9 +47,6 @@ final class Certification {
    */
   static final int MAX_FOR_APPENDS = 8;
 
-  /** Maximum number of entries that are certified at the same time for receipts; others wait. */
-  static final int MAX_FOR_RECEIPTS = 1;
-
   /** Maximum number of certificates kept in memory. */
   private static final int MAX_CERTIFICATES = 1024;
 
@@ -112,6 +109,13 @@ final class Certification {
       };
   private int waitingRequests;
   private long number;
+
+  /**
+   * The sequence of the last round for a receipt. The next one waits for the end of this round,
+   * also if its request has timed out, so that requests cannot outrun the secondaries.
+   */
+  private long lastForReceipt;
+
   private long announcedSequence;
 
   /**
@@ -156,7 +160,10 @@ final class Certification {
         start(sequence);
       }
     }
-    List.copyOf(requests.keySet()).stream().limit(MAX_FOR_RECEIPTS).forEach(this::start);
+    if (!requests.isEmpty() && !rounds.containsKey(lastForReceipt)) {
+      lastForReceipt = requests.keySet().iterator().next();
+      start(lastForReceipt);
+    }
   }
 
   /** Satisfies a retry without queuing if the master already has the entry's certificate. */

@@ -1,6 +1,7 @@
 package io.replog.node;
 
 import io.replog.evidence.Equivocation;
+import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
 import io.replog.node.api.Node;
 import io.replog.node.evidence.EquivocationDetector;
@@ -20,11 +21,15 @@ import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +57,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
   private String lastFailure = "";
   private long lastHeartbeatNanos;
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
+  private final Queue<Consumer<ClusterView>> viewRequests = new ConcurrentLinkedQueue<>();
 
   /**
    * @param directory open and recovered; this node closes it
@@ -210,6 +216,23 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
   @Override
   public final Watermarks watermarks() {
     return localLog.watermarks();
+  }
+
+  /** Builds the current view of the cluster. On the node's thread only. */
+  abstract ClusterView buildView();
+
+  /** One view answers all waiting requests, so that many readers do not delay the appends. */
+  @Override
+  public final void cluster(Consumer<ClusterView> onResult) {
+    viewRequests.add(onResult);
+    loop.execute(
+        () -> {
+          var waiting = Stream.generate(viewRequests::poll).takeWhile(Objects::nonNull).toList();
+          if (!waiting.isEmpty()) {
+            ClusterView view = buildView();
+            waiting.forEach(request -> request.accept(view));
+          }
+        });
   }
 
   @Override

@@ -320,8 +320,8 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   @Override
-  public void cluster(Consumer<ClusterView> onResult) {
-    loop.execute(() -> onResult.accept(view(phases.phase())));
+  ClusterView buildView() {
+    return view(phases.phase());
   }
 
   @Override

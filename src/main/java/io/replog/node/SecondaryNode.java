@@ -182,8 +182,8 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
   }
 
   @Override
-  public void cluster(Consumer<ClusterView> onResult) {
-    loop.execute(() -> onResult.accept(role.view()));
+  ClusterView buildView() {
+    return role.view();
   }
 
   @Override

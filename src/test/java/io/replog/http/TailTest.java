@@ -54,6 +54,17 @@ class TailTest {
   }
 
   @Test
+  void aStreamBeyondTheLogBeginsWhenTheLogReachesIt() throws Exception {
+    try (BufferedReader tail = tail("/messages?from=3")) {
+      assertThat(tail.readLine()).isEqualTo(": ok");
+      node.append("a");
+      node.append("b");
+      node.append("c");
+      assertThat(nextId(tail)).isEqualTo("id: 3");
+    }
+  }
+
+  @Test
   void aStreamResumesAfterLastEventId() throws Exception {
     node.append("a", "b", "c");
 

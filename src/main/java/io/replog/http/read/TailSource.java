@@ -13,6 +13,8 @@ import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.Node.Watermarks;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,12 @@ import org.jspecify.annotations.Nullable;
 final class TailSource implements ChunkSource {
   private static final int CHUNK_BYTES = 64 << 10;
 
+  /**
+   * Pause between two lookups of a cursor beyond the log, each of which a growing log would start.
+   */
+  private static final Executor AFTER_PAUSE =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+
   private final Node node;
   private final CursorLocator cursors;
   private final LongSupplier visibleUpTo;
@@ -39,7 +47,10 @@ final class TailSource implements ChunkSource {
   private @Nullable Cursor lastRead;
 
   /** Result of looking up {@link #lastRead}. Only used while {@link #entries} is null. */
-  private CompletableFuture<Location> location;
+  private volatile CompletableFuture<Location> location;
+
+  /** No entry below this sequence wakes the stream; 0 once the log has reached the sequence. */
+  private volatile long firstWanted;
 
   /** The entries to send; null until the log contains the client's position. */
   private @Nullable EntryChunker entries;
@@ -69,6 +80,7 @@ final class TailSource implements ChunkSource {
     this.location = CompletableFuture.completedFuture(start);
     this.remaining = query.limit();
     if (start == null) {
+      firstWanted = query.from();
       entries = chunker(new EntryReader(node.log(), query.from(), EntryReader.BULK_READ_BYTES));
     }
   }
@@ -90,7 +102,13 @@ final class TailSource implements ChunkSource {
   @Override
   public void opened(ChunkPublisher publisher) {
     stream = publisher;
-    logListener = node.onAdvance(publisher::wake);
+    logListener =
+        node.onAdvance(
+            () -> { // on the node's thread, so idle streams must cost next to nothing
+              if (location.isDone() && visibleUpTo.getAsLong() >= firstWanted) {
+                publisher.wake();
+              }
+            });
   }
 
   @Override
@@ -103,6 +121,9 @@ final class TailSource implements ChunkSource {
       return resume();
     }
     long upTo = visibleUpTo.getAsLong();
+    if (upTo >= firstWanted) {
+      firstWanted = 0; // a truncation must wake the stream too
+    }
     Utf8JsonWriter out = chunker.beginChunk();
     try {
       while (remaining > 0 && chunker.hasRoom(out) && chunker.write(out, upTo)) {
@@ -172,11 +193,15 @@ final class TailSource implements ChunkSource {
       throw new IllegalStateException("the stream has no cursor to look up");
     }
     Watermarks before = node.watermarks();
-    location = cursors.locate(cursor, client);
+    location =
+        cursor.sequence() <= before.lastSequence()
+            ? cursors.locate(cursor, client)
+            : CompletableFuture.runAsync(() -> {}, AFTER_PAUSE)
+                .thenCompose(_ -> cursors.locate(cursor, client));
     var _ =
         location.whenComplete(
             (found, failure) -> {
-              // an entry committed during the lookup woke the stream before the result was there
+              // an entry committed during the lookup has not woken the stream
               if (!(found instanceof Location.Unknown) || !node.watermarks().equals(before)) {
                 publisher.wake();
               }

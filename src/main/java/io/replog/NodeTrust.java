@@ -159,8 +159,15 @@ final class NodeTrust {
 
   private void watchFiles(Runnable onChanged) {
     Instant nextWarning = Instant.MIN;
+    String logged = "";
     try {
       while (true) {
+        String fingerprint = identity == null ? "" : identity.get().fingerprint();
+        if (!fingerprint.equals(
+            logged)) { // users compare it before they accept a browser's warning
+          LOG.info("the certificate of this node has the SHA-256 fingerprint {}", fingerprint);
+          logged = fingerprint;
+        }
         Instant now = Instant.now();
         if (!now.isBefore(nextWarning) && warnBeforeExpiry(now)) {
           nextWarning = now.plus(WARNING_INTERVAL);

@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -66,6 +67,17 @@ public record NodeIdentity(
       throw new BadTrustFileException("the private key does not belong to the certificate");
     }
     return identity;
+  }
+
+  /**
+   * Returns the SHA-256 fingerprint of this node's certificate in hexadecimal, as browsers show it.
+   */
+  public String fingerprint() {
+    try {
+      return HexFormat.of().formatHex(Digests.sha256(chain.getFirst().getEncoded()));
+    } catch (CertificateException e) {
+      throw new IllegalStateException("cannot encode this node's certificate", e);
+    }
   }
 
   /**

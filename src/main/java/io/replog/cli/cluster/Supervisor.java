@@ -394,7 +394,7 @@ final class Supervisor {
    */
   private static String clientNeeds(SecurityFiles files, String master) {
     return """
-    The dashboard asks for the token in %2$s. The browser warns about the certificate, because the cluster has its own certificate authority.
+    The dashboard asks for the token in %2$s. The browser warns about the certificate, because the cluster has its own certificate authority: accept only the SHA-256 fingerprint in the node's log, DATA/NODE.log.
     To use other replog commands with this cluster:
       export REPLOG_URL=%1$s REPLOG_TOKEN_FILE=%2$s REPLOG_TLS_CA_FILE=%3$s
     """

@@ -148,7 +148,7 @@ ingress:
   annotations: {}
 
 httpRoute:
-  # -- Gateways for an HTTPRoute to the masters: `[{name: public, namespace: gateways}]`. Requires the Gateway API. Empty: no HTTPRoute
+  # -- Gateways for an HTTPRoute to the masters: `[{name: public, namespace: gateways, sectionName: https}]`. Requires the Gateway API. Empty: no HTTPRoute
   parentRefs: []
   # -- Host names. Empty: all hosts of the gateways
   hostnames: []

@@ -77,6 +77,11 @@ default
 {{- if and $exposed (not (include "replog.tokens" .)) (not .Values.security.allowAnonymous) -}}
 {{- fail "security.enabled: service.type, ingress or httpRoute would let everybody read, append and trim the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
 {{- end -}}
+{{- range (.Values.httpRoute).parentRefs -}}
+{{- if and (include "replog.tokens" $) (not .sectionName) (not .port) -}}
+{{- fail "httpRoute.parentRefs: name the gateway's HTTPS listener in sectionName or port. The route would otherwise also accept tokens in clear text, at an HTTP listener" -}}
+{{- end -}}
+{{- end -}}
 {{- if and .Values.rbac.create (not .Values.serviceAccount.create) (eq (.Values.serviceAccount.name | default "default") "default") -}}
 {{- fail "serviceAccount.name: name the masters' ServiceAccount, because serviceAccount.create is false. Its Role would otherwise apply to all pods of the namespace that name no account" -}}
 {{- end -}}
@@ -158,7 +163,8 @@ tokens. The Service and the open NetworkPolicy select this label, so that they n
 
 {{/*
 Rejects an upgrade that returns from the user's Secret, or from certificates, to the chart's Secret by omission. This
-Secret may still exist, with secrets that the user has replaced because they leaked.
+Secret may still exist, with secrets that the user has replaced because they leaked. A release without this
+Secret would drop its certificates for the user's cluster secret, or for no authentication at all.
 */}}
 {{- define "replog.checkSecret" -}}
 {{- if include "replog.ownSecret" .root -}}
@@ -169,6 +175,13 @@ Secret may still exist, with secrets that the user has replaced because they lea
 {{- end -}}
 {{- if and (eq .name "tls") (not (include "replog.tlsSecret" $.root)) (lookup "v1" "Secret" $.root.Release.Namespace $own) -}}
 {{- fail (printf "tls: the nodes of this release have certificates, and the upgrade would switch to the cluster secret in %s, which may be an earlier one. Use --reuse-values, or repeat tls.certManager or tls.existingSecret. To switch, first delete the Secret %s; the chart then makes new secrets" $own $own) -}}
+{{- end -}}
+{{- end -}}
+{{- else if not (include "replog.tlsSecret" .root) -}}
+{{- $extra := list }}{{ range .root.Values.extraVolumes }}{{ $extra = append $extra .name }}{{ end -}}
+{{- range dig "spec" "template" "spec" "volumes" list .live -}}
+{{- if and (eq .name "tls") .secret (not (has "tls" $extra)) (lookup "v1" "Secret" $.root.Release.Namespace (dig "secret" "secretName" "" .)) -}}
+{{- fail (printf "tls: the nodes of this release have certificates, and the upgrade would remove them. Use --reuse-values, or repeat tls.certManager or tls.existingSecret. To remove them, first delete the Secret %s, and before it cert-manager's Certificate" .secret.secretName) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -62,7 +62,7 @@ class ChartTrustTest {
 
   @Test
   void theNotesUseASchemeNameAndTokenThatTheNodesAccept() {
-    String token = "-H \"Authorization: Bearer $TOKEN\" ";
+    String token = "-H @<(echo \"Authorization: Bearer $TOKEN\") "; // not in the list of processes
     assertThat(Chart.notes(Map.of())).contains("  curl http://localhost:8080/messages\n");
     assertThat(Chart.notes(Map.of("security.enabled", "true")))
         .contains("  curl --cacert ca.pem " + token + "https://localhost:8080/messages\n");

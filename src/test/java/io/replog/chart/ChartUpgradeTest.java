@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,21 @@ class ChartUpgradeTest {
       cluster.addSecret("replog-security");
       assertThatThrownBy(() -> cluster.upgrade(Map.of())).hasMessageContaining("have certificates");
       assertThatCode(() -> cluster.upgrade(installed)).doesNotThrowAnyException();
+    }
+  }
+
+  @Test
+  void aReleaseWithoutTheChartsSecretDoesNotDropCertificatesByOmission() throws IOException {
+    for (Map<String, ?> kept :
+        List.of(Map.of("auth.existingSecret", "tokens"), Map.of("security.nodes", false))) {
+      Map<String, Object> installed = new HashMap<>(kept);
+      installed.put("tls.existingSecret", "mine");
+      try (ClusterStub cluster = new ClusterStub(installed)) {
+        assertThatCode(() -> cluster.upgrade(kept)).doesNotThrowAnyException();
+        cluster.addSecret("mine");
+        assertThatThrownBy(() -> cluster.upgrade(kept)).hasMessageContaining("would remove them");
+        assertThatCode(() -> cluster.upgrade(installed)).doesNotThrowAnyException();
+      }
     }
   }
 

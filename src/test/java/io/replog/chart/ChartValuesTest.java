@@ -49,6 +49,7 @@ class ChartValuesTest {
           service: {type: LoadBalancer}             | security.allowAnonymous
           ingress: {enabled: true}                  | security.allowAnonymous
           httpRoute: {parentRefs: [{name: a}]}      | security.allowAnonymous
+          {httpRoute: {parentRefs: [{name: a}]}, security: {enabled: true}} | sectionName
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas
           networkPolicy: {clients: [{pod: x}]}      | /networkPolicy/clients/0

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
@@ -105,7 +106,8 @@ public final class KeyFiles {
 
   private void refuseFilesOfOthers() throws IOException {
     for (Path each : List.of(directory, publicKeyDirectory())) {
-      if (FileAccess.belongsToOther(each)) {
+      if (FileAccess.belongsToOther(each)
+          || FileAccess.belongsToOther(each, LinkOption.NOFOLLOW_LINKS)) {
         throw new CommandFailedException(
             each
                 + " belongs to another user, who could replace the keys. Choose another directory");

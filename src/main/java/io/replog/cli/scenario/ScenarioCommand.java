@@ -76,8 +76,9 @@ public final class ScenarioCommand extends ReplogCommand {
       }
       String text = ScenarioFiles.text(name);
       if (show) {
-        out.print(text);
-        out.flush();
+        PrintWriter escaping = escapingOut();
+        escaping.print(text);
+        escaping.flush();
         return ExitCodes.DONE;
       }
       ScenarioRun run = options.run(out);

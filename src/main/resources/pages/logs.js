@@ -76,8 +76,11 @@ async function follow(id) {
       const was = log.failed;
       if (refused.status !== 0 || isSelf(id)) log.failed = refused.problem?.detail ?? 'no answer';
       if (was === null) draw();
+      const { status, last } = nodes().find((node) => node.id === id) ?? {};
+      // the relay of /nodes/... rejects responses above 4 MiB, so skip entries that it fails on again
+      if (was !== null && refused.status === 502 && status === 'HEALTHY' && last >= 0) at = `from=${last + 1}&`;
       // a node that the master cannot reach may still respond to this page: retry it less often
-      await pause(nodes().find((node) => node.id === id)?.status === 'HEALTHY' ? 500 : 2000);
+      await pause(status === 'HEALTHY' ? 500 : 2000);
     }
   }
   logs.delete(id);

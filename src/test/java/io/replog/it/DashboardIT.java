@@ -237,6 +237,17 @@ class DashboardIT {
     assertThat(page.locator("img, main script")).hasCount(0);
   }
 
+  /** In JSON, the message is longer than the relay of {@code /nodes/...} allows. */
+  @Test
+  void aLongMessageDoesNotStopTheTable() {
+    cluster.api().send("POST", "/messages", "text/plain", new byte[700_000]);
+    cluster.api().append("after the long one");
+    cluster.api().append("later");
+
+    assertThat(cells(last()).nth(1)).hasText("later");
+    ignoreErrors(".*502.*");
+  }
+
   /** The character U+202E reverses the text after it. */
   @Test
   void aMessageCannotShowTextBackwards() {

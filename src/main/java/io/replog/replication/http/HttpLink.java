@@ -36,7 +36,7 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
   static final String MEDIA_TYPE = "application/vnd.replog.stream";
 
   /** A short message takes several times its encoded length on the heap while it is queued. */
-  static final int MAX_QUEUED_MESSAGES = 16_384;
+  static final int MAX_QUEUED_MESSAGES = 32_768;
 
   final EventLoop loop;
   final Outbox outbox = new Outbox();

@@ -93,7 +93,7 @@ class ServerLinkTest {
     for (int i = 0; i <= HttpLink.MAX_QUEUED_MESSAGES; i++) {
       link.send(new PeerMessage.WrongCluster(new UUID(0, i)));
     }
-    assertThat(link.queuedBytes()).isBetween(1L, 1L << 19);
+    assertThat(link.queuedBytes()).isBetween(1L, 1L << 20);
 
     link.send(new PeerMessage.WrongCluster(new UUID(0, 0)));
     channel.runPendingTasks();

@@ -110,6 +110,12 @@ class BackupCommandsTest {
     Files.createFile(victim);
     assertThat(replog("export", "--file", victim.toString())).isEqualTo(1);
     assertThat(err.toString()).contains("another user could read or change the export");
+
+    Path home = Files.createDirectory(shared.resolve("home"));
+    Path planted = Files.createSymbolicLink(shared.resolve("backups"), home);
+    assertThat(replog("export", "--file", planted.resolve("log").toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("could redirect");
+    assertThat(home).isEmptyDirectory();
   }
 
   /** After a loss of the log, a scheduled export must not report that it has everything. */

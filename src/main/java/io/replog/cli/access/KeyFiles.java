@@ -19,6 +19,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -112,6 +114,25 @@ public final class KeyFiles {
             each
                 + " belongs to another user, who could replace the keys. Choose another directory");
       }
+    }
+  }
+
+  /**
+   * Checks that no other user can make a new file appear in another directory, with a link in its
+   * path. The file's own directory may be open to all, as the volumes of a pod are.
+   *
+   * @throws CommandFailedException if another user can
+   * @throws IOException if the file's directory does not exist
+   */
+  public static void refuseRedirection(Path file) throws IOException {
+    Path parent = Objects.requireNonNull(file.toAbsolutePath().getParent());
+    Optional<Path> replaceable = FileAccess.replaceableAt(parent);
+    if (replaceable.isPresent()
+        && (!replaceable.get().equals(parent)
+            || FileAccess.belongsToOther(parent, LinkOption.NOFOLLOW_LINKS))) {
+      throw new CommandFailedException(
+          "%s belongs to another user, or that user may write to it, and so could redirect or replace files in %s. Choose another directory"
+              .formatted(replaceable.get(), parent));
     }
   }
 

@@ -146,6 +146,7 @@ public final class ExportCommand extends ReplogCommand {
    */
   private FileChannel open(Path file) throws IOException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      KeyFiles.refuseRedirection(file);
       return FileChannel.open(file, Set.of(CREATE_NEW, READ, WRITE), KeyFiles.OWNER_ONLY);
     }
     Optional<Path> replaceable = FileAccess.replaceableAt(file);

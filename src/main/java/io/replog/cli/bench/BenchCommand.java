@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.replog.cli.access.ConnectionOptions;
+import io.replog.cli.access.KeyFiles;
 import io.replog.cli.client.AppendCommand;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
@@ -146,6 +147,7 @@ public final class BenchCommand extends ReplogCommand {
   private static void write(Path file, String text) {
     try {
       // another user may have planted a link
+      KeyFiles.refuseRedirection(file);
       Files.writeString(file, text, CREATE, TRUNCATE_EXISTING, WRITE, LinkOption.NOFOLLOW_LINKS);
     } catch (IOException e) {
       throw new CommandFailedException("cannot write " + file + ": " + e);

@@ -10,10 +10,10 @@ import io.micronaut.http.server.netty.configuration.NettyHttpServerConfiguration
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
@@ -25,14 +25,17 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslContext;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
+import io.replog.http.access.TokenRevocation;
 import io.replog.http.append.DirectAppends;
 import io.replog.http.connection.AcceptThrottle;
 import io.replog.http.connection.BodyCoalescer;
 import io.replog.http.connection.Exchange;
 import io.replog.http.connection.HeaderLimit;
 import io.replog.http.connection.InputCompactor;
+import io.replog.http.connection.LingeringClose;
 import io.replog.http.connection.OutputLimit;
 import io.replog.http.connection.PipeliningHandler;
+import io.replog.http.connection.SocketBuffers;
 import io.replog.http.connection.TlsDetector;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit;
@@ -47,7 +50,6 @@ import jakarta.inject.Singleton;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,12 +67,6 @@ public final class ServerPipeline
    */
   private static final int MAX_PENDING_FLUSHES = 64;
 
-  /** Linux doubles this size. Without a size, Linux lets each buffer grow to 4 MiB or more. */
-  private static final int SMALL_SOCKET_BUFFER_BYTES = 64 << 10;
-
-  /** The socket buffers of this many connections of clients may grow, for distant clients. */
-  private static final int MAX_LARGE_BUFFERS = 32;
-
   private static final long TENANT_CHECK_INTERVAL_NANOS = 1_000_000_000;
 
   private final HttpLimits limits;
@@ -79,18 +75,21 @@ public final class ServerPipeline
   private final AllowedHosts hosts;
   private final NettyHttpServerConfiguration server;
   private final BeanProvider<DirectAppends> directAppends;
+  private final BeanProvider<TokenRevocation> revocation;
   private final MemoryLimit heldRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
   private final MemoryLimit begunRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
   private final MemoryLimit output = new MemoryLimit(Runtime.getRuntime().maxMemory() / 3);
   private final Map<EventLoop, Map<Tenant, TimeSlice>> slices = new ConcurrentHashMap<>();
-  private final Semaphore largeBuffers = new Semaphore(MAX_LARGE_BUFFERS);
+  private final SocketBuffers socketBuffers = new SocketBuffers();
   private final ConnectionLimit connections;
 
   ServerPipeline(
       HttpSettings settings,
       NettyHttpServerConfiguration server,
       @Nullable AccessSettings access,
-      BeanProvider<DirectAppends> directAppends) {
+      BeanProvider<DirectAppends> directAppends,
+      BeanProvider<TokenRevocation> revocation) {
+    this.revocation = revocation;
     this.tls = access == null ? null : TlsDetector.context(access.tls());
     this.access = access;
     this.limits = settings.limits();
@@ -168,6 +167,9 @@ public final class ServerPipeline
               new BodyCoalescer(() -> queue.tenant() instanceof Tenant.Nodes))
           .addAfter(codec, "replog-tenant", new TenantClassifier(queue))
           .addAfter(codec, "replog-headers", headers);
+      if (channel instanceof SocketChannel socket) {
+        pipeline.addFirst(new LingeringClose(socket, limits.slowReaderTimeout()));
+      }
       connections.admit(channel);
     }
 
@@ -256,21 +258,13 @@ public final class ServerPipeline
       }
     }
 
-    /**
-     * The kernel's buffers count toward the memory of a container, but toward no limit of the node.
-     */
     private void chooseSocketBuffers(Channel channel) {
       Tenant charged = queue.tenant(); // a client, also if a node has forwarded its request
       if (charged instanceof Tenant.Nodes || !channel.isActive()) {
         return;
       }
       hasChosenBuffers = true;
-      if (charged instanceof Tenant.Client && largeBuffers.tryAcquire()) {
-        channel.closeFuture().addListener(_ -> largeBuffers.release());
-      } else {
-        channel.config().setOption(ChannelOption.SO_SNDBUF, SMALL_SOCKET_BUFFER_BYTES);
-        channel.config().setOption(ChannelOption.SO_RCVBUF, SMALL_SOCKET_BUFFER_BYTES);
-      }
+      socketBuffers.assign(channel, charged instanceof Tenant.Client);
     }
 
     private boolean hasOtherCredentials(HttpRequest request) {
@@ -284,8 +278,10 @@ public final class ServerPipeline
           access == null
               ? request.uri().equals("/replicate") && Exchange.isReplicationStream(request)
               : new ClientConnection(channel).isNode();
-      if (isNode) {
-        return new Tenant.Nodes();
+      if (isNode) { // tracked here, because a rejected request never reaches the authentication
+        return access == null || revocation.get().trackNode(channel)
+            ? new Tenant.Nodes()
+            : Tenant.Unauthenticated.ANONYMOUS;
       }
       if (access == null || access.tokens() == null) {
         return new Tenant.Client("");

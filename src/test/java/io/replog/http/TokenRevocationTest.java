@@ -193,4 +193,25 @@ class TokenRevocationTest {
           .doesNotContain("HTTP/1.1 200");
     }
   }
+
+  /** Otherwise the connection would keep the privileges of nodes, such as unlimited time. */
+  @Test
+  void aRemovedNodeLosesAlsoAConnectionWhoseRequestIsRejected() throws Exception {
+    var identity = new AtomicReference<>(TestIdentities.identity("old"));
+    var sockets = TestIdentities.tls("old").context().getSocketFactory();
+    try (Api node =
+            Api.guarded(
+                new AccessSettings(tokens::get, new MutualTls(identity::get), false, false));
+        var removed = (SSLSocket) sockets.createSocket(node.connect(), "localhost", 0, true)) {
+      removed.startHandshake();
+      identity.set(TestIdentities.identity("new"));
+
+      String head = "POST /messages HTTP/1.1\r\nHost: localhost\r\nOrigin: http://x\r\n";
+      removed
+          .getOutputStream()
+          .write((head + "Transfer-Encoding: chunked\r\n\r\n").getBytes(UTF_8));
+
+      assertThat(removed.getInputStream().read()).isEqualTo(-1);
+    }
+  }
 }

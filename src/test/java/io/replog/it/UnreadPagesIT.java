@@ -39,12 +39,7 @@ class UnreadPagesIT {
     long before = NodeMemory.of(node).buffers();
 
     for (int i = 0; i < CONNECTIONS; i++) {
-      Socket socket = new Socket();
-      held.add(socket);
-      socket.setReceiveBufferSize(4096);
-      socket.setSoTimeout(30_000);
-      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.port()));
-      Socket tls = anonymous.getSocketFactory().createSocket(socket, "localhost", 0, false);
+      Socket tls = anonymous.getSocketFactory().createSocket(connect(node), "localhost", 0, false);
       tls.getOutputStream().write(REQUEST.repeat(3).getBytes(US_ASCII));
       assertThat(tls.getInputStream().readNBytes(12)).asString(US_ASCII).isEqualTo("HTTP/1.1 200");
     }
@@ -55,6 +50,43 @@ class UnreadPagesIT {
         "unread pages: %d bytes a connection in the node, %d in the kernel%n", inNode, inKernel);
     assertThat(inNode).isPositive().isLessThan(256 << 10);
     assertThat(inKernel).isPositive().isLessThan(256 << 10);
+  }
+
+  /** The node closes these connections, because it allows 250 without a token. */
+  @Test
+  void aClosedConnectionLeavesNoOutputInTheKernel() throws Exception {
+    TestNode node = start();
+    for (int i = 0; i < 1000; i++) {
+      Socket socket = connect(node);
+      socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
+      assertThat(socket.getInputStream().read()).isEqualTo('H');
+    }
+
+    assertThat(unsentBytes(node.port())).isPositive().isLessThan(250 * (192 << 10));
+  }
+
+  @Test
+  void theBuffersOfOneTokensConnectionsAreLimited() throws Exception {
+    TestNode node = start();
+    String request =
+        REQUEST.replace("Host:", "Authorization: Bearer token-of-an-honest-client\r\nHost:");
+    for (int i = 0; i < 1200; i++) {
+      connect(node).getOutputStream().write(request.getBytes(US_ASCII));
+    }
+    for (Socket socket : held) {
+      assertThat(socket.getInputStream().read()).isEqualTo('H');
+    }
+
+    assertThat(unsentBytes(node.port())).isPositive().isLessThan(120 << 20);
+  }
+
+  private Socket connect(TestNode node) throws IOException {
+    Socket socket = new Socket();
+    held.add(socket);
+    socket.setReceiveBufferSize(4096);
+    socket.setSoTimeout(30_000);
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.port()));
+    return socket;
   }
 
   private TestNode start() throws IOException {

@@ -49,7 +49,7 @@ public final class RequestAuthenticator implements AuthenticationFetcher<HttpReq
 
   private @Nullable Authentication authenticate(HttpRequest<?> request) {
     if (ClientConnection.of(request).isNode()) {
-      if (!revocation.trackNode(request)) {
+      if (!revocation.trackNode(ClientConnection.of(request).channel())) {
         return reject(request, "the node's certificate is no longer valid");
       }
       String role = request.getHeaders().get(ON_BEHALF_OF);

@@ -9,6 +9,7 @@ import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.tenant.ConnectionLimit;
 import io.replog.trust.MutualTls;
 import io.replog.trust.Role;
 import io.replog.trust.Tokens;
@@ -59,8 +60,7 @@ public final class TokenRevocation {
    * Records the connection of a node. Closes the connection and returns false if the node's
    * certificate became invalid between the TLS handshake and the first request.
    */
-  boolean trackNode(HttpRequest<?> request) {
-    Channel channel = ClientConnection.of(request).channel();
+  public boolean trackNode(Channel channel) {
     SSLSession session = ClientConnection.session(channel);
     // The certificate is checked only on the connection's first request.
     if (!connections.add(channel) || (session != null && access.tls().stillTrusts(session))) {
@@ -88,7 +88,7 @@ public final class TokenRevocation {
         LOG.info(
             "closing the connection of a node whose certificate is no longer valid from={}",
             channel.remoteAddress());
-        var _ = channel.close();
+        ConnectionLimit.abort(channel);
       }
       return;
     }
@@ -101,7 +101,7 @@ public final class TokenRevocation {
       LOG.info(
           "closing the connection of a client whose token may no longer read from={}",
           channel.remoteAddress());
-      var _ = channel.close();
+      ConnectionLimit.abort(channel);
     }
   }
 

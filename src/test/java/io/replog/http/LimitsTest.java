@@ -285,6 +285,7 @@ class LimitsTest {
     "GET, /messages, 8200, 0, 431, headers-too-large, 8192",
     "GET, /messages, 3000, 3, 431, headers-too-large, 8192",
     "GET, /messages, 1, 100, 431, headers-too-large, 8192",
+    "GET, /health?a=|, 3000, 3, 431, headers-too-large, 8192", // the framework rejects this URI
     "POST, /messages?from=, 0, 0, 414, uri-too-long, 4096",
   })
   void tooLargeRequestHeadIsRejectedWithTheLimit(

@@ -72,8 +72,12 @@ final class RequestCheck {
   static @Nullable Problem malformed(Object message) {
     if (message instanceof HttpRequest request) {
       HttpHeaders headers = request.headers();
-      if (request.decoderResult().isSuccess() // else the framework reports the malformed head
-          && request.protocolVersion().equals(HttpVersion.HTTP_1_1)
+      if (request.decoderResult().isFailure()) {
+        // the codec ignores all later input, but the framework would not always close the
+        // connection
+        return HeaderLimit.problemOf(request.decoderResult().cause());
+      }
+      if (request.protocolVersion().equals(HttpVersion.HTTP_1_1)
           && headers.getAll(HttpHeaderNames.HOST).size() != 1) {
         return BAD_HOST;
       }

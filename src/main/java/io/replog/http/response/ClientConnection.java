@@ -42,11 +42,6 @@ public final class ClientConnection {
     return new ClientConnection(nettyRequest(request).getChannelHandlerContext().channel());
   }
 
-  /** Returns why Netty could not decode the request line or headers; null if it could. */
-  static @Nullable Throwable decoderFailure(HttpRequest<?> request) {
-    return nettyRequest(request).getNativeRequest().decoderResult().cause();
-  }
-
   private static NettyHttpRequest<?> nettyRequest(HttpRequest<?> request) {
     HttpRequest<?> inner = request;
     while (inner instanceof HttpRequestWrapper<?> wrapper) {

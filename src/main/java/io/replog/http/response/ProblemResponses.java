@@ -1,22 +1,17 @@
 package io.replog.http.response;
 
 import io.micronaut.core.convert.exceptions.ConversionErrorException;
-import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpMethod;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.server.exceptions.response.Error;
 import io.micronaut.http.server.exceptions.response.ErrorContext;
 import io.micronaut.http.server.exceptions.response.ErrorResponseProcessor;
-import io.netty.handler.codec.http.HttpObjectDecoder;
-import io.netty.handler.codec.http.TooLongHttpHeaderException;
-import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import jakarta.inject.Singleton;
 import java.util.Arrays;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Converts the errors that Micronaut detects itself, such as an unknown path, to problems. */
 @Singleton
@@ -24,25 +19,10 @@ public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
   private static final int FIRST_SERVER_ERROR = 500;
   private static final int MAX_SHOWN_PATH = 80;
 
-  /** Longest request line, in bytes: Netty's default, which this server does not change. */
-  private static final int MAX_LINE_BYTES = HttpObjectDecoder.DEFAULT_MAX_INITIAL_LINE_LENGTH;
-
-  /** Maximum number of request headers. Browsers and proxies send fewer than 40. */
-  public static final int MAX_HEADERS = 100;
-
-  /**
-   * Maximum length of all headers, in bytes: Netty's default, which this server does not change.
-   */
-  private static final int MAX_HEADER_BYTES = HttpObjectDecoder.DEFAULT_MAX_HEADER_SIZE;
-
   @Override
   @SuppressWarnings("unchecked")
   public MutableHttpResponse<byte[]> processResponse(
       ErrorContext context, MutableHttpResponse<?> response) {
-    Problem headTooLong = headTooLong(context);
-    if (headTooLong != null) {
-      return headTooLong.response().header(HttpHeaders.CONNECTION, "close");
-    }
     if (context.getRequest().getMethod() == HttpMethod.HEAD) {
       return (MutableHttpResponse<byte[]>) response;
     }
@@ -52,27 +32,6 @@ public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
     }
     HttpStatus status = HttpStatus.valueOf(response.code());
     return new Problem(kind(status), detail(context, status)).writeTo(response, status);
-  }
-
-  /**
-   * Returns the problem of a request line or headers that are too long, null for any other error.
-   * Micronaut reports both as 413, which clients would take for a body that is too large.
-   */
-  private static @Nullable Problem headTooLong(ErrorContext context) {
-    return switch (ClientConnection.decoderFailure(context.getRequest())) {
-      case TooLongHttpLineException _ ->
-          new Problem(
-                  Kind.URI_TOO_LONG,
-                  "the request line may have at most %d bytes".formatted(MAX_LINE_BYTES))
-              .with("allowed", MAX_LINE_BYTES);
-      case TooLongHttpHeaderException _ ->
-          new Problem(
-                  Kind.HEADERS_TOO_LARGE,
-                  "a request may have at most %d headers with %d bytes in total"
-                      .formatted(MAX_HEADERS, MAX_HEADER_BYTES))
-              .with("allowed", MAX_HEADER_BYTES);
-      case null, default -> null;
-    };
   }
 
   private static Kind kind(HttpStatus status) {

@@ -56,6 +56,16 @@ class ForwardTest {
     assertThat(master.node.appends.getFirst().key()).isEqualTo("k");
   }
 
+  /** With the standby's own headers, the master would reject it and close the connection. */
+  @Test
+  void standbyDoesNotForwardAnAppendWithALongHead() {
+    Answer answer =
+        standby.post("/messages", "{\"message\":\"a\"}", "traceparent", "0".repeat(3000));
+
+    assertThat(answer.problem()).isEqualTo("not-master");
+    assertThat(master.node.appends).isEmpty();
+  }
+
   @Test
   void forwardedAppendKeepsItsTypeAndQuery() {
     byte[] lines = "a\nb\n".getBytes(StandardCharsets.UTF_8);

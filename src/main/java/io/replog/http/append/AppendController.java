@@ -95,7 +95,7 @@ final class AppendController {
             bytes ->
                 new Received(
                     AppendBodyReader.read(bytes, format, options).request(defaults, key),
-                    mayForward(headers) ? bytes : null,
+                    mayForward(headers, query) ? bytes : null,
                     query))
         .thenCompose(received -> append(received, headers, role, connection))
         .thenApply(
@@ -115,8 +115,8 @@ final class AppendController {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Received(AppendRequest append, byte @Nullable [] bodyToForward, String query) {}
 
-  private boolean mayForward(HttpHeaders headers) {
-    return node.role() == NodeRole.STANDBY && Forwarder.canForward(headers);
+  private boolean mayForward(HttpHeaders headers, String query) {
+    return node.role() == NodeRole.STANDBY && Forwarder.canForward(headers, query);
   }
 
   private CompletableFuture<HttpResponse<?>> append(

@@ -69,6 +69,8 @@ final class Forwarder {
 
   private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
   private static final int MAX_APPENDS = 256;
+  private static final int MAX_HEADERS = 16;
+  private static final int MAX_HEAD_LENGTH = 2048;
   private static final int PART_BYTES = 16 << 10;
   private static final Duration TIME_AFTER_DISCONNECT = Duration.ofSeconds(3);
   private static final List<String> REQUEST_HEADERS =
@@ -103,14 +105,17 @@ final class Forwarder {
   }
 
   /**
-   * Returns whether a request may be forwarded: no other node has forwarded it, and its headers are
-   * ASCII, which is all that the JDK's HTTP client can send.
+   * Returns whether a request may be forwarded: no other node has forwarded it, its headers are
+   * ASCII, which is all that the JDK's HTTP client can send, and its head is far below the master's
+   * limits. The master would close the connection otherwise.
    */
-  static boolean canForward(HttpHeaders headers) {
+  static boolean canForward(HttpHeaders headers, String query) {
+    List<String> values =
+        REQUEST_HEADERS.stream().flatMap(name -> headers.getAll(name).stream()).toList();
     return !headers.contains(FORWARDED_BY)
-        && REQUEST_HEADERS.stream()
-            .flatMap(name -> headers.getAll(name).stream())
-            .allMatch(StandardCharsets.US_ASCII.newEncoder()::canEncode);
+        && values.size() <= MAX_HEADERS
+        && query.length() + values.stream().mapToInt(String::length).sum() <= MAX_HEAD_LENGTH
+        && values.stream().allMatch(StandardCharsets.US_ASCII.newEncoder()::canEncode);
   }
 
   /**

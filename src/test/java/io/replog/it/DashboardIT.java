@@ -240,11 +240,19 @@ class DashboardIT {
   /** In JSON, the message is longer than the relay of {@code /nodes/...} allows. */
   @Test
   void aLongMessageDoesNotStopTheTable() {
-    cluster.api().send("POST", "/messages", "text/plain", new byte[700_000]);
-    cluster.api().append("after the long one");
-    cluster.api().append("later");
+    TestCluster own = TestCluster.with(processes).secondaries(1).faults().make().start();
+    page.context().close();
+    page = chromium.open(own.master().url(), 1280, ColorScheme.LIGHT);
+    own.api().append("before");
+    assertThat(cells(1).nth(1)).hasText("before");
 
-    assertThat(cells(last()).nth(1)).hasText("later");
+    own.api().send("POST", "/messages", "text/plain", new byte[700_000]);
+    assertThat(cells(2).nth(1)).hasText("…");
+    own.api().append("after");
+
+    assertThat(cells(3).nth(1)).hasText("after");
+    page.context().close();
+    own.nodes().forEach(node -> node.process().kill());
     ignoreErrors(".*502.*");
   }
 

@@ -101,7 +101,7 @@ public final class TokenRevocation {
       LOG.info(
           "closing the connection of a client whose token may no longer read from={}",
           channel.remoteAddress());
-      ConnectionLimit.abort(channel);
+      var _ = channel.close();
     }
   }
 

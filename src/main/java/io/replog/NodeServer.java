@@ -216,7 +216,7 @@ final class NodeServer {
           context.findBean(TokenRevocation.class).ifPresent(TokenRevocation::closeRevoked);
           transport.closeRevoked();
         });
-    trust.warn(settings);
+    trust.onStarted(settings);
     LOG.info(
         "listening node={} role={} url={} data={} version={}",
         node.id(),

@@ -1,5 +1,8 @@
 package io.replog;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.replog.config.HostNames;
 import io.replog.config.NodeSettings;
 import io.replog.config.NodeSettings.Certificate;
@@ -9,6 +12,8 @@ import io.replog.evidence.NodeSigner;
 import io.replog.http.access.AccessSettings;
 import io.replog.node.evidence.EvidenceKeys;
 import io.replog.replication.http.PeerHttp;
+import io.replog.storage.disk.FileDisk;
+import io.replog.storage.disk.StorageException;
 import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
 import io.replog.trust.ClusterAuthority;
@@ -19,6 +24,7 @@ import io.replog.trust.Tokens;
 import io.replog.trust.WatchedFile;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +50,11 @@ final class NodeTrust {
   private static final Logger LOG = LoggerFactory.getLogger(NodeTrust.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
+
+  /** Empty files in the data directory that record which credentials the node has run with. */
+  private static final String NEEDS_CERTIFICATE = "needs-certificate";
+
+  private static final String NEEDS_TOKENS = "needs-tokens";
 
   private final NodeSettings.Trust settings;
 
@@ -197,10 +208,14 @@ final class NodeTrust {
     return expiry.isPresent();
   }
 
-  /** Logs warnings if the network or other users of this machine can reach the node's data. */
-  void warn(NodeSettings node) {
+  /**
+   * Records the kinds of credentials. Logs warnings if the network or other users of this machine
+   * can reach the node's data.
+   */
+  void onStarted(NodeSettings node) {
     String host = node.host();
     if (!isInPod) {
+      recordCredentials(node.data());
       warnAboutReadableFiles(node.data());
     }
     if (HostNames.isLoopback(host)) {
@@ -266,9 +281,11 @@ final class NodeTrust {
 
   /**
    * Creates a missing data directory, and checks that no other user of the machine can replace the
-   * directory or a file of credentials, as OpenSSH's {@code StrictModes} does.
+   * directory or a file of credentials, as OpenSSH's {@code StrictModes} does. Also checks that the
+   * node has the kinds of credentials with which it has run before. In a pod, the chart checks
+   * this.
    *
-   * @throws BadTrustFileException if another user can, or if the check fails
+   * @throws BadTrustFileException if a check fails
    */
   void requirePrivateFiles(NodeSettings node) {
     if (isInPod) {
@@ -278,6 +295,8 @@ final class NodeTrust {
       if (!settings.sharedFiles()) {
         reject(node.data(), FileAccess.createPrivate(node.data()));
       }
+      requireAsBefore(node.data().resolve(NEEDS_CERTIFICATE), tls, "a secret or a certificate");
+      requireAsBefore(node.data().resolve(NEEDS_TOKENS), tokens, "tokens");
       watched.forEach(file -> file.verify(this::requirePrivate));
       Optional.ofNullable(settings.evidenceKey()).ifPresent(this::requirePrivate);
       Path ring = settings.ring();
@@ -289,6 +308,30 @@ final class NodeTrust {
       }
     } catch (IOException e) {
       throw new BadTrustFileException("cannot use the data directory, a key or a secret: " + e, e);
+    }
+  }
+
+  private static void requireAsBefore(Path marker, @Nullable Object credentials, String what) {
+    if (credentials == null && Files.exists(marker, LinkOption.NOFOLLOW_LINKS)) {
+      throw new BadTrustFileException(
+          "this node has run with %s, and would now start without. Repeat its settings (docs/security.md). To turn this protection off, delete %s"
+              .formatted(what, marker));
+    }
+  }
+
+  /**
+   * Records the kinds of credentials in the open data directory, for {@link #requirePrivateFiles}.
+   */
+  private void recordCredentials(Path data) {
+    try {
+      if (tls != null) {
+        FileDisk.open(data.resolve(NEEDS_CERTIFICATE), WRITE, CREATE).close();
+      }
+      if (tokens != null) {
+        FileDisk.open(data.resolve(NEEDS_TOKENS), WRITE, CREATE).close();
+      }
+    } catch (IOException | StorageException e) { // a node with a full disk must still start
+      LOG.warn("cannot record that this node needs credentials: {}", e.getMessage());
     }
   }
 

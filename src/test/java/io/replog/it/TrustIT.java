@@ -128,6 +128,27 @@ class TrustIT {
   }
 
   @Test
+  void aNodeDoesNotStartWithoutTheCredentialsThatItHadBefore(@TempDir Path data) {
+    String[] arguments = {"secondary", "--port", "" + Ports.free(), "--data", "" + data};
+    Map<String, String> environment = new HashMap<>(environment(certificates));
+    ReplogProcess node =
+        processes.add("secondary-0", ReplogProcess.SMALL, List.of(arguments), environment);
+    node.start();
+    Wait.until(
+        "the node listens",
+        TestNode.TO_START,
+        node,
+        () -> node.output().contains("listening node="));
+    node.stop();
+
+    assertThat(processes.run(Map.of(), "", arguments).err())
+        .contains("has run with a secret or a certificate", "needs-certificate");
+    environment.remove("REPLOG_AUTH_TOKENS_FILE");
+    assertThat(processes.run(environment, "", arguments).err())
+        .contains("has run with tokens", "needs-tokens");
+  }
+
+  @Test
   void aNodeAcceptsAPrivateDirectoryBelowASharedOne(@TempDir Path directory) {
     List<String> arguments =
         List.of("master", "--port", "" + Ports.free(), "--data", "" + directory.resolve("a/b"));

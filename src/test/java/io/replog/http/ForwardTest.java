@@ -22,6 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 class ForwardTest {
   @AutoClose private final Api master = Api.start();
@@ -222,9 +223,31 @@ class ForwardTest {
     abandonAStreamedResponse(0);
   }
 
-  /** Otherwise a client could make the standby open new connections to the master without pause. */
   @Test
-  void anAbandonedStreamCountsTowardTheLimitForAWhile() throws IOException {
+  void anAbandonedStreamCountsTowardTheLimitForAWhile() throws Throwable {
+    assertLastPermitIsKeptAfter(() -> abandonAStreamedResponse(255));
+  }
+
+  @Test
+  void aConnectionThatTheMasterClosesCountsTowardTheLimitForAWhile() throws Throwable {
+    assertLastPermitIsKeptAfter(
+        () -> {
+          try (var listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            active("http://127.0.0.1:" + listening.getLocalPort());
+            listening.setSoTimeout(20_000);
+            var answer = standby.later(standby.append("{\"message\":\"a\"}"));
+            try (Socket forwarded = listening.accept()) {
+              String response =
+                  "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
+              forwarded.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
+              assertThat(answer.join().status()).isEqualTo(400);
+            }
+          }
+        });
+  }
+
+  /** Otherwise a client could make the standby open new connections to the master without pause. */
+  private void assertLastPermitIsKeptAfter(Executable lossOfAConnection) throws Throwable {
     master.node.answers = false;
     List<Socket> clients = new ArrayList<>();
     for (int i = 0; i < 255; i++) {
@@ -232,7 +255,7 @@ class ForwardTest {
     }
     await().until(() -> master.node.waiting() == 255);
     long began = System.nanoTime();
-    abandonAStreamedResponse(255);
+    lossOfAConnection.execute();
     master.node.answers = true;
     active("http://127.0.0.1:" + master.port());
 

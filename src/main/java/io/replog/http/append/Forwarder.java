@@ -60,8 +60,8 @@ import reactor.core.publisher.Flux;
  * <p>A client that disconnects costs little, but a new TLS connection to the master costs both
  * nodes some milliseconds. So the forwarder limits the appends that it forwards at the same time,
  * and gives an append of a client that has left some time to complete, which keeps the connection.
- * If the forwarder has to close the connection, the append counts toward the limit for the same
- * time, which bounds the rate of new connections.
+ * If the forwarder or the master closes the connection, the append counts toward the limit for the
+ * same time, which bounds the rate of new connections.
  */
 @Singleton
 final class Forwarder {
@@ -184,8 +184,13 @@ final class Forwarder {
             permits.release(tenant, 1);
             return failed(failure, active);
           }
+          Runnable releaseNow = () -> permits.release(tenant, 1);
+          Runnable release =
+              received.headers().allValues(HttpHeaders.CONNECTION).contains("close")
+                  ? () -> later(releaseNow)
+                  : releaseNow;
           if (!connection.channel().isActive()) {
-            discard(received, () -> permits.release(tenant, 1));
+            discard(received, release);
             return HttpResponse.status(HttpStatus.valueOf(received.statusCode()));
           }
           // a slow reader keeps the connection to the master until the body ends
@@ -195,7 +200,7 @@ final class Forwarder {
           var _ =
               ended.thenRun(
                   () -> {
-                    permits.release(tenant, 1);
+                    release.run();
                     readerCloseListener.close();
                   });
           return response(received, ended);

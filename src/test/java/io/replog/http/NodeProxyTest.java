@@ -18,6 +18,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AutoClose;
@@ -176,6 +177,29 @@ class NodeProxyTest {
     assertThat(here.get("/nodes/secondary-0/messages?limit=5").problem())
         .isEqualTo("node-unreachable");
     assertThat(here.get("/nodes/secondary-0/messages?limit=1").status()).isEqualTo(200);
+  }
+
+  @Test
+  void slowStreamsOfAnotherTokenLeaveMemoryForALongResponse() {
+    there.node.append("x".repeat(100_000));
+    var streams = here.bean(MemoryLimit.class).newShare(() -> new Tenant.Client("slow"));
+    streams.setUsed(Runtime.getRuntime().maxMemory());
+
+    assertThat(here.get("/nodes/secondary-0/messages").status()).isEqualTo(200);
+  }
+
+  /** Otherwise a client could make the proxy open new connections without pause. */
+  @Test
+  void aRejectedResponseCountsTowardTheLimitForAWhile() {
+    String large = "x".repeat(1 << 20);
+    there.node.append(large, large, large, large, large);
+    long began = System.nanoTime();
+
+    for (int rejected = 0; rejected <= 64; ) { // one more than the proxy sends at the same time
+      rejected += here.get("/nodes/secondary-0/messages").status() == 503 ? 0 : 1;
+    }
+
+    assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(3));
   }
 
   @Test

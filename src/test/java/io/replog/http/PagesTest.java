@@ -3,7 +3,7 @@ package io.replog.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.replog.http.response.MemoryLimit;
+import io.replog.http.response.BufferedResponses;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -85,7 +85,7 @@ class PagesTest {
           .getOutputStream()
           .write(("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n").getBytes(UTF_8));
       assertThat(client.getInputStream().readNBytes(1000)).hasSize(1000);
-      assertThat(api.bean(MemoryLimit.class).usedBytes()).isZero();
+      assertThat(api.bean(BufferedResponses.class).memory().usedBytes()).isZero();
     }
   }
 

@@ -11,6 +11,7 @@ import io.replog.http.read.EntryListFormat;
 import io.replog.http.read.EntryListSource;
 import io.replog.http.read.EntryReader;
 import io.replog.http.read.LogTruncatedException;
+import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
@@ -262,7 +263,7 @@ class SlowStreamsTest {
   @Test
   void framesForASlowClientCountUntilItDisconnects() throws Exception {
     try (Api api = Api.start()) {
-      MemoryLimit counted = api.bean(MemoryLimit.class);
+      MemoryLimit counted = api.bean(BufferedResponses.class).memory();
       api.node.append(Collections.nCopies(800, "m".repeat(10_000)).toArray(String[]::new));
       try (Socket socket = api.connect()) {
         socket.setReceiveBufferSize(4 << 10);

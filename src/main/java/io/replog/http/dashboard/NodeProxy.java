@@ -13,7 +13,6 @@ import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.OpenResponses;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
@@ -54,6 +53,13 @@ public final class NodeProxy {
   public static final String RELAYED_BY = "Replog-Relayed-By";
 
   private static final int MAX_REQUESTS = 64;
+
+  /**
+   * How much longer a request counts toward {@link #MAX_REQUESTS} if the proxy rejects its response
+   * and so closes the connection. Bounds the rate of TLS handshakes.
+   */
+  private static final int RECONNECT_COST_SECONDS = 3;
+
   private static final int MAX_RESPONSE_BYTES = 4 << 20;
   private static final Set<String> ALLOWED_TYPES =
       Set.of("application/json", "application/problem+json", "application/x-ndjson");
@@ -64,19 +70,16 @@ public final class NodeProxy {
   private final ProxyTimeouts timeouts;
   private final PeerHttp peers;
   private final Quota permits = new Quota(MAX_REQUESTS);
-  private final MemoryLimit memory;
   private final Supplier<HttpClient> client;
 
   NodeProxy(
       Node node,
       OpenResponses openResponses,
       BufferedResponses bufferedResponses,
-      MemoryLimit memory,
       HttpSettings settings,
       PeerHttp peers) {
     this.timeouts = settings.proxy();
     this.peers = peers;
-    this.memory = memory;
     this.client = peers.currentClient(timeouts.connect());
     this.bufferedResponses = bufferedResponses;
     this.node = node;
@@ -133,7 +136,8 @@ public final class NodeProxy {
       builder.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
     }
     BoundedBodySubscriber body =
-        new BoundedBodySubscriber(memory.newShare(() -> tenant), MAX_RESPONSE_BYTES);
+        new BoundedBodySubscriber(
+            bufferedResponses.memory().newShare(() -> tenant), MAX_RESPONSE_BYTES);
     var sent = client.get().sendAsync(builder.build(), head -> body);
 
     Cancellable stopping = openResponses.add(() -> sent.cancel(true));
@@ -143,7 +147,12 @@ public final class NodeProxy {
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .handle(
             (received, failure) -> {
-              permits.release(tenant, 1);
+              if (body.wasRejected()) {
+                CompletableFuture.delayedExecutor(RECONNECT_COST_SECONDS, TimeUnit.SECONDS)
+                    .execute(() -> permits.release(tenant, 1));
+              } else {
+                permits.release(tenant, 1);
+              }
               stopping.close();
               body.release();
               if (received == null) {

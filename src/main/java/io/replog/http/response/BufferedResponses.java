@@ -14,17 +14,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends response bodies that are completely in memory: responses of other nodes, frames of the log,
- * and files of the dashboard. A long body counts towards the {@link MemoryLimit} until the client
- * has received it, unless it stays in memory anyway.
+ * and files of the dashboard. A long body counts towards a {@link MemoryLimit} until the client has
+ * received it, unless it stays in memory anyway.
  */
 @Singleton
 public final class BufferedResponses {
-  private final MemoryLimit memory;
+  /** Apart from the limit of streams, which a single token can fill with their shortest chunks. */
+  private final MemoryLimit memory = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
+
   private final ExecutorService readers;
 
-  BufferedResponses(MemoryLimit memory, @Named(ReaderThreads.READERS) ExecutorService readers) {
-    this.memory = memory;
+  BufferedResponses(@Named(ReaderThreads.READERS) ExecutorService readers) {
     this.readers = readers;
+  }
+
+  /** Returns the limit that all long bodies share, also while they arrive from another node. */
+  public MemoryLimit memory() {
+    return memory;
   }
 
   /**

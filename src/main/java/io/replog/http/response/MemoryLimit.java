@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 /**
  * Limits the memory that several connections use together. The injected instance is for streamed
  * responses that wait for slow clients: their chunks get shorter as the limit fills up, so clients
- * that read are still served, and clients that do not read use little memory. Long request bodies
- * and pipelined requests have instances of their own.
+ * that read are still served, and clients that do not read use little memory. Long request bodies,
+ * buffered responses and pipelined requests have instances of their own.
  */
 @Singleton
 public final class MemoryLimit {

@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
@@ -37,6 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Tests that a client cannot keep a node busy with TLS records that carry no data. */
 @Timeout(60)
@@ -51,7 +56,8 @@ class TlsRecordsTest {
   void start() {
     api =
         Api.guarded(
-            new AccessSettings(() -> Tokens.parse("a read token-of-a-reader"), tls, false, false));
+            new AccessSettings(
+                () -> Tokens.parse("a append token-of-a-writer"), tls, false, false));
   }
 
   private SSLSocket connect(SSLContext context) throws IOException {
@@ -89,6 +95,39 @@ class TlsRecordsTest {
       client.startHandshake();
       assertThatExceptionOfType(IOException.class).isThrownBy(() -> firstLine(client));
     }
+  }
+
+  @Test
+  void anInvalidRecordInABodyLogsNoError() throws Exception {
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    root.addAppender(log);
+    try (Socket socket = api.connect();
+        Socket client =
+            trustingAll(MutualTls.VERSION)
+                .getSocketFactory()
+                .createSocket(socket, "localhost", 0, false)) {
+      String head =
+          """
+          POST /messages HTTP/1.1\r
+          Host: localhost\r
+          Content-Type: text/plain\r
+          Authorization: Bearer token-of-a-writer\r
+          Expect: 100-continue\r
+          Content-Length: 100\r
+          \r
+          """;
+      client.getOutputStream().write(head.getBytes(UTF_8));
+      assertThat(new String(client.getInputStream().readNBytes(12), UTF_8)).endsWith("100");
+
+      socket.getOutputStream().write(HexFormat.of().parseHex("1703030028" + "61".repeat(40)));
+      socket.getInputStream().readAllBytes();
+      assertThat(api.get("/health/liveness").status()).isEqualTo(200);
+    } finally {
+      root.detachAppender(log);
+    }
+    assertThat(log.list).noneMatch(event -> event.getLevel().isGreaterOrEqual(Level.WARN));
   }
 
   /** Returns the first message of a client. */

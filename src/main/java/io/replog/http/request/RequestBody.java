@@ -8,6 +8,7 @@ import io.micronaut.http.exceptions.BufferLengthExceededException;
 import io.micronaut.http.exceptions.ContentLengthExceededException;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.DecoderException;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -18,6 +19,7 @@ import io.replog.http.response.ReaderThreads;
 import io.replog.http.tenant.Quota;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -177,12 +179,17 @@ public final class RequestBody {
     }
   }
 
-  /** Replaces the framework's exceptions for a body that is too long. */
+  /**
+   * Replaces the framework's exceptions for a body that is too long or has an invalid TLS record.
+   * The framework would log a stack trace for each of them.
+   */
   private static Throwable toProblem(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
-    return cause instanceof BufferLengthExceededException
-            || cause instanceof ContentLengthExceededException
-        ? new ProblemException(BodyCollector.tooLarge())
-        : failure;
+    return switch (failure instanceof CompletionException e ? e.getCause() : failure) {
+      case BufferLengthExceededException _, ContentLengthExceededException _ ->
+          new ProblemException(BodyCollector.tooLarge());
+      case DecoderException _, IOException _ ->
+          ProblemException.invalid("the connection failed before the end of the body");
+      case null, default -> failure;
+    };
   }
 }

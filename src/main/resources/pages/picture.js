@@ -3,6 +3,7 @@ import { byId, calm, h, say, show } from './dom.js';
 import { cluster, nodes } from './cluster.js';
 import { activeFaults } from './faults.js';
 import { pageOf } from './nodes.js';
+import { authorization } from './token.js';
 
 const WORDS = {
   HEALTHY: ['●', 'healthy', 'ok'],
@@ -87,9 +88,11 @@ function card(node) {
   const role = node.role.toLowerCase();
   const faults = activeFaults(node.id);
   const isUnknown = node.role === 'STANDBY' && node.last === undefined; // it may have been the master
+  // an operator can register any URL, and the page there would ask for the token
+  const isTrusted = node.role !== 'SECONDARY' || node.status === 'HEALTHY' || !authorization().Authorization;
   return h('li', { class: `node ${role} ${tone}`, 'data-node': node.id },
     h('div', { class: 'node-head' },
-      node.url && !node.self
+      node.url && !node.self && isTrusted
         ? h('a', { class: 'node-name', href: pageOf(node), title: `The dashboard of ${node.id}` }, node.id)
         : h('span', { class: 'node-name' }, node.id),
       h('span', { class: 'role' }, node.voting === false ? 'learner' : isUnknown ? 'role unknown' : node.deposed ? 'old master' : role)),

@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import java.net.URI;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,16 @@ public record Credentials(@Nullable String token, @Nullable SSLContext tls) {
       throw new IllegalArgumentException(
           "a token must be 1 to 1024 letters, digits or characters of -._~+/=");
     }
+  }
+
+  /**
+   * Returns the credentials for a URL that the user has not named and that may lead to an impostor.
+   * They have the token only if the server must show a certificate of the user's own authority.
+   */
+  public Credentials forUnproven(URI url) {
+    return tls != null && "https".equalsIgnoreCase(url.getScheme())
+        ? this
+        : new Credentials(null, tls);
   }
 
   @Override

@@ -86,6 +86,14 @@ public final class ReplogClient implements AutoCloseable {
         other, limits, inPlainText ? new Credentials(null, credentials.tls()) : credentials);
   }
 
+  /**
+   * Like {@link #at}, for a URL at which the master reaches no node. An operator can register any
+   * URL, so the client has only {@linkplain Credentials#forUnproven these credentials}.
+   */
+  public ReplogClient atUnproven(URI other) {
+    return new ReplogClient(other, limits, credentials.forUnproven(other));
+  }
+
   private static boolean isHttps(URI url) {
     return "https".equalsIgnoreCase(url.getScheme());
   }

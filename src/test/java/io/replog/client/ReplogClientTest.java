@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -93,6 +94,23 @@ class ReplogClientTest {
     }
     assertThat(node.requests().get(0).header("Authorization")).isEmpty();
     assertThat(node.requests().get(1).header("Authorization")).isEqualTo("Bearer secret");
+  }
+
+  @Test
+  void anUnprovenUrlGetsNoTokenWithoutAnOwnAuthority() throws Exception {
+    node.answers(201, JSON, "{\"sequence\":4}");
+    Credentials token = new Credentials("secret", null);
+    try (ReplogClient plain = new ReplogClient(URI.create("http://localhost:1"), token);
+        ReplogClient other = plain.atUnproven(node.url())) {
+      other.append(Append.of("a"));
+    }
+    assertThat(node.requests().getFirst().header("Authorization")).isEmpty();
+
+    URI https = URI.create("https://localhost:1");
+    Credentials ownAuthority = new Credentials("secret", SSLContext.getDefault());
+    assertThat(token.forUnproven(https).token()).isNull();
+    assertThat(ownAuthority.forUnproven(node.url()).token()).isNull();
+    assertThat(ownAuthority.forUnproven(https).token()).isEqualTo("secret");
   }
 
   /** Any program may listen at the URL of a node. */

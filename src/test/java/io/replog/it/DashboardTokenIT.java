@@ -33,6 +33,7 @@ class DashboardTokenIT {
   private static Chromium chromium;
   private static Path tokens;
   private static TestNode master;
+  private static TestNode secondary;
 
   @BeforeAll
   static void start() throws IOException {
@@ -54,6 +55,7 @@ class DashboardTokenIT {
     cluster.nodes().forEach(TestNode::start);
     cluster.nodes().forEach(TestNode::awaitReady);
     master = cluster.master();
+    secondary = cluster.secondary(0);
   }
 
   @AfterAll
@@ -132,6 +134,25 @@ class DashboardTokenIT {
     assertThat(page.evaluate("sessionStorage.length")).isEqualTo(0);
     page.context().close();
     assertThat(chromium.newErrors()).allMatch(text -> REFUSALS.matcher(text).matches());
+  }
+
+  /** Another program may listen at the URL, and its page would ask for the token. */
+  @Test
+  void thePageLinksOnlyToSecondariesThatTheMasterReaches() {
+    Page page = open(1280);
+    show(page, READER);
+    Locator link = page.locator("[data-node=secondary-0] a");
+    assertThat(link).hasCount(1);
+
+    secondary.process().kill();
+    try {
+      assertThat(link).hasCount(0);
+    } finally {
+      page.context().close();
+      chromium.newErrors(); // of the page's requests for the stopped node
+      secondary.start();
+      secondary.awaitReady();
+    }
   }
 
   @Test

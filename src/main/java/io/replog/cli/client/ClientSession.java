@@ -250,7 +250,8 @@ final class ClientSession implements AutoCloseable {
                   + " %s'")
               .formatted(node, names(view), node));
     }
-    try (ReplogClient other = client.at(found.url())) {
+    try (ReplogClient other =
+        found.isProven() ? client.at(found.url()) : client.atUnproven(found.url())) {
       return list(other, found.name());
     }
   }
@@ -279,7 +280,10 @@ final class ClientSession implements AutoCloseable {
     return ExitCodes.DONE;
   }
 
-  private record Named(String name, URI url) {}
+  /**
+   * @param isProven false for a secondary that the master does not reach at this URL
+   */
+  private record Named(String name, URI url, boolean isProven) {}
 
   /**
    * Returns the cluster's status from the active master, because other nodes do not know all nodes.
@@ -301,10 +305,10 @@ final class ClientSession implements AutoCloseable {
     String master = active == null ? null : active.url();
     String masterName = active == null ? null : active.node();
     if (master != null && (node.equals("master") || node.equals(masterName))) {
-      return new Named(masterName == null ? "master" : masterName, URI.create(master));
+      return new Named(masterName == null ? "master" : masterName, URI.create(master), true);
     }
     if (node.equals(view.node())) {
-      return new Named(node, client.url());
+      return new Named(node, client.url(), true);
     }
     Long place = number(node);
     List<ClusterView.NodeView> nodes = view.nodes();
@@ -312,7 +316,7 @@ final class ClientSession implements AutoCloseable {
       ClusterView.NodeView one = nodes.get(i);
       String at = one.url();
       if (at != null && (place == null ? node.equals(one.node()) : place == i + 1)) {
-        return new Named(one.node(), URI.create(at));
+        return new Named(one.node(), URI.create(at), "HEALTHY".equals(one.status()));
       }
     }
     return null;

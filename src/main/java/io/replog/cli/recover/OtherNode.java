@@ -58,10 +58,8 @@ record OtherNode(
    */
   static OtherNode ask(URI url, boolean isNamed, OfflineLog chosen) {
     Credentials credentials = ConnectionOptions.credentialsFromEnvironment();
-    if (!isNamed && (credentials.tls() == null || !"https".equals(url.getScheme()))) {
-      credentials = new Credentials(null, credentials.tls());
-    }
-    try (ReplogClient client = new ReplogClient(url, credentials)) {
+    try (ReplogClient client =
+        new ReplogClient(url, isNamed ? credentials : credentials.forUnproven(url))) {
       ClusterView view = client.cluster();
       long last = Objects.requireNonNullElse(view.lastSequence(), 0L);
       long committed = Objects.requireNonNullElse(view.committedSequence(), 0L);

@@ -1,9 +1,12 @@
 package io.replog.cli.scenario;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
+import io.replog.client.Credentials;
 import io.replog.client.ReplogClient;
 import java.net.URI;
 import java.util.LinkedHashMap;
@@ -51,6 +54,7 @@ final class ExistingCluster implements ScenarioCluster {
         for (ClusterView.NodeView node : all.nodes()) {
           if (node.url() != null) {
             requireTls(url, URI.create(node.url()));
+            requireProof(node, ConnectionOptions.credentialsFromEnvironment());
             secondaries.put(node.node(), new Member(node.node(), URI.create(node.url()), false));
           }
         }
@@ -84,6 +88,16 @@ final class ExistingCluster implements ScenarioCluster {
       throw new CommandFailedException(
           "%s uses TLS, but the node at %s does not: a scenario would send the token in plain text"
               .formatted(given, other));
+    }
+  }
+
+  /** Rejects a secondary that may be an impostor, because an operator can register any URL. */
+  static void requireProof(ClusterView.NodeView node, Credentials credentials) {
+    if (!"HEALTHY".equals(node.status())
+        && !credentials.equals(credentials.forUnproven(URI.create(requireNonNull(node.url()))))) {
+      throw new CommandFailedException(
+          "the master reaches no node at %s: a scenario would send the token to an unproven address"
+              .formatted(node.url()));
     }
   }
 

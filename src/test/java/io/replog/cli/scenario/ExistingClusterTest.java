@@ -2,6 +2,8 @@ package io.replog.cli.scenario;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.client.ClusterView.NodeView;
+import io.replog.client.Credentials;
 import java.net.URI;
 import org.junit.jupiter.api.Test;
 
@@ -15,5 +17,18 @@ class ExistingClusterTest {
     ExistingCluster.requireTls(PLAIN, PLAIN);
     assertThatThrownBy(() -> ExistingCluster.requireTls(SECURE, PLAIN))
         .hasMessageContaining(PLAIN + " does not: a scenario would send the token in plain text");
+  }
+
+  @Test
+  void aTokenGoesOnlyToASecondaryThatTheMasterReaches() {
+    Credentials token = new Credentials("token", null);
+    ExistingCluster.requireProof(secondary("HEALTHY"), token);
+    ExistingCluster.requireProof(secondary("UNHEALTHY"), Credentials.NONE);
+    assertThatThrownBy(() -> ExistingCluster.requireProof(secondary("UNHEALTHY"), token))
+        .hasMessageContaining("unproven address");
+  }
+
+  private static NodeView secondary(String status) {
+    return new NodeView("s", null, SECURE.toString(), status, null, null, null, null, null);
   }
 }

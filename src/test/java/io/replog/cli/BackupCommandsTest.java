@@ -118,6 +118,18 @@ class BackupCommandsTest {
     assertThat(home).isEmptyDirectory();
   }
 
+  @Test
+  void anExportReportsAMalformedHashWithoutAStackTrace() {
+    exported("a", null);
+    allIsCommitted();
+    node.answers(200, JSON, "{\"hash\":\"no hash\"}");
+
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
+    assertThat(err.toString())
+        .contains("not 64 hexadecimal digits")
+        .doesNotContain("unexpected error");
+  }
+
   /** After a loss of the log, a scheduled export must not report that it has everything. */
   @Test
   void anExportFailsIfTheNodeHasFewerEntriesThanTheFile() throws IOException {

@@ -197,7 +197,7 @@ public final class ExportCommand extends ReplogCommand {
       }
       return first - 1;
     }
-    Hash before = Hash.parse(client.hashAt(first - 1));
+    Hash before = hashAt(client, first - 1);
     if (last != null && !before.equals(last.hash())) {
       throw differentLog(last);
     }
@@ -217,6 +217,15 @@ public final class ExportCommand extends ReplogCommand {
               .formatted(lines.next - 1, end));
     }
     return end;
+  }
+
+  private static Hash hashAt(ReplogClient client, long sequence) throws ClientException {
+    try {
+      return Hash.parse(client.hashAt(sequence));
+    } catch (IllegalArgumentException e) {
+      throw new CommandFailedException(
+          "the node's hash of entry %d is not 64 hexadecimal digits".formatted(sequence));
+    }
   }
 
   /** Checks that the node's log contains the last entry of the file. */

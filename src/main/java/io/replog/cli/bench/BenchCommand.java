@@ -13,6 +13,7 @@ import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ProgressBar;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.StandardStreams;
+import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.ReplogClient;
@@ -235,7 +236,9 @@ public final class BenchCommand extends ReplogCommand {
             "%s does not accept appends now%s%s"
                 .formatted(
                     load.url(),
-                    view.modeReason() == null ? "" : " (" + view.modeReason() + ")",
+                    view.modeReason() == null
+                        ? ""
+                        : " (" + TerminalWriter.escapeLineFeeds(view.modeReason()) + ")",
                     active == null || view.node().equals(active.node())
                         ? ""
                         : "; the active master is at --url " + active.url()));

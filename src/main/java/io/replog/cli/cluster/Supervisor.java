@@ -342,7 +342,7 @@ final class Supervisor {
                 master,
                 otherDashboards(alive, leader),
                 earlierEntries(view),
-                security == null ? "" : clientNeeds(security, master),
+                security == null ? "" : clientNeeds(security, leader.plan()),
                 curlOptions(),
                 master,
                 curlOptions(),
@@ -392,16 +392,17 @@ final class Supervisor {
    * Describes the token, certificate and environment variables that clients of a secure cluster
    * need.
    */
-  private static String clientNeeds(SecurityFiles files, String master) {
+  private static String clientNeeds(SecurityFiles files, NodePlan master) {
     return """
-    The dashboard asks for the token in %2$s. The browser warns about the certificate, because the cluster has its own certificate authority: accept only the SHA-256 fingerprint in the node's log, DATA/NODE.log.
+    The dashboard asks for the token in %2$s. The browser warns about the certificate, because the cluster has its own certificate authority: accept only the SHA-256 fingerprint in the node's log, %4$s.
     To use other replog commands with this cluster:
       export REPLOG_URL=%1$s REPLOG_TOKEN_FILE=%2$s REPLOG_TLS_CA_FILE=%3$s
     """
         .formatted(
-            master,
+            master.url(),
             LaunchCommand.shellQuote(List.of(files.tokenFile().toAbsolutePath().toString())),
-            LaunchCommand.shellQuote(List.of(files.authorityFile().toAbsolutePath().toString())));
+            LaunchCommand.shellQuote(List.of(files.authorityFile().toAbsolutePath().toString())),
+            master.log());
   }
 
   private String curlOptions() {

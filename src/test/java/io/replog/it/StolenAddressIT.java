@@ -193,6 +193,14 @@ class StolenAddressIT {
       assertThat(proxied.statusCode()).isEqualTo(421);
       assertThat(proxied.body()).contains("has reached the node at " + cluster.secondary(0).url());
 
+      HttpClient node = new PeerHttp(TestIdentities.tls("old")).client(SOON);
+      URI frames = URI.create("https://127.0.0.1:" + stopped.port() + "/frames?from=1");
+      assertThat(
+              node.sendAsync(HttpRequest.newBuilder(frames).build(), BodyHandlers.discarding())
+                  .join()
+                  .statusCode())
+          .isEqualTo(421);
+
       assertThat(openStream(stopped.port())).isEqualTo(421);
       assertThat(openStream(cluster.secondary(0).port())).isEqualTo(200);
     }

@@ -77,8 +77,15 @@ default
 {{- if and $exposed (not (include "replog.tokens" .)) (not .Values.security.allowAnonymous) -}}
 {{- fail "security.enabled: service.type, ingress or httpRoute would let everybody read, append and trim the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
 {{- end -}}
+{{- if not (or (include "replog.tokens" .) .Values.security.allowAnonymous) -}}
+{{- range concat (.Values.networkPolicy.clients | default list) (.Values.networkPolicy.readers | default list) -}}
+{{- if or (hasSuffix "/0" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not .namespaceSelector) (not .podSelector)) -}}
+{{- fail "networkPolicy: a peer that matches every address or namespace would let everybody use the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- range (.Values.httpRoute).parentRefs -}}
-{{- if and (include "replog.tokens" $) (not .sectionName) (not .port) -}}
+{{- if and (include "replog.tokens" $) (or (not (or .sectionName .port)) (eq (int .port) 80) (eq (.sectionName | default "") "http")) -}}
 {{- fail "httpRoute.parentRefs: name the gateway's HTTPS listener in sectionName or port. The route would otherwise also accept tokens in clear text, at an HTTP listener" -}}
 {{- end -}}
 {{- end -}}
@@ -368,6 +375,9 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
   value: /etc/replog/auth/tokens
 - name: REPLOG_AUTH_OPEN_METRICS
   value: {{ .Values.auth.openMetrics | quote }}
+{{- else if .Values.security.allowAnonymous }}
+- name: REPLOG_AUTH_ALLOW_ANONYMOUS
+  value: "true"
 {{- end }}
 {{- if include "replog.tlsSecret" . }}
 - name: REPLOG_TLS_CERTIFICATE_FILE

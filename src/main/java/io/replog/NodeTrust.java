@@ -214,8 +214,8 @@ final class NodeTrust {
    */
   void onStarted(NodeSettings node) {
     String host = node.host();
+    recordCredentials(node.data());
     if (!isInPod) {
-      recordCredentials(node.data());
       warnAboutReadableFiles(node.data());
     }
     if (HostNames.isLoopback(host)) {
@@ -282,12 +282,22 @@ final class NodeTrust {
   /**
    * Creates a missing data directory, and checks that no other user of the machine can replace the
    * directory or a file of credentials, as OpenSSH's {@code StrictModes} does. Also checks that the
-   * node has the kinds of credentials with which it has run before. In a pod, the chart checks
-   * this.
+   * node has the kinds of credentials with which it has run before. A pod needs only the check of
+   * the tokens: it has no other users, and no omission turns its certificate off.
    *
    * @throws BadTrustFileException if a check fails
    */
   void requirePrivateFiles(NodeSettings node) {
+    if (!isInPod) {
+      requireAsBefore(node.data().resolve(NEEDS_CERTIFICATE), tls, "a secret or a certificate", "");
+    }
+    if (!settings.allowAnonymous()) {
+      requireAsBefore(
+          node.data().resolve(NEEDS_TOKENS),
+          tokens,
+          "tokens",
+          ", or set replog.auth.allow-anonymous (in the chart: security.allowAnonymous)");
+    }
     if (isInPod) {
       return;
     }
@@ -295,8 +305,6 @@ final class NodeTrust {
       if (!settings.sharedFiles()) {
         reject(node.data(), FileAccess.createPrivate(node.data()));
       }
-      requireAsBefore(node.data().resolve(NEEDS_CERTIFICATE), tls, "a secret or a certificate");
-      requireAsBefore(node.data().resolve(NEEDS_TOKENS), tokens, "tokens");
       watched.forEach(file -> file.verify(this::requirePrivate));
       Optional.ofNullable(settings.evidenceKey()).ifPresent(this::requirePrivate);
       Path ring = settings.ring();
@@ -311,11 +319,12 @@ final class NodeTrust {
     }
   }
 
-  private static void requireAsBefore(Path marker, @Nullable Object credentials, String what) {
+  private static void requireAsBefore(
+      Path marker, @Nullable Object credentials, String what, String alternative) {
     if (credentials == null && Files.exists(marker, LinkOption.NOFOLLOW_LINKS)) {
       throw new BadTrustFileException(
-          "this node has run with %s, and would now start without. Repeat its settings (docs/security.md). To turn this protection off, delete %s"
-              .formatted(what, marker));
+          "this node has run with %s, and would now start without. Repeat its settings (docs/security.md). To turn this protection off, delete %s%s"
+              .formatted(what, marker, alternative));
     }
   }
 
@@ -329,6 +338,8 @@ final class NodeTrust {
       }
       if (tokens != null) {
         FileDisk.open(data.resolve(NEEDS_TOKENS), WRITE, CREATE).close();
+      } else {
+        Files.deleteIfExists(data.resolve(NEEDS_TOKENS));
       }
     } catch (IOException | StorageException e) { // a node with a full disk must still start
       LOG.warn("cannot record that this node needs credentials: {}", e.getMessage());

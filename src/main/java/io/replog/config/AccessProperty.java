@@ -30,6 +30,9 @@ public final class AccessProperty {
   public static final Property<Boolean> OPEN_METRICS =
       ALL.setting("auth.open-metrics", bool(), "false")
           .describedAs("Serve `/prometheus` without a token even if other requests need one.");
+  public static final Property<Boolean> ALLOW_ANONYMOUS =
+      ALL.setting("auth.allow-anonymous", bool(), "false")
+          .describedAs("Start without tokens even if the node has run with tokens before.");
   public static final Property<Path> SECRET_FILE =
       ALL.setting("cluster.secret-file", file())
           .describedAs(

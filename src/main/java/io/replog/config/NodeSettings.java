@@ -92,6 +92,7 @@ public record NodeSettings(
    *
    * @param tokens the file with the tokens of clients; null: clients need no token
    * @param openMetrics whether {@code /prometheus} answers without a token
+   * @param allowAnonymous whether a node that has run with tokens may start without them
    * @param certificate with which nodes authenticate each other; null: no encryption, and anybody
    *     can act as a node
    * @param tlsRequired whether clients must use TLS if {@code certificate} is set
@@ -103,6 +104,7 @@ public record NodeSettings(
   public record Trust(
       @Nullable Path tokens,
       boolean openMetrics,
+      boolean allowAnonymous,
       @Nullable Certificate certificate,
       boolean tlsRequired,
       @Nullable Path ring,

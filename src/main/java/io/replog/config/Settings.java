@@ -233,24 +233,20 @@ public final class Settings {
     }
     Path tokens = find(AccessProperty.TOKENS_FILE).orElse(null);
     NodeSettings.Certificate certificate = certificate();
+    String requires =
+        " requires %s or %s; without a certificate "
+            .formatted(AccessProperty.SECRET_FILE.name(), AccessProperty.CERTIFICATE_FILE.name());
     if (tokens != null && certificate == null) {
       throw new InvalidSettingException(
-          ("%s requires %s or %s; without a certificate anybody who can connect to"
-                  + " a node could act as a node, without a token")
-              .formatted(
-                  source(AccessProperty.TOKENS_FILE),
-                  AccessProperty.SECRET_FILE.name(),
-                  AccessProperty.CERTIFICATE_FILE.name()));
+          source(AccessProperty.TOKENS_FILE)
+              + requires
+              + "anybody who can connect to a node could act as a node, without a token");
     }
     if (certificate == null
         && isSet(AccessProperty.TLS_REQUIRED)
         && get(AccessProperty.TLS_REQUIRED)) {
       throw new InvalidSettingException(
-          "%s requires %s or %s; without a certificate the node serves plain HTTP"
-              .formatted(
-                  source(AccessProperty.TLS_REQUIRED),
-                  AccessProperty.SECRET_FILE.name(),
-                  AccessProperty.CERTIFICATE_FILE.name()));
+          source(AccessProperty.TLS_REQUIRED) + requires + "the node serves plain HTTP");
     }
     Path ring = find(AccessProperty.EVIDENCE_RING).orElse(null);
     Path key = find(AccessProperty.EVIDENCE_KEY).orElse(null);
@@ -262,6 +258,7 @@ public final class Settings {
     return new NodeSettings.Trust(
         tokens,
         get(AccessProperty.OPEN_METRICS),
+        get(AccessProperty.ALLOW_ANONYMOUS),
         certificate,
         get(AccessProperty.TLS_REQUIRED),
         ring,

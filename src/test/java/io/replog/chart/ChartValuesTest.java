@@ -50,6 +50,9 @@ class ChartValuesTest {
           ingress: {enabled: true}                  | security.allowAnonymous
           httpRoute: {parentRefs: [{name: a}]}      | security.allowAnonymous
           {httpRoute: {parentRefs: [{name: a}]}, security: {enabled: true}} | sectionName
+          {httpRoute: {parentRefs: [{name: a, port: 80}]}, security: {enabled: true}} | HTTPS
+          networkPolicy: {clients: [{ipBlock: {cidr: 0.0.0.0/0}}]} | security.allowAnonymous
+          networkPolicy: {readers: [{namespaceSelector: {}}]} | security.allowAnonymous
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas
           networkPolicy: {clients: [{pod: x}]}      | /networkPolicy/clients/0

@@ -146,6 +146,19 @@ class TrustIT {
     environment.remove("REPLOG_AUTH_TOKENS_FILE");
     assertThat(processes.run(environment, "", arguments).err())
         .contains("has run with tokens", "needs-tokens");
+    environment.put("REPLOG_KUBERNETES_ENABLED", "true");
+    assertThat(processes.run(environment, "", arguments).err())
+        .contains("has run with tokens", "security.allowAnonymous");
+
+    environment.put("REPLOG_AUTH_ALLOW_ANONYMOUS", "true");
+    ReplogProcess open =
+        processes.add("secondary-1", ReplogProcess.SMALL, List.of(arguments), environment);
+    open.start();
+    Wait.until(
+        "the node has removed the record of its tokens",
+        TestNode.TO_START,
+        open,
+        () -> Files.notExists(data.resolve("needs-tokens")));
   }
 
   @Test

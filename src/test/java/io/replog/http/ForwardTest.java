@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ForwardTest {
   @AutoClose private final Api master = Api.start();
@@ -228,8 +230,10 @@ class ForwardTest {
     assertLastPermitIsKeptAfter(() -> abandonAStreamedResponse(255));
   }
 
-  @Test
-  void aConnectionThatTheMasterClosesCountsTowardTheLimitForAWhile() throws Throwable {
+  @ParameterizedTest
+  @CsvSource({"true, 400", "false, 504"})
+  void aConnectionThatTheMasterClosesCountsTowardTheLimitForAWhile(boolean responds, int status)
+      throws Throwable {
     assertLastPermitIsKeptAfter(
         () -> {
           try (var listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -239,8 +243,12 @@ class ForwardTest {
             try (Socket forwarded = listening.accept()) {
               String response =
                   "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
-              forwarded.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
-              assertThat(answer.join().status()).isEqualTo(400);
+              if (responds) {
+                forwarded.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
+              } else {
+                forwarded.shutdownOutput();
+              }
+              assertThat(answer.join().status()).isEqualTo(status);
             }
           }
         });

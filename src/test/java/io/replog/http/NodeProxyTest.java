@@ -2,6 +2,7 @@ package io.replog.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.replog.client.StubNode;
 import io.replog.core.Membership;
@@ -190,14 +191,23 @@ class NodeProxyTest {
 
   /** Otherwise a client could make the proxy open new connections without pause. */
   @Test
-  void aRejectedResponseCountsTowardTheLimitForAWhile() {
-    String large = "x".repeat(1 << 20);
-    there.node.append(large, large, large, large, large);
+  void aLostConnectionCountsTowardTheLimitForAWhile() throws IOException {
     long began = System.nanoTime();
-
-    for (int rejected = 0; rejected <= 64; ) { // one more than the proxy sends at the same time
-      rejected += here.get("/nodes/secondary-0/messages").status() == 503 ? 0 : 1;
+    try (var listening = new ServerSocket(0, 100, InetAddress.getLoopbackAddress())) {
+      here.node.view = knowing("http://127.0.0.1:" + listening.getLocalPort());
+      listening.setSoTimeout(20_000);
+      for (int i = 0; i < 64; i++) {
+        var answer = here.later(here.request("/nodes/secondary-0/cluster").build());
+        try (Socket accepted = listening.accept()) {
+          String response = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+          accepted.getOutputStream().write(response.getBytes(UTF_8));
+          assertThat(answer.join().status()).isEqualTo(200);
+        }
+      }
     }
+    here.node.view = knowing(url(there));
+
+    await().until(() -> here.get("/nodes/secondary-0/cluster").status() == 200);
 
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(3));
   }

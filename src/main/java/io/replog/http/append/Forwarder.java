@@ -180,15 +180,13 @@ final class Forwarder {
           clientCloseListener.close();
           shutdownListener.close();
           masterChangeListener.close();
-          if (received == null) {
-            permits.release(tenant, 1);
-            return failed(failure, active);
-          }
           Runnable releaseNow = () -> permits.release(tenant, 1);
           Runnable release =
-              received.headers().allValues(HttpHeaders.CONNECTION).contains("close")
-                  ? () -> later(releaseNow)
-                  : releaseNow;
+              PeerHttp.lostConnection(received, failure) ? () -> later(releaseNow) : releaseNow;
+          if (received == null) {
+            release.run();
+            return failed(failure, active);
+          }
           if (!connection.channel().isActive()) {
             discard(received, release);
             return HttpResponse.status(HttpStatus.valueOf(received.statusCode()));
@@ -268,7 +266,8 @@ final class Forwarder {
                 Flux.from(FlowAdapters.toPublisher(received.body()))
                     .map(Forwarder::joined)
                     .doOnCancel(() -> later(() -> ended.complete(null)))
-                    .doOnTerminate(() -> ended.complete(null))));
+                    .doOnError(_ -> later(() -> ended.complete(null)))
+                    .doOnComplete(() -> ended.complete(null))));
   }
 
   private static ReadBuffer joined(List<ByteBuffer> buffers) {

@@ -28,7 +28,6 @@ public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
   private Flow.@Nullable Subscription upstream;
   private int length;
   private boolean ended;
-  private boolean rejected;
 
   /** Thrown if a response exceeds the memory limit. */
   static final class NoMemoryException extends IOException {}
@@ -71,13 +70,7 @@ public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
     }
   }
 
-  /** Returns whether the subscriber has canceled a response that was too long. */
-  synchronized boolean wasRejected() {
-    return rejected;
-  }
-
   private void reject(IOException why) {
-    rejected = true;
     release();
     if (upstream != null) {
       upstream.cancel();

@@ -55,8 +55,8 @@ public final class NodeProxy {
   private static final int MAX_REQUESTS = 64;
 
   /**
-   * How much longer a request counts toward {@link #MAX_REQUESTS} if the proxy rejects its response
-   * and so closes the connection. Bounds the rate of TLS handshakes.
+   * How much longer a request counts toward {@link #MAX_REQUESTS} if it ends its connection, as a
+   * response that is too long does. Bounds the rate of TLS handshakes.
    */
   private static final int RECONNECT_COST_SECONDS = 3;
 
@@ -147,7 +147,7 @@ public final class NodeProxy {
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .handle(
             (received, failure) -> {
-              if (body.wasRejected()) {
+              if (PeerHttp.lostConnection(received, failure)) {
                 CompletableFuture.delayedExecutor(RECONNECT_COST_SECONDS, TimeUnit.SECONDS)
                     .execute(() -> permits.release(tenant, 1));
               } else {

@@ -3,11 +3,17 @@ package io.replog.replication.http;
 import io.replog.tls.StrictSslContext;
 import io.replog.trust.MutualTls;
 import io.replog.trust.NodeIdentity;
+import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -59,6 +65,23 @@ public record PeerHttp(@Nullable MutualTls tls) {
         return client;
       }
     };
+  }
+
+  /**
+   * Returns whether the other node or a limit has ended the connection of a request early, so that
+   * the next request needs a new TLS handshake. False if this node has waited in vain or reached no
+   * node.
+   *
+   * @param response null after a failure
+   * @param failure as {@link CompletableFuture#handle} passes it
+   */
+  public static boolean lostConnection(
+      @Nullable HttpResponse<?> response, @Nullable Throwable failure) {
+    Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
+    return response == null
+        ? cause instanceof IOException
+            && !(cause instanceof ConnectException || cause instanceof HttpTimeoutException)
+        : response.headers().allValues("Connection").contains("close");
   }
 
   private static Executor executor() {

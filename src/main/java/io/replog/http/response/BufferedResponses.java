@@ -5,6 +5,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.tenant.Quota;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
@@ -19,8 +20,12 @@ import org.jspecify.annotations.Nullable;
  */
 @Singleton
 public final class BufferedResponses {
-  /** Apart from the limit of streams, which a single token can fill with their shortest chunks. */
-  private final MemoryLimit memory = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
+  /**
+   * Apart from the limit of streams, which a single token can fill with their shortest chunks. Two
+   * copies of the longest response of another node always fit.
+   */
+  private final MemoryLimit memory =
+      new MemoryLimit(Math.max(Quota.limitFor(8 << 20), Runtime.getRuntime().maxMemory() / 16));
 
   private final ExecutorService readers;
 

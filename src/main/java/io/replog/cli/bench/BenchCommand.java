@@ -241,7 +241,8 @@ public final class BenchCommand extends ReplogCommand {
                         : " (" + TerminalWriter.escapeLineFeeds(view.modeReason()) + ")",
                     active == null || view.node().equals(active.node())
                         ? ""
-                        : "; the active master is at --url " + active.url()));
+                        : "; the active master is at --url "
+                            + TerminalWriter.escapeLineFeeds(String.valueOf(active.url()))));
       }
     }
   }

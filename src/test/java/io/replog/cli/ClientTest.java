@@ -225,6 +225,21 @@ class ClientTest {
     assertThat(out.toString().lines()).containsExactly("1  Msg1", "secondary-0 has 1 message");
   }
 
+  @ParameterizedTest
+  @CsvSource({"HEALTHY, Bearer a-token", "UNHEALTHY, ''"})
+  void listSendsTheTokenOnlyToASecondaryThatTheMasterReaches(
+      String status, String authorization, @TempDir Path directory) throws IOException {
+    Path token = Files.writeString(directory.resolve("token"), "a-token");
+    node.answers(
+        200,
+        JSON,
+        clusterOf(3).replace("\"secondary-0\"", "\"secondary-0\",\"status\":\"" + status + "\""));
+    other.answers(200, NDJSON, "");
+
+    assertThat(client("list 1\n", "--token-file", token.toString())).isZero();
+    assertThat(other.requests().getFirst().header("Authorization")).isEqualTo(authorization);
+  }
+
   @Test
   void unknownNodeErrorListsKnownNodes() {
     node.answers(200, JSON, clusterOf(3)).answers(200, JSON, clusterOf(3));

@@ -79,7 +79,8 @@ default
 {{- end -}}
 {{- if not (or (include "replog.tokens" .) .Values.security.allowAnonymous) -}}
 {{- range concat (.Values.networkPolicy.clients | default list) (.Values.networkPolicy.readers | default list) -}}
-{{- if or (hasSuffix "/0" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not .namespaceSelector) (not .podSelector)) -}}
+{{- $selects := or (.namespaceSelector).matchLabels (.namespaceSelector).matchExpressions (.podSelector).matchLabels (.podSelector).matchExpressions -}}
+{{- if or (hasSuffix "/0" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not $selects)) -}}
 {{- fail "networkPolicy: a peer that matches every address or namespace would let everybody use the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
 {{- end -}}
 {{- end -}}

@@ -296,7 +296,7 @@ final class NodeTrust {
           node.data().resolve(NEEDS_TOKENS),
           tokens,
           "tokens",
-          ", or set replog.auth.allow-anonymous (in the chart: security.allowAnonymous)");
+          ", or set replog.auth.allow-anonymous (docs/operations.md, \"Turning tokens off\")");
     }
     if (isInPod) {
       return;

@@ -96,6 +96,15 @@ class ChartTrustTest {
     assertThat(scrapedEndpoint(open).has("authorization")).isFalse();
   }
 
+  @Test
+  void podsMayStartWithoutTheirEarlierTokensOnlyIfAnonymousClientsAreAllowed() {
+    String variable = "REPLOG_AUTH_ALLOW_ANONYMOUS";
+    assertThat(pods(Chart.objects(Map.of("security.allowAnonymous", "true"))))
+        .allSatisfy(pod -> assertThat(environment(pod)).containsEntry(variable, "true"));
+    assertThat(pods(Chart.objects(Map.of())))
+        .allSatisfy(pod -> assertThat(environment(pod)).doesNotContainKey(variable));
+  }
+
   private static Manifest scrapedEndpoint(Map<String, String> values) {
     return Chart.one(Chart.objects(values), "ServiceMonitor", "replog")
         .parts("spec.endpoints")

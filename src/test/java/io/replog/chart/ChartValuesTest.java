@@ -52,7 +52,7 @@ class ChartValuesTest {
           {httpRoute: {parentRefs: [{name: a}]}, security: {enabled: true}} | sectionName
           {httpRoute: {parentRefs: [{name: a, port: 80}]}, security: {enabled: true}} | HTTPS
           networkPolicy: {clients: [{ipBlock: {cidr: 0.0.0.0/0}}]} | security.allowAnonymous
-          networkPolicy: {readers: [{namespaceSelector: {}}]} | security.allowAnonymous
+          networkPolicy: {readers: [{namespaceSelector: {matchLabels: {}}}]} | security.allowAnonymous
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas
           networkPolicy: {clients: [{pod: x}]}      | /networkPolicy/clients/0

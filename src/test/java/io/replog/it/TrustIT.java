@@ -148,7 +148,7 @@ class TrustIT {
         .contains("has run with tokens", "needs-tokens");
     environment.put("REPLOG_KUBERNETES_ENABLED", "true");
     assertThat(processes.run(environment, "", arguments).err())
-        .contains("has run with tokens", "security.allowAnonymous");
+        .contains("has run with tokens", "replog.auth.allow-anonymous");
 
     environment.put("REPLOG_AUTH_ALLOW_ANONYMOUS", "true");
     ReplogProcess open =

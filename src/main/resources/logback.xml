@@ -1,6 +1,7 @@
 <configuration>
   <!-- Standard output belongs to the commands' results. One line per event, stack traces included. -->
   <appender name="STDERR" class="io.replog.observability.StandardErrorAppender">
+    <filter class="io.replog.observability.NettyWarningLimit"/>
     <encoder class="io.replog.observability.LogLines">
       <!-- The lookbehinds keep the time linear in a run of spaces, which a client may have sent. -->
       <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSSXXX",UTC} %-5level [%thread] %logger{0} %replace(%msg){'(?&lt;![ \t])[ \t]*+\R\s*+',' | '}%replace(%replace(%ex){'(?&lt;!\s)\s++$',''}){'^(?=.)|(?&lt;![ \t])[ \t]*+\R\s*+',' | '}%nopex%n</pattern>

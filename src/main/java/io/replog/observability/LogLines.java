@@ -1,11 +1,14 @@
 package io.replog.observability;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import java.util.regex.Pattern;
 
 /**
  * Formats the log as text or, if {@code replog.log.format} is {@code json}, as JSON.
@@ -18,6 +21,9 @@ public final class LogLines extends PatternLayoutEncoder {
   private static final String PROPERTY = "replog.log.format";
   private static final String VARIABLE = "REPLOG_LOG_FORMAT";
 
+  /** A line may quote a client, and a terminal would obey these characters. */
+  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}&&[^\\t\\r\\n]]");
+
   private final boolean asJson = "json".equals(configuredFormat());
   private final JsonLines json = new JsonLines();
 
@@ -29,6 +35,7 @@ public final class LogLines extends PatternLayoutEncoder {
 
   @Override
   public void start() {
+    setCharset(UTF_8);
     json.setContext(getContext());
     json.start();
     super.start();
@@ -37,7 +44,11 @@ public final class LogLines extends PatternLayoutEncoder {
   @Override
   public byte[] encode(ILoggingEvent event) {
     ILoggingEvent line = withoutFrameworkStack(event);
-    return asJson ? json.encode(line) : super.encode(line);
+    String text = new String(asJson ? json.encode(line) : super.encode(line), UTF_8);
+    return CONTROL
+        .matcher(text)
+        .replaceAll(found -> "\\\\u%04x".formatted((int) found.group().charAt(0)))
+        .getBytes(UTF_8);
   }
 
   /**

@@ -227,7 +227,7 @@ public final class Settings {
             AccessProperty.SECRET_FILE,
             AccessProperty.CERTIFICATE_FILE)) {
       var variable = file.variables().stream().filter(environment::containsKey).findFirst();
-      if (variable.isPresent() && !isSet(file)) {
+      if (variable.isPresent() && find(file).isEmpty()) {
         throw new InvalidSettingException(variable.get() + " is empty; name a file, or unset it");
       }
     }

@@ -138,7 +138,9 @@ public final class ServerPipeline
           new FairQueueHandler(tenant -> ofLoop.computeIfAbsent(tenant, _ -> new TimeSlice(loop)));
       ChannelPipeline pipeline = channel.pipeline();
       if (tls != null && access != null) {
-        pipeline.addFirst(new TlsDetector(tls, access.tls(), access.tlsRequired()));
+        pipeline.addFirst(
+            new TlsDetector(
+                tls, access.tls(), access.tlsRequired(), connections.sourceOf(channel)));
       }
       String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
       HeaderLimit headers = new HeaderLimit();

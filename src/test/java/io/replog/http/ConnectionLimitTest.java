@@ -14,7 +14,10 @@ import io.replog.trust.MutualTls;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,6 +132,45 @@ class ConnectionLimitTest {
     assertThat(channels)
         .map(EmbeddedChannel::isOpen)
         .containsExactly(false, false, false, true, true, true);
+  }
+
+  @Test
+  void aFloodOfEmptyConnectionsEvictsItsOwnAndNotThoseOfOtherAddresses() {
+    ConnectionLimit limit = new ConnectionLimit(LIMIT);
+    EmbeddedChannel newcomer = admitted(limit, 1);
+    for (int i = 0; i < 3 * LIMIT; i++) {
+      admitted(limit, 2);
+    }
+
+    newcomer.runPendingTasks();
+    assertThat(newcomer.isOpen()).isTrue();
+    assertThat(limit.open()).isEqualTo(LIMIT);
+  }
+
+  @Test
+  void aFloodFromManyAddressesEvictsNoNewConnectionOfAKnownAddress() {
+    ConnectionLimit limit = new ConnectionLimit(LIMIT);
+    limit.assign(admitted(limit, 1), new Tenant.Client("web"));
+    EmbeddedChannel known = admitted(limit, 1);
+    for (int i = 0; i < 3 * LIMIT; i++) {
+      admitted(limit, 2 + i);
+    }
+
+    known.runPendingTasks();
+    assertThat(known.isOpen()).isTrue();
+    assertThat(limit.sourceOf(known).isKnown()).isTrue();
+  }
+
+  private static EmbeddedChannel admitted(ConnectionLimit limit, int host) {
+    EmbeddedChannel channel =
+        new EmbeddedChannel(DefaultChannelId.newInstance()) {
+          @Override
+          protected SocketAddress remoteAddress0() {
+            return new InetSocketAddress(InetAddress.ofLiteral("192.0.2." + host), 1);
+          }
+        };
+    limit.admit(channel);
+    return channel;
   }
 
   private Socket connect() throws IOException {

@@ -14,6 +14,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.connection.TlsDetector;
+import io.replog.http.tenant.RoundRobinExecutor.Source;
 import io.replog.trust.Impostor;
 import io.replog.trust.MutualTls;
 import io.replog.trust.NodeIdentity;
@@ -149,7 +150,8 @@ class TlsRecordsTest {
     MutualTls slow =
         new MutualTls(() -> Thread.currentThread().equals(test) ? own : identity.join());
     EmbeddedChannel connection =
-        new EmbeddedChannel(new TlsDetector(TlsDetector.context(slow), tls, true));
+        new EmbeddedChannel(
+            new TlsDetector(TlsDetector.context(slow), tls, true, new Source("", true)));
     var _ =
         connection.closeFuture().addListener((ChannelFutureListener) _ -> identity.complete(own));
     connection.writeInbound(Unpooled.wrappedBuffer(hello()));
@@ -179,7 +181,8 @@ class TlsRecordsTest {
   @Test
   void aClientWithALongFirstMessageIsDisconnected() {
     EmbeddedChannel connection =
-        new EmbeddedChannel(new TlsDetector(TlsDetector.context(tls), tls, true));
+        new EmbeddedChannel(
+            new TlsDetector(TlsDetector.context(tls), tls, true, new Source("", true)));
     ByteBuf hello = Unpooled.buffer();
     hello.writeBytes(new byte[] {22, 3, 1, 32, 4, 1, 0, 32, 0, 3, 3}); // the beginning of 8 KiB
     connection.writeInbound(hello);

@@ -17,8 +17,8 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.problem.Problem;
-import io.replog.http.tenant.FairQueueHandler;
 import io.replog.http.tenant.RoundRobinExecutor;
+import io.replog.http.tenant.RoundRobinExecutor.Source;
 import io.replog.replication.http.StrictSslHandler;
 import io.replog.trust.MutualTls;
 import java.util.concurrent.Executor;
@@ -45,8 +45,8 @@ public final class TlsDetector extends OptionalSslHandler {
 
   /**
    * Computes the keys and signatures of handshakes, so that a flood of connections does not delay
-   * the event loop. Serves the clients' addresses in turn, so that a flood from one address does
-   * not delay probes and nodes. Each connection has at most one task here.
+   * the event loop. Serves the clients' addresses in turn, and known ones first, so that a flood
+   * does not delay probes and nodes. Each connection has at most one task here.
    */
   private static final Executor HANDSHAKES =
       new RoundRobinExecutor(1, Thread.ofPlatform().name("tls-handshakes").daemon(true).factory());
@@ -60,17 +60,20 @@ public final class TlsDetector extends OptionalSslHandler {
 
   private final MutualTls certificates;
   private final boolean required;
+  private final Source source;
 
   /**
    * Creates the handler of one connection.
    *
    * @param context from {@link #context}
    * @param required whether clients must use TLS too
+   * @param source the address of the client
    */
-  public TlsDetector(SslContext context, MutualTls certificates, boolean required) {
+  public TlsDetector(SslContext context, MutualTls certificates, boolean required, Source source) {
     super(context);
     this.certificates = certificates;
     this.required = required;
+    this.source = source;
   }
 
   /**
@@ -94,12 +97,11 @@ public final class TlsDetector extends OptionalSslHandler {
     Channel channel = context.channel();
     SSLEngine engine = tls.newEngine(context.alloc());
     certificates.allowOnlyFastCurves(engine);
-    String network = FairQueueHandler.networkOf(channel);
     SslHandler handler =
         new StrictSslHandler(
             engine,
             task ->
-                HANDSHAKES.execute(new RoundRobinExecutor.Task(network, channel::isActive, task)),
+                HANDSHAKES.execute(new RoundRobinExecutor.Task(source, channel::isActive, task)),
             bytes -> UNFINISHED.charge(channel, bytes));
     handler.handshakeFuture().addListener(_ -> UNFINISHED.release(channel));
     return handler;

@@ -1,9 +1,11 @@
 package io.replog.http.tenant;
 
 import io.netty.channel.Channel;
+import io.replog.http.tenant.RoundRobinExecutor.Source;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
@@ -14,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * Limits the open connections of the server. At the limit, a new connection evicts a connection of
  * the {@link Tenant} that has the most (longest queue drop). To reject the new connection instead
  * would let idle sockets lock out clients, probes and the other nodes. Nodes lose a connection only
- * while they have more than half of the limit.
+ * while they have more than half of the limit. Among connections without a request, the address
+ * that has the most loses one; {@link KnownNetworks} may have eight times as many.
  *
  * <p>{@code ServerPipeline} calls this class from all event loops. Thread-safe.
  */
@@ -22,17 +25,31 @@ public final class ConnectionLimit {
   /** With this weight, a client keeps four fifths of the limit against unauthenticated peers. */
   private static final int UNAUTHENTICATED_WEIGHT = 8;
 
+  private static final int UNKNOWN_WEIGHT = 8;
+
   private final int limit;
   private final Map<Channel, Tenant> tenants = new HashMap<>();
 
   /** The connections of each tenant, the least recently used first. */
   private final Map<Tenant, SequencedSet<Channel>> connections = new HashMap<>();
 
+  /** The connections of {@link Tenant.Unauthenticated#NEW} by address, the oldest first. */
+  private final Map<Source, SequencedSet<Channel>> newBySource = new LinkedHashMap<>();
+
+  private final Map<Channel, Source> sources = new HashMap<>();
+  private final KnownNetworks known = new KnownNetworks();
+
   /**
    * @param limit most open connections, at least 1
    */
   public ConnectionLimit(int limit) {
     this.limit = limit;
+  }
+
+  /** Returns the address of a connection's client, and whether requests have come from there. */
+  public synchronized Source sourceOf(Channel channel) {
+    String network = FairQueueHandler.networkOf(channel);
+    return new Source(network, known.contains(network));
   }
 
   /** Counts a new connection until it closes. Closes one connection if the limit is exceeded. */
@@ -53,6 +70,7 @@ public final class ConnectionLimit {
     if (!tenants.containsKey(channel)) {
       return;
     }
+    known.onRequest(FairQueueHandler.networkOf(channel), tenant, System.nanoTime());
     remove(channel);
     SequencedSet<Channel> ofTenant = add(channel, tenant);
     if (tenant.equals(Tenant.Unauthenticated.ANONYMOUS)
@@ -103,6 +121,9 @@ public final class ConnectionLimit {
 
   private synchronized @Nullable Channel addAndEvict(Channel channel) {
     add(channel, Tenant.Unauthenticated.NEW);
+    Source source = sourceOf(channel);
+    sources.put(channel, source);
+    newBySource.computeIfAbsent(source, _ -> new LinkedHashSet<>()).add(channel);
     if (tenants.size() <= limit) {
       return null;
     }
@@ -121,9 +142,21 @@ public final class ConnectionLimit {
         Collections.max(
             connections.entrySet(),
             Comparator.comparingInt(entry -> weight(entry.getKey()) * entry.getValue().size()));
-    Channel evicted = largest.getValue().getFirst();
+    SequencedSet<Channel> candidates =
+        largest.getKey().equals(Tenant.Unauthenticated.NEW)
+            ? ofLargestSource()
+            : largest.getValue();
+    Channel evicted = candidates.getFirst();
     remove(evicted);
     return evicted;
+  }
+
+  private SequencedSet<Channel> ofLargestSource() {
+    return Collections.max(
+            newBySource.entrySet(),
+            Comparator.comparingInt(
+                entry -> (entry.getKey().isKnown() ? 1 : UNKNOWN_WEIGHT) * entry.getValue().size()))
+        .getValue();
   }
 
   private static int weight(Tenant tenant) {
@@ -147,5 +180,8 @@ public final class ConnectionLimit {
     if (ofTenant != null) {
       ofTenant.remove(channel);
     }
+    newBySource.computeIfPresent(
+        sources.remove(channel),
+        (_, ofSource) -> ofSource.remove(channel) && ofSource.isEmpty() ? null : ofSource);
   }
 }

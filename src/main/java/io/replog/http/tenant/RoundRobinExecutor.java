@@ -1,6 +1,7 @@
 package io.replog.http.tenant;
 
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -17,7 +18,7 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   /**
    * A task of a tenant. The pool charges any other task to the nodes.
    *
-   * @param party the {@link Tenant}; before the first request, the client's network address
+   * @param party the {@link Tenant}; before the first request, the {@link Source}
    * @param isWanted false once the client has left; must not block or take a lock
    */
   public record Task(Object party, BooleanSupplier isWanted, Runnable work) implements Runnable {
@@ -29,7 +30,19 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
     }
   }
 
+  /**
+   * The party of a TLS handshake. All unknown addresses together get every second turn. The newest
+   * task of a source runs first: in order of arrival, every handshake of an overloaded node would
+   * time out (Maurer, "Fail at Scale", 2015).
+   *
+   * @param network from {@link FairQueueHandler#networkOf}
+   * @param isKnown whether {@link KnownNetworks} has the address
+   */
+  public record Source(String network, boolean isKnown) {}
+
   private final RoundRobinQueue<Task> tasks = new RoundRobinQueue<>();
+  private final RoundRobinQueue<Task> ofUnknown = new RoundRobinQueue<>();
+  private boolean isTurnOfUnknown;
   private long submitted;
 
   public RoundRobinExecutor(int threads, ThreadFactory factory) {
@@ -40,7 +53,11 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   public synchronized void execute(Runnable task) {
     super.execute(() -> next().run()); // first, because a stopped pool rejects the task
     Task queued = task instanceof Task own ? own : new Task(new Tenant.Nodes(), () -> true, task);
-    tasks.add(queued.party(), queued);
+    if (queued.party() instanceof Source source) {
+      (source.isKnown() ? tasks : ofUnknown).addFirst(source, queued, !source.isKnown());
+    } else {
+      tasks.add(queued.party(), queued);
+    }
     if (++submitted % TASKS_BETWEEN_PURGES == 0) {
       purge();
     }
@@ -51,12 +68,16 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
    */
   @Override
   public synchronized void purge() {
-    int before = tasks.size();
-    tasks.removeIf(task -> !task.isWanted().getAsBoolean());
-    getQueue().drainTo(new ArrayList<>(), before - tasks.size());
+    for (RoundRobinQueue<Task> queue : List.of(tasks, ofUnknown)) {
+      int before = queue.size();
+      queue.removeIf(task -> !task.isWanted().getAsBoolean());
+      getQueue().drainTo(new ArrayList<>(), before - queue.size());
+    }
   }
 
   private synchronized Runnable next() {
-    return tasks.isEmpty() ? () -> {} : tasks.remove(); // empty if the task was purged
+    isTurnOfUnknown = !ofUnknown.isEmpty() && (tasks.isEmpty() || !isTurnOfUnknown);
+    RoundRobinQueue<Task> queue = isTurnOfUnknown ? ofUnknown : tasks;
+    return queue.isEmpty() ? () -> {} : queue.remove(); // empty if the task was purged
   }
 }

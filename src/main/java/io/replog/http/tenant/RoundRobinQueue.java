@@ -1,6 +1,7 @@
 package io.replog.http.tenant;
 
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Queue;
 import java.util.SequencedMap;
@@ -9,12 +10,25 @@ import java.util.function.Predicate;
 /** A queue that returns one element of each party in turn, the oldest first. Not thread-safe. */
 final class RoundRobinQueue<T> {
   /** The parties that have elements, in the order of their turns. */
-  private final SequencedMap<Object, Queue<T>> queues = new LinkedHashMap<>();
+  private final SequencedMap<Object, Deque<T>> queues = new LinkedHashMap<>();
 
   private int size;
 
   void add(Object party, T element) {
     queues.computeIfAbsent(party, _ -> new ArrayDeque<>()).add(element);
+    size++;
+  }
+
+  /**
+   * Adds an element in front of the other elements of its party.
+   *
+   * @param firstTurn whether a party without elements gets the next turn, and not the last one
+   */
+  void addFirst(Object party, T element, boolean firstTurn) {
+    if (firstTurn && !queues.containsKey(party)) {
+      queues.putFirst(party, new ArrayDeque<>());
+    }
+    queues.computeIfAbsent(party, _ -> new ArrayDeque<>()).addFirst(element);
     size++;
   }
 

@@ -25,6 +25,27 @@ class RoundRobinExecutorTest {
   }
 
   @Test
+  void handshakesOfKnownAddressesAlternateWithTheNewestOfAllOthers() {
+    List<String> order = new CopyOnWriteArrayList<>();
+    CompletableFuture<Void> running = new CompletableFuture<>();
+    CompletableFuture<Void> allQueued = new CompletableFuture<>();
+    try (var pool = new RoundRobinExecutor(1, Thread.ofPlatform().factory())) {
+      pool.execute(
+          () -> {
+            running.complete(null);
+            allQueued.join();
+          });
+      running.join();
+      for (String task : List.of("a1", "a2", "b1", "K1", "K2", "c1", "d1")) {
+        var source = new RoundRobinExecutor.Source(task.substring(0, 1), task.startsWith("K"));
+        pool.execute(new RoundRobinExecutor.Task(source, () -> true, () -> order.add(task)));
+      }
+      allQueued.complete(null);
+    }
+    assertThat(order).containsExactly("d1", "K2", "c1", "K1", "b1", "a2", "a1");
+  }
+
+  @Test
   void tasksOfClientsThatHaveLeftDoNotAccumulate() {
     CompletableFuture<Void> allQueued = new CompletableFuture<>();
     CompletableFuture<Void> wanted = new CompletableFuture<>();

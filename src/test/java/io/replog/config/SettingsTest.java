@@ -443,4 +443,14 @@ class SettingsTest {
   void sizesAreParsed(String text, long expected) {
     assertThat(SettingType.size(1, 1L << 40).read(text)).contains(expected);
   }
+
+  @Test
+  void anOptionOverridesTheVariableOfATokensFile() {
+    Map<Property<?>, String> options =
+        Map.of(AccessProperty.TOKENS_FILE, "ours", AccessProperty.SECRET_FILE, "secret");
+    Settings settings =
+        settings(NodeKind.MASTER, options, NOTHING, Map.of("REPLOG_AUTH_TOKENS_FILE", "other"));
+
+    assertThat(settings.node().trust().tokens()).hasFileName("ours");
+  }
 }

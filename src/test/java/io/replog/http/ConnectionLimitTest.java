@@ -22,6 +22,7 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -136,7 +137,7 @@ class ConnectionLimitTest {
 
   @Test
   void aFloodOfEmptyConnectionsEvictsItsOwnAndNotThoseOfOtherAddresses() {
-    ConnectionLimit limit = new ConnectionLimit(LIMIT);
+    ConnectionLimit limit = new ConnectionLimit(LIMIT, () -> 0);
     EmbeddedChannel newcomer = admitted(limit, 1);
     for (int i = 0; i < 3 * LIMIT; i++) {
       admitted(limit, 2);
@@ -149,7 +150,7 @@ class ConnectionLimitTest {
 
   @Test
   void aFloodFromManyAddressesEvictsNoNewConnectionOfAKnownAddress() {
-    ConnectionLimit limit = new ConnectionLimit(LIMIT);
+    ConnectionLimit limit = new ConnectionLimit(LIMIT, () -> 0);
     limit.assign(admitted(limit, 1), new Tenant.Client("web"));
     EmbeddedChannel known = admitted(limit, 1);
     for (int i = 0; i < 3 * LIMIT; i++) {
@@ -159,6 +160,21 @@ class ConnectionLimitTest {
     known.runPendingTasks();
     assertThat(known.isOpen()).isTrue();
     assertThat(limit.sourceOf(known).isKnown()).isTrue();
+  }
+
+  @Test
+  void severalConnectionsOfOneClientEvictOldSilentOnesAndNotEachOther() {
+    AtomicLong nanos = new AtomicLong();
+    ConnectionLimit limit = new ConnectionLimit(LIMIT, nanos::get);
+    for (int i = 0; i < LIMIT; i++) {
+      admitted(limit, 2 + i);
+    }
+    nanos.set(Duration.ofSeconds(2).toNanos());
+
+    var ofClient = List.of(admitted(limit, 1), admitted(limit, 1), admitted(limit, 1));
+
+    ofClient.forEach(EmbeddedChannel::runPendingTasks);
+    assertThat(ofClient).allMatch(EmbeddedChannel::isOpen);
   }
 
   private static EmbeddedChannel admitted(ConnectionLimit limit, int host) {

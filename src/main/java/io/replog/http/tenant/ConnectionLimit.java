@@ -10,14 +10,16 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the open connections of the server. At the limit, a new connection evicts a connection of
  * the {@link Tenant} that has the most (longest queue drop). To reject the new connection instead
  * would let idle sockets lock out clients, probes and the other nodes. Nodes lose a connection only
- * while they have more than half of the limit. Among connections without a request, the address
- * that has the most loses one; {@link KnownNetworks} may have eight times as many.
+ * while they have more than half of the limit. Among connections without a request, the oldest one
+ * goes. If a flood leaves them less than two seconds, the address that has the most loses one
+ * instead; {@link KnownNetworks} may have eight times as many.
  *
  * <p>{@code ServerPipeline} calls this class from all event loops. Thread-safe.
  */
@@ -27,7 +29,16 @@ public final class ConnectionLimit {
 
   private static final int UNKNOWN_WEIGHT = 8;
 
+  /** Enough for a handshake and a request of a distant client. */
+  private static final long GRACE_NANOS = 2_000_000_000;
+
+  /** Bounds the time of an eviction. The address of a steady flood is among the oldest ones. */
+  private static final int MAX_COMPARED_SOURCES = 256;
+
+  private record Arrival(Source source, long nanos) {}
+
   private final int limit;
+  private final LongSupplier nanoClock;
   private final Map<Channel, Tenant> tenants = new HashMap<>();
 
   /** The connections of each tenant, the least recently used first. */
@@ -36,14 +47,20 @@ public final class ConnectionLimit {
   /** The connections of {@link Tenant.Unauthenticated#NEW} by address, the oldest first. */
   private final Map<Source, SequencedSet<Channel>> newBySource = new LinkedHashMap<>();
 
-  private final Map<Channel, Source> sources = new HashMap<>();
+  private final Map<Channel, Arrival> arrivals = new HashMap<>();
   private final KnownNetworks known = new KnownNetworks();
 
   /**
    * @param limit most open connections, at least 1
    */
   public ConnectionLimit(int limit) {
+    this(limit, System::nanoTime);
+  }
+
+  /** Like {@link #ConnectionLimit(int)}, with a monotonic clock in nanoseconds. */
+  public ConnectionLimit(int limit, LongSupplier nanoClock) {
     this.limit = limit;
+    this.nanoClock = nanoClock;
   }
 
   /** Returns the address of a connection's client, and whether requests have come from there. */
@@ -70,7 +87,7 @@ public final class ConnectionLimit {
     if (!tenants.containsKey(channel)) {
       return;
     }
-    known.onRequest(FairQueueHandler.networkOf(channel), tenant, System.nanoTime());
+    known.onRequest(FairQueueHandler.networkOf(channel), tenant, nanoClock.getAsLong());
     remove(channel);
     SequencedSet<Channel> ofTenant = add(channel, tenant);
     if (tenant.equals(Tenant.Unauthenticated.ANONYMOUS)
@@ -122,7 +139,7 @@ public final class ConnectionLimit {
   private synchronized @Nullable Channel addAndEvict(Channel channel) {
     add(channel, Tenant.Unauthenticated.NEW);
     Source source = sourceOf(channel);
-    sources.put(channel, source);
+    arrivals.put(channel, new Arrival(source, nanoClock.getAsLong()));
     newBySource.computeIfAbsent(source, _ -> new LinkedHashSet<>()).add(channel);
     if (tenants.size() <= limit) {
       return null;
@@ -142,21 +159,24 @@ public final class ConnectionLimit {
         Collections.max(
             connections.entrySet(),
             Comparator.comparingInt(entry -> weight(entry.getKey()) * entry.getValue().size()));
-    SequencedSet<Channel> candidates =
-        largest.getKey().equals(Tenant.Unauthenticated.NEW)
-            ? ofLargestSource()
-            : largest.getValue();
-    Channel evicted = candidates.getFirst();
+    Channel evicted = largest.getValue().getFirst();
+    Arrival arrival = arrivals.get(evicted);
+    if (arrival != null && nanoClock.getAsLong() - arrival.nanos() < GRACE_NANOS) {
+      evicted = oldestOfLargestSource();
+    }
     remove(evicted);
     return evicted;
   }
 
-  private SequencedSet<Channel> ofLargestSource() {
-    return Collections.max(
-            newBySource.entrySet(),
+  private Channel oldestOfLargestSource() {
+    return newBySource.entrySet().stream()
+        .limit(MAX_COMPARED_SOURCES)
+        .max(
             Comparator.comparingInt(
                 entry -> (entry.getKey().isKnown() ? 1 : UNKNOWN_WEIGHT) * entry.getValue().size()))
-        .getValue();
+        .orElseThrow()
+        .getValue()
+        .getFirst();
   }
 
   private static int weight(Tenant tenant) {
@@ -180,8 +200,11 @@ public final class ConnectionLimit {
     if (ofTenant != null) {
       ofTenant.remove(channel);
     }
-    newBySource.computeIfPresent(
-        sources.remove(channel),
-        (_, ofSource) -> ofSource.remove(channel) && ofSource.isEmpty() ? null : ofSource);
+    Arrival arrival = arrivals.remove(channel);
+    if (arrival != null) {
+      newBySource.computeIfPresent(
+          arrival.source(),
+          (_, ofSource) -> ofSource.remove(channel) && ofSource.isEmpty() ? null : ofSource);
+    }
   }
 }

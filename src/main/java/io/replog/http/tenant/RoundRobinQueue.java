@@ -7,7 +7,7 @@ import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.function.Predicate;
 
-/** A queue that returns one element of each party in turn, the oldest first. Not thread-safe. */
+/** A queue that returns one element of each party in turn. Not thread-safe. */
 final class RoundRobinQueue<T> {
   /** The parties that have elements, in the order of their turns. */
   private final SequencedMap<Object, Deque<T>> queues = new LinkedHashMap<>();

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class Transport implements AutoCloseable {
   private static final int MAX_PROBLEM = 1 << 16;
 
-  /** Longest response that is read at once, in bytes. The heap of a command has 48 MiB. */
+  /** Longest response that is read at once, in bytes. A command starts with 48 MiB of heap. */
   private static final int MAX_BODY = 4 << 20;
 
   /** With these, a proxy answers for a node that is away or has not answered in time. */

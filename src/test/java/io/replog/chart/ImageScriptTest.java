@@ -72,7 +72,9 @@ class ImageScriptTest {
   @Test
   void aCommandHasASmallHeapThatDoesNotDependOnTheNodes() throws Exception {
     Run status = run(Map.of("REPLOG_HEAP", "2g"), "status");
-    assertThat(status.output()).contains("-Xmx48m", "status").doesNotContain("2g", "AOTCache");
+    assertThat(status.output())
+        .contains("-Xms48m", "-Xmx128m", "status")
+        .doesNotContain("2g", "AOTCache");
     assertThat(run(Map.of(), "bench").output()).contains("-Xmx128m").doesNotContain("AOTCache");
     assertThat(run(Map.of("REPLOG_HEAP", "2g"), "master").output()).contains("-Xmx2g", "AOTCache");
     assertThat(run(Map.of(), "secondary").output()).contains("MaxRAMPercentage=50", "AOTCache");

@@ -68,7 +68,8 @@ class WaitingInputTest {
   void anUnfinishedTlsRecordFreesItsBuffer() {
     SSLEngine engine = TestIdentities.tls("ours").context().createSSLEngine();
     engine.setUseClientMode(false);
-    var channel = new EmbeddedChannel(new StrictSslHandler(engine, Runnable::run, _ -> {}));
+    var channel =
+        new EmbeddedChannel(new StrictSslHandler(engine, Runnable::run, Runnable::run, _ -> {}));
     ByteBuf input = largeBuffer().writeBytes(new byte[] {22, 3, 3, 1, 0, 1});
 
     channel.writeInbound(input);

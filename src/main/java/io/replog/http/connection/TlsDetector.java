@@ -17,6 +17,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.problem.Problem;
+import io.replog.http.response.ClientConnection;
 import io.replog.http.tenant.RoundRobinExecutor;
 import io.replog.http.tenant.RoundRobinExecutor.Source;
 import io.replog.replication.http.StrictSslHandler;
@@ -102,6 +103,7 @@ public final class TlsDetector extends OptionalSslHandler {
             engine,
             task ->
                 HANDSHAKES.execute(new RoundRobinExecutor.Task(source, channel::isActive, task)),
+            new ClientConnection(channel)::executeInTurn,
             bytes -> UNFINISHED.charge(channel, bytes));
     handler.handshakeFuture().addListener(_ -> UNFINISHED.release(channel));
     return handler;

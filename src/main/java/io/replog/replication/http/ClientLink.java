@@ -146,7 +146,7 @@ final class ClientLink extends HttpLink {
     SSLEngine engine = certificates.context().createSSLEngine(target.host(), target.port());
     engine.setUseClientMode(true);
     return new StrictSslHandler(
-        engine, Thread.ofVirtual().name("replog-handshake")::start, _ -> {});
+        engine, Thread.ofVirtual().name("replog-handshake")::start, Runnable::run, _ -> {});
   }
 
   /**

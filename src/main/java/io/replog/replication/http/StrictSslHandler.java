@@ -42,20 +42,25 @@ public final class StrictSslHandler extends SslHandler {
   private static final int APPLICATION_DATA = 23;
 
   private final boolean isClient;
+  private final Executor turns;
   private final IntConsumer onHandshakeRecord;
   private int withoutData;
   private int handshakeBytes;
+  private boolean awaitsTurn;
 
   /**
    * Creates the handler of one connection.
    *
    * @param handshakes computes keys and checks certificates outside the event loop
+   * @param turns runs a task on the event loop within the connection's share of time
    * @param onHandshakeRecord receives the bytes of each record of the unfinished handshake
    */
-  public StrictSslHandler(SSLEngine engine, Executor handshakes, IntConsumer onHandshakeRecord) {
+  public StrictSslHandler(
+      SSLEngine engine, Executor handshakes, Executor turns, IntConsumer onHandshakeRecord) {
     super(engine, handshakes);
     setCumulator(StrictSslHandler::cumulate);
     this.isClient = engine.getUseClientMode();
+    this.turns = turns;
     this.onHandshakeRecord = onHandshakeRecord;
   }
 
@@ -65,11 +70,48 @@ public final class StrictSslHandler extends SslHandler {
     context.pipeline().addAfter(context.name(), null, new DataCounter());
   }
 
+  /**
+   * After a computation, Netty calls this method with empty input to decode the records that have
+   * arrived meanwhile. They can contain requests, so they wait for their turn as all input does.
+   */
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object input) throws Exception {
+    if (!Unpooled.EMPTY_BUFFER.equals(input) || !internalBuffer().isReadable()) {
+      super.channelRead(context, input);
+    } else if (!awaitsTurn) {
+      awaitsTurn = true;
+      turns.execute(() -> decodeWaiting(context));
+    }
+  }
+
+  private void decodeWaiting(ChannelHandlerContext context) {
+    awaitsTurn = false;
+    if (context.isRemoved() || !context.channel().isActive()) {
+      return;
+    }
+    try {
+      super.channelRead(context, Unpooled.EMPTY_BUFFER);
+      channelReadComplete(context);
+    } catch (Exception e) {
+      context.fireExceptionCaught(e);
+      var _ = context.close();
+    }
+  }
+
+  /** Discards the records that wait for their turn, which Netty would decode at once. */
+  @Override
+  public void channelInactive(ChannelHandlerContext context) throws Exception {
+    if (awaitsTurn) {
+      internalBuffer().skipBytes(internalBuffer().readableBytes());
+    }
+    super.channelInactive(context);
+  }
+
   /** Moves an unfinished record out of a large buffer, which no memory limit counts. */
   @Override
   public void channelReadComplete(ChannelHandlerContext context) throws Exception {
     if (internalBuffer().isReadable() && internalBuffer().capacity() > MAX_WAITING_BYTES) {
-      channelRead(context, Unpooled.EMPTY_BUFFER);
+      super.channelRead(context, Unpooled.EMPTY_BUFFER);
     }
     super.channelReadComplete(context);
   }

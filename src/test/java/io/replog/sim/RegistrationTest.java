@@ -57,6 +57,22 @@ class RegistrationTest {
         .isInstanceOf(RegistrationResult.Conflict.class);
   }
 
+  /** Clients would send their token to this address. */
+  @Test
+  void aSecondaryIsNotHealthyAtAnAddressAtWhichItHasNotResponded() {
+    SimNode master = cluster.node("master-0");
+    cluster.node("secondary-0").kill();
+    clock.run(Duration.ofMillis(100));
+
+    master.node().register("secondary-0", "http://impostor:8080", _ -> {});
+    clock.run(Duration.ofMillis(400)); // the view is renewed, and the last response is still recent
+
+    assertThat(master.node().cluster().nodes())
+        .filteredOn(node -> node.url().equals("http://impostor:8080"))
+        .extracting(ClusterView.Secondary::status)
+        .containsExactly(NodeStatus.SUSPECTED);
+  }
+
   @Test
   void theNumberOfRegistrationsIsLimited() {
     for (int i = 2; i < 100; i++) {

@@ -214,7 +214,7 @@ final class Availability {
     return new ClusterView.Secondary(
         session.node(),
         session.url(),
-        session.status(),
+        session.statusAtUrl(),
         replicator != null && membership.votes(replicator.store()),
         state(session, replicator),
         last,

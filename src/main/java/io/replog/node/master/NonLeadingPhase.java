@@ -158,7 +158,7 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
           new ClusterView.Secondary(
               session.node(),
               session.url(),
-              session.status(),
+              session.statusAtUrl(),
               voting,
               membership.isRemoving(session.node())
                   ? ReplicationState.LEAVING

@@ -60,6 +60,10 @@ public final class PeerSession {
   private final Listener listener;
   private final Supplier<StatusRequest> statusRequest;
   private final FailureDetector detector;
+
+  /** True from a change of the URL until the secondary responds there. */
+  private boolean isUrlUnproven;
+
   private final Backoff backoff;
 
   private String url;
@@ -135,6 +139,15 @@ public final class PeerSession {
     return detector.status(loop.nanoTime());
   }
 
+  /**
+   * Returns the status for clients, which send their token to the URL of a healthy secondary. An
+   * operator can register any URL, so a secondary is healthy only after a response at its URL.
+   */
+  public NodeStatus statusAtUrl() {
+    NodeStatus status = status();
+    return isUrlUnproven && status == NodeStatus.HEALTHY ? NodeStatus.SUSPECTED : status;
+  }
+
   public long lastContactMillis() {
     return detector.lastContactMillis(loop.nanoTime());
   }
@@ -208,6 +221,7 @@ public final class PeerSession {
     if (!newUrl.equals(url)) {
       LOG.info("secondary moved secondary={} from={} to={}", node(), url, newUrl);
       url = newUrl;
+      isUrlUnproven = true;
       reopen();
     }
   }
@@ -287,6 +301,7 @@ public final class PeerSession {
     boolean isAnotherNode = hasReported && node != null && !hasReported();
     if (!isAnotherNode) {
       detector.answered(loop.nanoTime());
+      isUrlUnproven = false;
     }
     if (fromSecondary instanceof StatusResponse response) {
       listener.onStatus(this, response.status());

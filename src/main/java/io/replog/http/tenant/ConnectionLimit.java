@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Limits the open connections of the server. At the limit, a new connection evicts a connection of
  * the {@link Tenant} that has the most (longest queue drop). To reject the new connection instead
  * would let idle sockets lock out clients, probes and the other nodes. Nodes lose a connection only
- * while they have more than half of the limit. Among connections without a request, the oldest one
- * goes. If a flood leaves them less than two seconds, the address that has the most loses one
- * instead; {@link KnownNetworks} may have eight times as many.
+ * while they have more than half of the limit. Among connections without a request, the limit
+ * evicts the oldest one. If that connection is younger than two seconds, the limit evicts from the
+ * address that has the most instead; {@link KnownNetworks} may have eight times as many.
  *
  * <p>{@code ServerPipeline} calls this class from all event loops. Thread-safe.
  */

@@ -354,6 +354,7 @@ final class NodeServer {
                 new HttpSettings(
                     new AppendDefaults(appends.writeConcern(), appends.journal()),
                     appends.maxWaiting(),
+                    appends.maxTokenBytesPerSecond(),
                     settings.faultsEnabled(),
                     settings.tracingEndpoint(),
                     ProcessLimits.check(settings.limits()),

@@ -68,12 +68,14 @@ public record NodeSettings(
    * @param journal the default of {@code j}: whether a copy counts only when it is fsynced
    * @param quorumNeeded whether the master rejects appends without a quorum
    * @param maxWaiting the number of appends that may wait for copies at the same time
+   * @param maxTokenBytesPerSecond the rate of a token while other tokens append
    */
   public record Appends(
       WriteConcern writeConcern,
       boolean journal,
       boolean quorumNeeded,
       int maxWaiting,
+      long maxTokenBytesPerSecond,
       DeduplicationMode deduplication,
       int deduplicationEntries,
       long deduplicationBytes,

@@ -190,6 +190,12 @@ public record Property<T>(
           .describedAs(
               "The maximum number of appends that wait for copies at the same time. The master"
                   + " rejects further appends as `overloaded`.");
+  public static final Property<Long> MAX_TOKEN_BYTES_PER_SECOND =
+      ALL.setting("max-token-bytes-per-second", size(1 << 10, 1L << 40), "16MiB")
+          .describedAs(
+              "How much one token may append in a second, if another token has appended in the last"
+                  + " 10 minutes. Each message counts with 160 bytes more than its text. The master"
+                  + " rejects further appends as `overloaded`.");
 
   // Between nodes
   public static final Property<Duration> HEARTBEAT =

@@ -385,6 +385,7 @@ public final class Settings {
         get(Property.JOURNAL),
         get(Property.QUORUM_APPEND),
         get(Property.MAX_WAITING_APPENDS),
+        get(Property.MAX_TOKEN_BYTES_PER_SECOND),
         get(Property.DEDUPLICATION),
         get(Property.DEDUPLICATION_ENTRIES),
         get(Property.DEDUPLICATION_BYTES),

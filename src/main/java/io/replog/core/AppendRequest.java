@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeout how long to wait for the write concern, null for no limit
  * @param expectedSequence the sequence that the first message must get, null for any
  * @param key idempotency key, 1 to 200 characters, or null
+ * @param token name of the client's token, null if clients need no token
  */
 public record AppendRequest(
     List<byte[]> payloads,
@@ -21,12 +22,29 @@ public record AppendRequest(
     boolean journal,
     @Nullable Duration timeout,
     @Nullable Long expectedSequence,
-    @Nullable String key) {
+    @Nullable String key,
+    @Nullable String token) {
 
   public AppendRequest {
     if (payloads.isEmpty()) {
       throw new IllegalArgumentException("an append needs at least one message");
     }
+  }
+
+  /** Creates the request of a client without a token. */
+  public AppendRequest(
+      List<byte[]> payloads,
+      WriteConcern concern,
+      boolean journal,
+      @Nullable Duration timeout,
+      @Nullable Long expectedSequence,
+      @Nullable String key) {
+    this(payloads, concern, journal, timeout, expectedSequence, key, null);
+  }
+
+  /** Returns this request as that of the token with the given name. */
+  public AppendRequest ofToken(String name) {
+    return new AppendRequest(payloads, concern, journal, timeout, expectedSequence, key, name);
   }
 
   /** Total size of the messages in bytes of UTF-8. */

@@ -21,6 +21,9 @@ public sealed interface Refusal {
   /** The appends that the node has received but not yet started take {@code limit} bytes. */
   record AppendQueueFull(long limit) implements Refusal {}
 
+  /** The client's token has appended more than {@code limit} bytes a second. */
+  record RateExceeded(long limit) implements Refusal {}
+
   /** The master's disk does not take entries now. The master retries by itself. */
   record DiskFull(String detail) implements Refusal {}
 

@@ -93,6 +93,7 @@ final class Api implements AutoCloseable {
                 new HttpSettings(
                     new AppendDefaults(new WriteConcern.All(), true),
                     50_000,
+                    16 << 20,
                     faults,
                     tracing,
                     limits,

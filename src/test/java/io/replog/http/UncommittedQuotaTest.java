@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
 import io.replog.http.access.AccessSettings;
 import io.replog.trust.TestIdentities;
@@ -55,7 +56,29 @@ class UncommittedQuotaTest {
 
     api.node.append("committed");
     api.node.appendUncommitted("b");
-    assertThat(append(BULK)).isEqualTo(201);
+    await().until(() -> append(BULK) == 201); // the token may also have exceeded its rate
+  }
+
+  @Test
+  void batchesOfEmptyMessagesExceedTheRateOfATokenBesideAnotherToken() {
+    assertThat(append(WEB)).isEqualTo(201);
+    assertThat(api.node.appends).extracting(AppendRequest::token).containsExactly("web");
+    byte[] batch = ("{\"messages\":[" + "\"\",".repeat(99_999) + "\"\"]}").getBytes(UTF_8);
+    api.node.outcome = _ -> new AppendOutcome.Refused(new Refusal.SequenceMismatch(1, 2));
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(
+                        api.post(
+                                "/messages",
+                                "application/json",
+                                batch,
+                                "Authorization",
+                                "Bearer " + BULK)
+                            .json())
+                    .containsEntry("limit", 16 << 20));
+    assertThat(append(WEB)).isEqualTo(412);
   }
 
   @Test

@@ -84,6 +84,37 @@ class LargeWindowTest {
     assertThat(append("kept").replayed()).isTrue();
   }
 
+  @Test
+  void anotherTokenCannotMakeTheMasterForgetTheKeyOfAToken() {
+    start(Records.with(SHAPE, "deduplicationBytes", 2_000_000L));
+    long sequence = ((Appended) outcome("payment", "web")).firstSequence();
+    for (int i = 0; i < 5; i++) {
+      assertThat(outcome("key-" + i, "bulk")).isInstanceOf(Appended.class);
+    }
+    assertThat(((Appended) outcome("payment", "bulk")).replayed()).isFalse();
+
+    Appended retry = (Appended) outcome("payment", "web");
+    assertThat(retry.replayed()).isTrue();
+    assertThat(retry.firstSequence()).isEqualTo(sequence);
+  }
+
+  @Test
+  void aTokenKeepsNoKeyOfARefusedOrTrimmedAppend() {
+    start(Records.with(SHAPE, "deduplicationBytes", 2_000_000L, "retainedBytes", 1L));
+    master.disk().setCapacity(100_000);
+    assertThat(outcome("payment", "web")).isInstanceOf(AppendOutcome.Refused.class);
+    master.disk().setCapacity(Long.MAX_VALUE);
+    var _ = clock.until(Duration.ofSeconds(5), () -> false);
+    assertThat(append("other").replayed()).isFalse();
+    assertThat(((Appended) outcome("payment", "web")).replayed()).isFalse();
+
+    for (int i = 0; i < 5; i++) {
+      assertThat(append("key-" + i).replayed()).isFalse();
+    }
+    assertThat(clock.until(SOON, () -> master.node().log().firstSequence() > 2)).isTrue();
+    assertThat(((Appended) outcome("payment", "web")).replayed()).isFalse();
+  }
+
   private void start(SimCluster.Shape shape) {
     SimCluster cluster = SimCluster.of(shape, clock, 7, PlantedPortBug.NONE);
     master = cluster.node("master-0");
@@ -112,10 +143,14 @@ class LargeWindowTest {
   }
 
   private AppendOutcome outcome(String key) {
+    return outcome(key, null);
+  }
+
+  private AppendOutcome outcome(String key, String token) {
     AtomicReference<AppendOutcome> outcome = new AtomicReference<>();
     var request =
         new AppendRequest(
-            List.of(new byte[600_000]), new WriteConcern.Majority(), true, null, null, key);
+            List.of(new byte[600_000]), new WriteConcern.Majority(), true, null, null, key, token);
     var _ = master.node().append(request, outcome::set);
     assertThat(clock.until(SOON, () -> outcome.get() != null)).isTrue();
     return outcome.get();

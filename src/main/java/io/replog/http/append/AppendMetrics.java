@@ -157,6 +157,7 @@ public final class AppendMetrics {
       case Refusal.NotActive refusal -> Reason.NOT_ACTIVE;
       case Refusal.NoQuorum refusal -> Reason.NO_QUORUM;
       case Refusal.Overloaded refusal -> Reason.OVERLOADED;
+      case Refusal.RateExceeded refusal -> Reason.OVERLOADED;
       case Refusal.AppendQueueFull refusal -> Reason.OVERLOADED;
       case Refusal.DiskFull refusal -> Reason.DISK_FULL;
       case Refusal.DiskFailed refusal -> Reason.DISK_FAILED;

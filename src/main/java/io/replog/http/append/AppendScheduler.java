@@ -9,6 +9,7 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.tenant.Quota;
 import io.replog.http.tenant.Tenant;
+import io.replog.http.tenant.TokenRateLimit;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.Node.Watermarks;
@@ -26,8 +27,8 @@ import java.util.function.Consumer;
  * {@link Quota} of the node's limits.
  *
  * <p>An append that needs a majority waits for all entries before it. So a token also has a quota
- * of bytes that are not committed yet, like {@code MaxUncommittedEntriesSize} in etcd's Raft.
- * Thread-safe.
+ * of bytes that are not committed yet, like {@code MaxUncommittedEntriesSize} in etcd's Raft, and a
+ * {@link TokenRateLimit}. Thread-safe.
  */
 @Singleton
 final class AppendScheduler {
@@ -47,12 +48,17 @@ final class AppendScheduler {
   /** The master certifies appends in the order of their arrival, so a long queue delays all. */
   private static final int MAX_CERTIFIED = 128;
 
+  /** The rate limit adds this for each message, so that a batch of empty messages is not free. */
+  private static final long RATE_BYTES_PER_MESSAGE = 160;
+
   /** The bytes of an append that the node has taken, and the lowest sequence that it can get. */
   private record Uncommitted(long sequence, Runnable release) {}
 
   private final Node node;
   private final int maxWaiting;
   private final long maxUncommittedBytes = Runtime.getRuntime().maxMemory() / 8;
+  private final long maxBytesPerSecond;
+  private final TokenRateLimit rate;
   private final Quota waiting;
   private final Quota waitingForSignatures = new Quota(MAX_CERTIFIED);
   private final Quota uncommittedBytes = new Quota(maxUncommittedBytes);
@@ -62,6 +68,8 @@ final class AppendScheduler {
     this.node = node;
     this.maxWaiting = settings.maxWaitingAppends();
     this.waiting = new Quota(maxWaiting);
+    this.maxBytesPerSecond = settings.maxTokenBytesPerSecond();
+    this.rate = new TokenRateLimit(maxBytesPerSecond);
   }
 
   /**
@@ -82,8 +90,16 @@ final class AppendScheduler {
         bytes >= MIN_LONG_BYTES
             && (!connection.channel().eventLoop().inEventLoop() || connection.isNode());
     Executor inTurn = task -> connection.handOver(task, costNanos, waits);
-    if (!tenant.hasToken()) {
-      return node.append(request, onResult, inTurn);
+    return tenant instanceof Tenant.Client(String token) && tenant.hasToken()
+        ? appendWithinQuotas(request.ofToken(token), onResult, inTurn, tenant)
+        : node.append(request, onResult, inTurn);
+  }
+
+  private Cancellable appendWithinQuotas(
+      AppendRequest request, Consumer<AppendOutcome> onResult, Executor inTurn, Tenant tenant) {
+    long rateBytes = request.size() + RATE_BYTES_PER_MESSAGE * request.payloads().size();
+    if (!rate.tryAcquire(tenant, rateBytes, System.nanoTime())) {
+      return reject(onResult, new Refusal.RateExceeded(maxBytesPerSecond));
     }
     boolean isCertified = request.concern() instanceof WriteConcern.Certified;
     if (!waiting.tryAcquire(tenant, 1)) {
@@ -101,7 +117,7 @@ final class AppendScheduler {
           }
           onResult.accept(outcome);
         };
-    return bytes < MIN_COUNTED_BYTES
+    return request.memoryBytes() < MIN_COUNTED_BYTES
         ? node.append(request, releasing, inTurn)
         : appendCounted(request, releasing, inTurn, tenant);
   }

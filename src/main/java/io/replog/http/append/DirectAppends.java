@@ -11,6 +11,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.AsciiString;
+import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
@@ -28,6 +29,7 @@ import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import jakarta.inject.Singleton;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -196,7 +198,12 @@ public final class DirectAppends implements Exchange.Factory {
               append,
               outcome -> {
                 long took = System.nanoTime() - began;
-                loop.execute(
+                // a client can make thousands of appends time out in the same millisecond
+                Executor writer =
+                    outcome instanceof AppendOutcome.Appended appended && !appended.satisfied()
+                        ? connection::executeInTurn
+                        : loop;
+                writer.execute(
                     () -> {
                       metrics.recordResponse(count, size, outcome, cancelled, took);
                       if (!cancelled) {

@@ -19,6 +19,7 @@ import io.replog.core.Refusal.NoQuorum;
 import io.replog.core.Refusal.NotActive;
 import io.replog.core.Refusal.NotMaster;
 import io.replog.core.Refusal.Overloaded;
+import io.replog.core.Refusal.RateExceeded;
 import io.replog.core.Refusal.SequenceMismatch;
 import io.replog.core.Refusal.TooManyCopies;
 import io.replog.http.problem.Json;
@@ -60,6 +61,14 @@ final class OutcomeMapper {
           Problem.noQuorum(needed, available).response();
       case Refused(Overloaded(int limit)) -> Problem.overloaded(limit).response();
       case Refused(AppendQueueFull(long limit)) -> Problem.queueMemoryFull(limit).response();
+      case Refused(RateExceeded(long limit)) ->
+          new Problem(
+                  Kind.OVERLOADED,
+                  "this token may append %d bytes a second while other tokens append"
+                          .formatted(limit)
+                      + " (replog.max-token-bytes-per-second)")
+              .with("limit", limit)
+              .response();
       case Refused(DiskFull(String detail)) -> new Problem(Kind.DISK_FULL, detail).response();
       case Refused(DiskFailed(String detail)) -> new Problem(Kind.DISK_FAILED, detail).response();
       case Refused(SequenceMismatch(long expected, long next)) ->

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param appendDefaults defaults for append requests
  * @param maxWaitingAppends most appends that wait for copies, at least 1
+ * @param maxTokenBytesPerSecond most bytes that a token appends in a second beside other tokens
  * @param faultsEnabled whether the fault injection API {@code /faults} is enabled
  * @param tracing URL of the OpenTelemetry collector, null without tracing
  * @param limits limits for clients
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record HttpSettings(
     AppendDefaults appendDefaults,
     int maxWaitingAppends,
+    long maxTokenBytesPerSecond,
     boolean faultsEnabled,
     @Nullable URI tracing,
     HttpLimits limits,

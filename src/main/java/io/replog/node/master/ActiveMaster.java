@@ -210,7 +210,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   @Override
   public Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult) {
-    return switch (admission.check(request)) {
+    return switch (admission.check(request, retention.keepFrom())) {
       case Decision.Rejected(AppendOutcome outcome) -> {
         onResult.accept(outcome);
         yield () -> {};

@@ -43,8 +43,10 @@ final class Admission {
   /**
    * Runs all checks. A duplicate of an earlier append is found before the check of availability: a
    * read-only master still answers it.
+   *
+   * @param keepFrom the nodes may have trimmed the entries below this sequence
    */
-  Decision check(AppendRequest request) {
+  Decision check(AppendRequest request, long keepFrom) {
     Refusal refusal = checkSatisfiable(request);
     if (refusal == null) {
       refusal = checkOverload();
@@ -52,7 +54,7 @@ final class Admission {
     if (refusal != null) {
       return reject(refusal);
     }
-    Decision duplicate = appends.findDuplicate(request);
+    Decision duplicate = appends.findDuplicate(request, keepFrom);
     if (duplicate != null) {
       return duplicate;
     }

@@ -30,7 +30,8 @@ record AppendFaults(FaultGate faults, Appends appends) {
             false,
             request.timeout(),
             request.expectedSequence(),
-            request.key());
+            request.key(),
+            request.token());
     return appends.assignSequence(
         storedHere,
         outcome -> onResult.accept(outcome instanceof Appended ? new Injected(true) : outcome));

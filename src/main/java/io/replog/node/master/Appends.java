@@ -14,6 +14,7 @@ import io.replog.core.HashChain;
 import io.replog.core.Refusal;
 import io.replog.core.SequenceTimes;
 import io.replog.core.SlewedClock;
+import io.replog.core.TokenKeys;
 import io.replog.core.WriteConcern;
 import io.replog.node.api.Node;
 import io.replog.node.local.LocalLog;
@@ -80,6 +81,8 @@ final class Appends {
     }
   }
 
+  private record TokenKey(String token, String identity, Earlier append) {}
+
   private static final Logger LOG = LoggerFactory.getLogger(Appends.class);
 
   private static final int MAX_REMEMBERED_TIMES = 4096;
@@ -89,6 +92,9 @@ final class Appends {
    * an entry with an empty message takes four times as much memory as disk space.
    */
   private static final int MAX_TURN_BYTES = 1 << 20;
+
+  /** Capacity of {@link TokenKeys}: about 6 MB of heap. */
+  private static final int MAX_TOKEN_KEYS = 20_000;
 
   private final NodeConfig config;
   private final NodeLoop loop;
@@ -100,6 +106,11 @@ final class Appends {
   private final long epoch;
   private final DeduplicationWindow window;
   private final Deduplicator deduplicator;
+  private final TokenKeys tokenKeys;
+
+  /** The keys of this turn, which enter {@link #tokenKeys} once the log has their appends. */
+  private final List<TokenKey> turnKeys = new ArrayList<>();
+
   private final SlewedClock clock;
   private final HashChain chain = new HashChain();
   private final List<Frame> frames = new ArrayList<>();
@@ -138,6 +149,7 @@ final class Appends {
     this.scheduleEvaluation = scheduleEvaluation;
     this.window = window;
     this.deduplicator = window.deduplicator();
+    this.tokenKeys = new TokenKeys(MAX_TOKEN_KEYS, config.deduplicationWindow());
     this.lastSequence = localLog.lastSequence();
     this.lastHash = localLog.lastHash();
     this.confirmed = new ConfirmedEntries(lastSequence);
@@ -181,12 +193,12 @@ final class Appends {
    * log has that content from another append. If there is an earlier append, this method first
    * writes the frames of this turn to the log, since the earlier append may be among them.
    *
+   * @param keepFrom the nodes may have trimmed the entries below this sequence
    * @return null if the append is new
    */
-  @Nullable Decision findDuplicate(AppendRequest request) {
+  @Nullable Decision findDuplicate(AppendRequest request, long keepFrom) {
     String key = request.key();
-    Earlier byKey =
-        key == null ? null : deduplicator.find(Deduplicator.identityOf(key)).orElse(null);
+    Earlier byKey = key == null ? null : findByKey(key, request.token(), keepFrom);
     Earlier earlier =
         byKey == null && config.deduplicateByContent()
             ? deduplicator
@@ -204,6 +216,15 @@ final class Appends {
       return Admission.reject(new Refusal.KeyReused(key, byKey.firstSequence()));
     }
     return new Decision.Duplicate(earlier);
+  }
+
+  /** Ignores a token's trimmed appends, because the nodes can neither list nor certify them. */
+  private @Nullable Earlier findByKey(String key, @Nullable String token, long keepFrom) {
+    String identity = Deduplicator.identityOf(key);
+    Earlier own = token == null ? null : tokenKeys.find(token, identity, loop.nanoTime());
+    return own != null && own.firstSequence() >= keepFrom
+        ? own
+        : deduplicator.find(identity).orElse(null);
   }
 
   /** Answers a duplicate once the earlier append meets the write concern of this request. */
@@ -236,7 +257,11 @@ final class Appends {
     frameBytes += frame.size();
     lastSequence = frame.last().sequence();
     lastHash = frame.last().hash();
-    window.remember(frame);
+    Earlier identified = window.remember(frame);
+    if (identified != null && request.key() != null && request.token() != null) {
+      turnKeys.add(
+          new TokenKey(request.token(), Deduplicator.identityOf(request.key()), identified));
+    }
     Pending pending = new Pending(request, onResult, first, lastSequence, epoch, false);
     turnAppends.add(pending);
     awaitWriteConcern(pending, request.timeout());
@@ -307,6 +332,7 @@ final class Appends {
     }
     List<Pending> written = List.copyOf(turnAppends);
     List<Frame> batch = List.copyOf(frames);
+    List<TokenKey> keys = List.copyOf(turnKeys);
     turnAppends.clear();
     clearFrames();
     try {
@@ -316,12 +342,16 @@ final class Appends {
       return;
     }
     deduplicator.written();
+    for (TokenKey key : keys) {
+      tokenKeys.remember(key.token(), key.identity(), key.append(), loop.nanoTime());
+    }
     appendedTimes.passed(lastSequence, loop.nanoTime());
     onStored.run();
   }
 
   private void clearFrames() {
     frames.clear();
+    turnKeys.clear();
     frameBytes = 0;
   }
 

@@ -14,6 +14,7 @@ import io.replog.node.local.NodeConfig;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentHeader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fills a {@link Deduplicator} from the log and from new frames. The window may cover hundreds of
@@ -68,18 +69,17 @@ final class DeduplicationWindow {
     }
   }
 
-  /** Adds the newest frame. */
-  void remember(Frame frame) {
+  /** Adds the newest frame. Returns the frame's append if it has an identity, otherwise null. */
+  @Nullable Earlier remember(Frame frame) {
     Entry first = frame.first();
     deduplicator.addBytes(frame.size());
-    if (first.key() != null || byContent) {
-      remember(frame, first);
-    }
+    Earlier earlier = first.key() != null || byContent ? remember(frame, first) : null;
     deduplicator.advance(frame.last().sequence(), first.epoch(), first.timestamp());
     deduplicator.committed(localLog.committedSequence());
+    return earlier;
   }
 
-  private void remember(Frame frame, Entry first) {
+  private Earlier remember(Frame frame, Entry first) {
     Hash content = HashChain.ofContent(frame.entries().stream().map(Entry::payload).toList());
     Earlier earlier =
         new Earlier(first.sequence(), frame.last().sequence(), first.epoch(), content);
@@ -89,5 +89,6 @@ final class DeduplicationWindow {
     if (byContent) {
       deduplicator.remember(Deduplicator.identityOf(content), earlier, first.timestamp());
     }
+    return earlier;
   }
 }

@@ -53,8 +53,8 @@ public final class AccessProperty {
           .option("--ca-file")
           .describedAs(
               "Trusted certificate authorities (PEM). A node with `tls.certificate-file` accepts"
-                  + " other nodes whose certificate one of these authorities issued for a node of"
-                  + " its cluster. Client commands accept nodes with a certificate of these"
+                  + " every certificate of these authorities as a node, so list only the authority"
+                  + " that issues them, and no root above it. Client commands accept nodes of these"
                   + " authorities; their default is the JDK's trust store.");
   public static final Property<Boolean> TLS_REQUIRED =
       ALL.setting("tls.required", bool(), "true")

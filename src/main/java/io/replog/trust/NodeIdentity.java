@@ -35,7 +35,8 @@ public record NodeIdentity(
    * Parses an identity from PEM texts.
    *
    * @throws BadTrustFileException if other nodes would reject the certificate, or if an authority
-   *     is public, so that anyone could get a certificate for a node
+   *     is public or has signed another authority, so that others could get a certificate for a
+   *     node
    */
   public static NodeIdentity parse(String chainPem, String keyPem, String authoritiesPem) {
     List<X509Certificate> chain = Certificates.parse(chainPem);
@@ -51,6 +52,7 @@ public record NodeIdentity(
                 .formatted(authority.getSubjectX500Principal()));
       }
     }
+    authorities.forEach(authority -> rejectIfAboveAnother(authority, all));
     NodeIdentity identity = new NodeIdentity(key, chain, nodes);
     try {
       identity.requireSignedByAuthority(encoded(chain));
@@ -67,6 +69,21 @@ public record NodeIdentity(
       throw new BadTrustFileException("the private key does not belong to the certificate");
     }
     return identity;
+  }
+
+  /** A company's root also vouches for the intermediate authorities of all other departments. */
+  private static void rejectIfAboveAnother(X509Certificate authority, List<X509Certificate> all) {
+    for (X509Certificate other : all) {
+      if (other.getBasicConstraints() >= 0
+          && other.getIssuerX500Principal().equals(authority.getSubjectX500Principal())
+          && !other.getIssuerX500Principal().equals(other.getSubjectX500Principal())) {
+        throw new BadTrustFileException(
+            ("trusts %s, which has issued the authority %s, so the certificates of all its other"
+                 + " authorities would be nodes too; put only the authority that issues the nodes'"
+                 + " certificates into the CA file")
+                .formatted(authority.getSubjectX500Principal(), other.getSubjectX500Principal()));
+      }
+    }
   }
 
   /**

@@ -14,6 +14,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.Date;
 import java.util.List;
@@ -44,16 +45,32 @@ class NodeIdentityTest {
   private static X509Certificate issue(
       KeyPair subject, KeyPair issuer, String algorithm, boolean isAuthority, Instant end)
       throws Exception {
+    return issue(subject, issuer, algorithm, isAuthority, end, "test", "test");
+  }
+
+  private static X509Certificate issue(
+      KeyPair subject,
+      KeyPair issuer,
+      String algorithm,
+      boolean isAuthority,
+      Instant end,
+      String name,
+      String issuerName)
+      throws Exception {
     var signer = new JcaContentSignerBuilder(algorithm);
     if (algorithm.endsWith("MGF1")) {
       signer.setProvider(new BouncyCastleProvider()); // the JDK has another name for RSASSA-PSS
     }
-    X500Name name = new X500Name("CN=test");
     Date date = Date.from(Instant.EPOCH);
     return new JcaX509CertificateConverter()
         .getCertificate(
             new JcaX509v3CertificateBuilder(
-                    name, BigInteger.ONE, date, Date.from(end), name, subject.getPublic())
+                    new X500Name("CN=" + issuerName),
+                    BigInteger.ONE,
+                    date,
+                    Date.from(end),
+                    new X500Name("CN=" + name),
+                    subject.getPublic())
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(isAuthority))
                 .build(signer.build(issuer.getPrivate())));
   }
@@ -121,6 +138,28 @@ class NodeIdentityTest {
 
     assertRejected(node, leaf, expired.getEncoded());
     assertRejected(node, expired.getEncoded());
+  }
+
+  @Test
+  void aNodeTrustsOnlyTheAuthorityThatIssuesTheCertificatesOfNodes() throws Exception {
+    KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
+    KeyPair top = keys.generateKeyPair();
+    KeyPair middle = keys.generateKeyPair();
+    KeyPair own = keys.generateKeyPair();
+    String algorithm = "SHA256withECDSA";
+    Instant end = Instant.now().plusSeconds(3600);
+    String root = Certificates.pem(issue(top, top, algorithm, true, end, "company", "company"));
+    String issuer = Certificates.pem(issue(middle, top, algorithm, true, end, "log", "company"));
+    String leaf = Certificates.pem(issue(own, middle, algorithm, false, end, "node", "log"));
+    String key =
+        "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n"
+            .formatted(Base64.getEncoder().encodeToString(own.getPrivate().getEncoded()));
+
+    assertThatThrownBy(() -> NodeIdentity.parse(leaf + issuer, key, root))
+        .hasMessageContaining("trusts CN=company, which has issued the authority CN=log");
+    assertThatThrownBy(() -> NodeIdentity.parse(leaf, key, issuer + root))
+        .hasMessageContaining("trusts CN=company");
+    assertThat(NodeIdentity.parse(leaf + issuer + root, key, issuer).chain()).hasSize(3);
   }
 
   @Test

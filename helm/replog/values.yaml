@@ -124,7 +124,7 @@ auth:
   openMetrics: false
 
 tls:
-  # -- Name of an existing Secret with `tls.crt`, `tls.key` and `ca.crt`. Empty: the nodes issue their own certificates. Use a certificate authority for this cluster only, because everybody with a certificate of it can act as a node. The certificate must allow server and client authentication and contain the names of the Services
+  # -- Name of an existing Secret with `tls.crt`, `tls.key` and `ca.crt`. Empty: the nodes issue their own certificates. Use a certificate authority for this cluster only, because everybody with a certificate of it can act as a node. `ca.crt` must be this authority, not a root above it. The certificate must allow server and client authentication and contain the names of the Services
   existingSecret: ""
   # -- Let cert-manager create and renew such a Secret. Requires cert-manager
   certManager: false
@@ -136,7 +136,7 @@ evidence:
   ringConfigMap: ""
 
 ingress:
-  # -- Create an Ingress to the masters. If clients must use TLS, the pods do too: tell the controller, for example with the annotation `nginx.ingress.kubernetes.io/backend-protocol: HTTPS`
+  # -- Create an Ingress to the masters. If clients must use TLS, the pods do too: tell the controller to use TLS and to verify the pods ("Reach it from outside" in docs/kubernetes.md)
   enabled: false
   # -- IngressClass. Empty: the default class
   className: ""

@@ -85,6 +85,10 @@ default
 {{- end -}}
 {{- end -}}
 {{- end -}}
+{{- $nginx := (.Values.ingress).annotations | default dict -}}
+{{- if and (.Values.ingress).enabled (include "replog.tokens" .) (hasKey $nginx "nginx.ingress.kubernetes.io/backend-protocol") (not (hasKey $nginx "nginx.ingress.kubernetes.io/proxy-ssl-verify")) -}}
+{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to pods that it has not verified. Set proxy-ssl-verify as \"Reach it from outside\" in docs/kubernetes.md shows, or to \"off\" if you trust the pod network" -}}
+{{- end -}}
 {{- range (.Values.httpRoute).parentRefs -}}
 {{- if and (include "replog.tokens" $) (or (not (or .sectionName .port)) (eq (int .port) 80) (eq (.sectionName | default "") "http")) -}}
 {{- fail "httpRoute.parentRefs: name the gateway's HTTPS listener in sectionName or port. The route would otherwise also accept tokens in clear text, at an HTTP listener" -}}

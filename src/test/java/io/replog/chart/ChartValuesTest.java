@@ -48,6 +48,7 @@ class ChartValuesTest {
           persistence: {retention: {whenScaled: No}} | /persistence/retention/whenScaled
           service: {type: LoadBalancer}             | security.allowAnonymous
           ingress: {enabled: true}                  | security.allowAnonymous
+          {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/backend-protocol: HTTPS}}, security: {enabled: true}} | proxy-ssl-verify
           httpRoute: {parentRefs: [{name: a}]}      | security.allowAnonymous
           {httpRoute: {parentRefs: [{name: a}]}, security: {enabled: true}} | sectionName
           {httpRoute: {parentRefs: [{name: a, port: 80}]}, security: {enabled: true}} | HTTPS

@@ -155,6 +155,18 @@ class BackupCommandsTest {
   }
 
   @Test
+  void anImportRetriesWhileTheMasterIsOverloaded() throws IOException {
+    exported("a", null);
+    Files.writeString(file, lines());
+    stubClusterLog("");
+    node.answers(503, "application/problem+json", "{\"type\":\"urn:replog:problem:overloaded\"}");
+    node.answers(201, JSON, "{\"sequence\":1}");
+    allIsCommitted();
+    assertThat(replog("import", file.toString())).as(err.toString()).isZero();
+    assertThat(appends()).hasSize(2);
+  }
+
+  @Test
   void rejectsIncompleteLastLine() throws IOException {
     exported("a", null);
     exported("b", null);

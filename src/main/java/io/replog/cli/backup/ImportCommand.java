@@ -38,7 +38,7 @@ public final class ImportCommand extends ReplogCommand {
   private static final String STANDARD_INPUT = "-";
   private static final int MAX_BATCH_ENTRIES = 500;
   private static final int MAX_BATCH_BYTES = 1 << 20;
-  private static final Duration COMMIT_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   @Parameters(
@@ -133,7 +133,7 @@ public final class ImportCommand extends ReplogCommand {
     Append withKey = new Append(batch, "1", false, null, key, sequence);
     boolean appended = key != null && appendWithKey(client, withKey, sequence);
     if (!appended) {
-      Appended result = client.append(new Append(batch, "1", false, null, null, sequence));
+      Appended result = send(client, new Append(batch, "1", false, null, null, sequence));
       if (result.firstSequence() != sequence) {
         throw new CommandFailedException(
             ("entry %d has the same content as entry %d, so the cluster treats it as a retry;"
@@ -156,7 +156,7 @@ public final class ImportCommand extends ReplogCommand {
   private static boolean appendWithKey(ReplogClient client, Append append, long sequence)
       throws ClientException {
     try {
-      return client.append(append).firstSequence() == sequence;
+      return send(client, append).firstSequence() == sequence;
     } catch (ProblemException e) {
       if (e.problem().name().equals("key-reused")) {
         return false;
@@ -209,7 +209,7 @@ public final class ImportCommand extends ReplogCommand {
    * which is faster.
    */
   private static void awaitCommitted(ReplogClient client, long last) throws ClientException {
-    long deadline = System.nanoTime() + COMMIT_TIMEOUT.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       Long committed = client.cluster().committedSequence();
       if (committed != null && committed >= last) {
@@ -221,12 +221,7 @@ public final class ImportCommand extends ReplogCommand {
                     + " to wait for the others")
                 .formatted(committed));
       }
-      try {
-        Thread.sleep(POLL_INTERVAL);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new CommandFailedException("interrupted; repeat the command to continue");
-      }
+      pause();
     }
   }
 
@@ -255,6 +250,30 @@ public final class ImportCommand extends ReplogCommand {
       }
       begun = true;
       return entry;
+    }
+  }
+
+  /** Retries while the master is overloaded, for example because the token exceeds its rate. */
+  private static Appended send(ReplogClient client, Append append) throws ClientException {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (true) {
+      try {
+        return client.append(append);
+      } catch (ProblemException e) {
+        if (!e.problem().name().equals("overloaded") || System.nanoTime() - deadline >= 0) {
+          throw e;
+        }
+        pause();
+      }
+    }
+  }
+
+  private static void pause() {
+    try {
+      Thread.sleep(POLL_INTERVAL);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CommandFailedException("interrupted; repeat the command to continue");
     }
   }
 }

@@ -178,7 +178,7 @@ public record Property<T>(
   public static final Property<Long> DEDUPLICATION_BYTES =
       ALL.setting("deduplication-window.bytes", size(1 << 20, 1L << 50), "256MiB")
           .describedAs(
-              "The master forgets an append once this much newer log exists. No trim passes the"
+              "An append leaves the window once this much newer log exists. No trim passes the"
                   + " window, so each disk must be larger. Must be the same on all nodes.");
   public static final Property<Duration> DEDUPLICATION_AGE =
       ALL.setting("deduplication-window.age", duration(ofSeconds(1), ofDays(3650)), "24h")
@@ -193,9 +193,9 @@ public record Property<T>(
   public static final Property<Long> MAX_TOKEN_BYTES_PER_SECOND =
       ALL.setting("max-token-bytes-per-second", size(1 << 10, 1L << 40), "16MiB")
           .describedAs(
-              "How much one token may append in a second, if another token has appended in the last"
-                  + " 10 minutes. Each message counts with 160 bytes more than its text. The master"
-                  + " rejects further appends as `overloaded`.");
+              "How much one token may append in a second, if another token has sent an append in"
+                  + " the last 10 minutes. Each message counts with 160 bytes more than its text."
+                  + " The master rejects further appends as `overloaded`.");
 
   // Between nodes
   public static final Property<Duration> HEARTBEAT =

@@ -387,12 +387,13 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   @Override
-  public Cancellable receipt(long sequence, Duration patience, Consumer<ReceiptResult> onResult) {
+  public Cancellable receipt(
+      long sequence, String token, Duration patience, Consumer<ReceiptResult> onResult) {
     DeferredCancellation handle = new DeferredCancellation();
     executeOrAnswer(
         onResult,
         new NotMaster(null),
-        () -> handle.attach(phases.phase().receipt(sequence, patience, onResult)));
+        () -> handle.attach(phases.phase().receipt(sequence, token, patience, onResult)));
     return handle;
   }
 

@@ -350,7 +350,8 @@ final class FakeNode implements Node, AutoCloseable {
   }
 
   @Override
-  public Cancellable receipt(long sequence, Duration patience, Consumer<ReceiptResult> onResult) {
+  public Cancellable receipt(
+      long sequence, String token, Duration patience, Consumer<ReceiptResult> onResult) {
     receiptPatience = patience;
     thread.execute(() -> onResult.accept(receipting));
     return () -> {};

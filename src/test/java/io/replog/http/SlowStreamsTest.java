@@ -17,6 +17,7 @@ import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.tenant.RoundRobinExecutor;
 import io.replog.http.tenant.Tenant;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,6 +29,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -194,6 +197,51 @@ class SlowStreamsTest {
       channel.runPendingTasks();
     }
     assertThat(order).containsExactly("long", "other", "long", "other", "long", "other");
+  }
+
+  @Test
+  void aStreamWithoutDemandCostsNoTaskWhenTheLogGrows() {
+    Deque<Runnable> readers = new ArrayDeque<>();
+    var stream =
+        new ChunkPublisher(
+            () -> new byte[1], new ClientConnection(new EmbeddedChannel()), readers::add);
+
+    stream.wake();
+    assertThat(readers).isEmpty();
+    stream.request(1);
+    assertThat(readers).hasSize(1);
+  }
+
+  @Test
+  void aLongReadEndsItsTurnEarlyIfAnotherTenantWaits() throws Exception {
+    var chunksOfTurn = new AtomicInteger();
+    var seenByOther = new CompletableFuture<Integer>();
+    try (var pool = new RoundRobinExecutor(1, Thread::new)) {
+      ChunkSource slow =
+          new ChunkSource() {
+            private boolean allowed;
+
+            @Override
+            public void allowLongReads(boolean allow) {
+              allowed = allow;
+            }
+
+            @Override
+            public byte[] next() {
+              if (allowed && chunksOfTurn.incrementAndGet() == 1) {
+                pool.execute(() -> seenByOther.complete(chunksOfTurn.get()));
+                await().pollDelay(Duration.ofMillis(20)).until(() -> true);
+              }
+              return allowed ? new byte[1] : LONG_READ;
+            }
+          };
+      var client = new ClientConnection(new EmbeddedChannel(), new Tenant.Client("slow"));
+      var stream = new ChunkPublisher(null, slow, client, pool, pool);
+      Flux.from(stream).subscribe();
+
+      assertThat(seenByOther.get()).isEqualTo(1);
+      stream.cancel();
+    }
   }
 
   /** The framework logs an error with a stack trace for a chunk after the end of a connection. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.replog.core.AppendRequest;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.tenant.Tenant;
@@ -24,7 +25,8 @@ class TenantTest {
   private static final String ANONYMOUS_READ = "GET /cluster HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
   private final MutualTls tls = TestIdentities.tls("ours");
-  private final Tokens tokens = Tokens.parse("web append " + TOKEN);
+  private final Tokens tokens =
+      Tokens.parse("web append " + TOKEN + "\nviewer read a-token-for-reading");
 
   @AutoClose
   private final Api api = Api.guarded(new AccessSettings(() -> tokens, tls, false, false));
@@ -55,6 +57,20 @@ class TenantTest {
       proxy.getOutputStream().write(ANONYMOUS_READ.getBytes(UTF_8));
 
       await().until(() -> tenant().equals(Tenant.Unauthenticated.ANONYMOUS));
+    }
+  }
+
+  @Test
+  void anAppendIsNotChargedToTheTokenOfALaterRequest() throws IOException {
+    String head = "POST /messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\n";
+    String append = head + AUTHORIZATION + "Content-Length: 1\r\n\r\na";
+    String read =
+        ANONYMOUS_READ.replace("Host:", "Authorization: Bearer a-token-for-reading\r\nHost:");
+    try (Socket client = api.connect()) {
+      client.getOutputStream().write((append + append + read).getBytes(UTF_8));
+
+      await().until(() -> api.node.appends.size() == 2);
+      assertThat(api.node.appends).extracting(AppendRequest::token).containsOnly("web");
     }
   }
 

@@ -277,6 +277,7 @@ final class ByzantineRun {
       node.node()
           .receipt(
               sequence,
+              "",
               PATIENCE,
               result -> {
                 if (result instanceof ReceiptResult.Given(var source)) {

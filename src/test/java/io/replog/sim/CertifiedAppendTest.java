@@ -127,7 +127,7 @@ class CertifiedAppendTest {
     assertThat(late.committed()).isTrue();
 
     AtomicReference<ReceiptResult> answer = new AtomicReference<>();
-    master().node().receipt(late.lastSequence(), Duration.ofSeconds(1), answer::set);
+    master().node().receipt(late.lastSequence(), "", Duration.ofSeconds(1), answer::set);
     assertThat(until(() -> answer.get() != null)).isTrue();
     assertThat(answer.get())
         .isEqualTo(new ReceiptResult.NoQuorum(3, 2, List.of("secondary-0", "secondary-1")));
@@ -186,7 +186,7 @@ class CertifiedAppendTest {
     List<ReceiptResult> answers = new ArrayList<>();
     for (String message : List.of("a", "b", "c")) {
       long sequence = ((Appended) append(message, Duration.ofSeconds(2))).lastSequence();
-      master().node().receipt(sequence, LONG, answers::add);
+      master().node().receipt(sequence, "", LONG, answers::add);
     }
     run(Duration.ofSeconds(1));
     assertThat(answers).isEmpty();
@@ -206,7 +206,7 @@ class CertifiedAppendTest {
     run(Duration.ofSeconds(2));
 
     for (int sequence = 1; sequence <= 20; sequence++) {
-      var _ = master().node().receipt(sequence, Duration.ofMillis(1), _ -> {});
+      var _ = master().node().receipt(sequence, "", Duration.ofMillis(1), _ -> {});
       run(Duration.ofMillis(3));
     }
     run(Duration.ofSeconds(2));
@@ -224,18 +224,18 @@ class CertifiedAppendTest {
     List<Cancellable> waiting = new ArrayList<>();
     AtomicReference<ReceiptResult> answer = new AtomicReference<>();
     for (int i = 0; i < 256; i++) {
-      waiting.add(master().node().receipt(sequence, LONG, answer::set));
+      waiting.add(master().node().receipt(sequence, "", LONG, answer::set));
     }
     run(Duration.ofMillis(10));
     assertThat(answer.get()).isNull();
 
-    var _ = master().node().receipt(sequence, LONG, answer::set);
+    var _ = master().node().receipt(sequence, "", LONG, answer::set);
     run(Duration.ofMillis(10));
     assertThat(answer.get()).isEqualTo(new ReceiptResult.Overloaded(256));
 
     answer.set(null);
     waiting.getFirst().close();
-    var _ = master().node().receipt(sequence, LONG, answer::set);
+    var _ = master().node().receipt(sequence, "", LONG, answer::set);
     run(Duration.ofMillis(10));
     assertThat(answer.get()).isNull();
   }
@@ -325,12 +325,12 @@ class CertifiedAppendTest {
   void onlyCommittedEntriesHaveReceipts() {
     start();
     AtomicReference<ReceiptResult> answer = new AtomicReference<>();
-    master().node().receipt(9, LONG, answer::set);
+    master().node().receipt(9, "", LONG, answer::set);
     assertThat(until(() -> answer.get() != null)).isTrue();
     assertThat(answer.get()).isEqualTo(new ReceiptResult.NotFound(0));
 
     answer.set(null);
-    cluster.node("secondary-0").node().receipt(1, LONG, answer::set);
+    cluster.node("secondary-0").node().receipt(1, "", LONG, answer::set);
     assertThat(answer.get()).isEqualTo(new Node.NotMaster("http://master-0:8080"));
   }
 
@@ -451,7 +451,7 @@ class CertifiedAppendTest {
 
   private Receipt receipt(long sequence) {
     AtomicReference<ReceiptResult> answer = new AtomicReference<>();
-    master().node().receipt(sequence, Duration.ofSeconds(10), answer::set);
+    master().node().receipt(sequence, "", Duration.ofSeconds(10), answer::set);
     assertThat(until(() -> answer.get() != null)).isTrue();
     assertThat(answer.get()).isInstanceOf(ReceiptResult.Given.class);
     return ((ReceiptResult.Given) answer.get()).receipt().get().orElseThrow();

@@ -99,7 +99,7 @@ class LargeWindowTest {
   }
 
   @Test
-  void aTokenKeepsNoKeyOfARefusedOrTrimmedAppend() {
+  void aTokenKeepsTheKeyOfATrimmedAppendButNotOfARefusedOne() {
     start(Records.with(SHAPE, "deduplicationBytes", 2_000_000L, "retainedBytes", 1L));
     master.disk().setCapacity(100_000);
     assertThat(outcome("payment", "web")).isInstanceOf(AppendOutcome.Refused.class);
@@ -112,7 +112,9 @@ class LargeWindowTest {
       assertThat(append("key-" + i).replayed()).isFalse();
     }
     assertThat(clock.until(SOON, () -> master.node().log().firstSequence() > 2)).isTrue();
-    assertThat(((Appended) outcome("payment", "web")).replayed()).isFalse();
+    Appended retry = (Appended) outcome("payment", "web");
+    assertThat(retry.firstSequence()).isEqualTo(2);
+    assertThat(retry.satisfied()).isTrue();
   }
 
   private void start(SimCluster.Shape shape) {

@@ -1,6 +1,7 @@
 package io.replog.http.access;
 
 import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.tenant.Tenant;
 import io.replog.trust.MutualTls;
 import io.replog.trust.Tokens;
 import java.util.function.Supplier;
@@ -23,15 +24,17 @@ public record AccessSettings(
   private static final String BEARER = RequestAuthenticator.BEARER + " ";
 
   /**
-   * Returns whether a client with this {@code Authorization} header may append. If not, {@code
-   * DirectAppends} leaves the request to the framework, where {@link AccessRule} decides.
+   * Returns the tenant of a client that may append with this {@code Authorization} header. Returns
+   * null otherwise; {@code DirectAppends} then leaves the request to {@link AccessRule}.
    */
-  public boolean allowsAppend(@Nullable String authorization) {
+  public @Nullable Tenant appendingTenant(@Nullable String authorization) {
     if (tokens == null) {
-      return true;
+      return new Tenant.Client("");
     }
     Tokens.Holder holder = holder(authorization);
-    return holder != null && AccessTable.allows(Permission.APPEND, holder.role());
+    return holder != null && AccessTable.allows(Permission.APPEND, holder.role())
+        ? new Tenant.Client(holder.name())
+        : null;
   }
 
   /**

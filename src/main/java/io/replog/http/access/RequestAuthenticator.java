@@ -7,6 +7,7 @@ import io.micronaut.http.HttpRequest;
 import io.micronaut.security.authentication.Authentication;
 import io.micronaut.security.filters.AuthenticationFetcher;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.tenant.Tenant;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.util.List;
@@ -77,9 +78,11 @@ public final class RequestAuthenticator implements AuthenticationFetcher<HttpReq
     revocation.trackToken(request, token);
     // the same check as for the tenant: a request with a role must never escape its quotas
     Tokens.Holder holder = access.holder(header);
-    return holder == null
-        ? reject(request, "unknown token")
-        : authentication(holder.name(), holder.role().text());
+    if (holder == null) {
+      return reject(request, "unknown token");
+    }
+    ClientConnection.setTenant(request, new Tenant.Client(holder.name()));
+    return authentication(holder.name(), holder.role().text());
   }
 
   private static Authentication authentication(String name, String role) {

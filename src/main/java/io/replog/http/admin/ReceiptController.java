@@ -79,6 +79,7 @@ final class ReceiptController {
     pending.closeWhenDone(
         node.receipt(
             wanted,
+            connection.tenant() instanceof Tenant.Client(String name) ? name : "",
             timeout,
             outcome ->
                 pending.answerAsync(

@@ -25,6 +25,7 @@ import io.replog.http.request.RequestBody;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import jakarta.inject.Singleton;
@@ -107,15 +108,17 @@ public final class DirectAppends implements Exchange.Factory {
     if (refusal != null && !new ClientConnection(channel).isAnonymous()) {
       return length > RequestBody.MAX_BYTES ? null : new Rejection(refusal);
     }
-    return frameworkIdle
+    boolean isDirect =
+        frameworkIdle
             && uri.equals(PATH)
             && length <= RequestBody.MAX_UNCOUNTED_BYTES
             && MediaType.APPLICATION_JSON.equals(headers.get(HttpHeaderNames.CONTENT_TYPE))
             && hasOnlyCommonHeaders(headers)
-            && node.role() == NodeRole.MASTER
-            && isAllowed(headers, channel)
-        ? new Append(new ClientConnection(channel), headers, (int) length)
-        : null;
+            && node.role() == NodeRole.MASTER;
+    Tenant tenant = isDirect ? appendingTenant(headers, channel) : null;
+    return tenant == null
+        ? null
+        : new Append(new ClientConnection(channel, tenant), headers, (int) length);
   }
 
   private static boolean hasOnlyCommonHeaders(HttpHeaders headers) {
@@ -126,10 +129,14 @@ public final class DirectAppends implements Exchange.Factory {
     return common == headers.size();
   }
 
-  private boolean isAllowed(HttpHeaders headers, Channel channel) {
-    return access == null
-        || (!new ClientConnection(channel).isNode()
-            && access.allowsAppend(headers.get(HttpHeaderNames.AUTHORIZATION)));
+  /** Returns null if the sender is a node or may not append. */
+  private @Nullable Tenant appendingTenant(HttpHeaders headers, Channel channel) {
+    if (access == null) {
+      return new Tenant.Client("");
+    }
+    return new ClientConnection(channel).isNode()
+        ? null
+        : access.appendingTenant(headers.get(HttpHeaderNames.AUTHORIZATION));
   }
 
   /** An append that the node rejects without parsing it. */

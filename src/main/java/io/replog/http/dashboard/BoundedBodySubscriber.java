@@ -70,6 +70,11 @@ public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
     }
   }
 
+  /** Returns how many bytes have arrived beyond those of a short response. */
+  synchronized int countedBytes() {
+    return Math.max(0, length - UNCOUNTED_BYTES);
+  }
+
   private void reject(IOException why) {
     release();
     if (upstream != null) {

@@ -60,6 +60,12 @@ public final class NodeProxy {
    */
   private static final int RECONNECT_COST_SECONDS = 3;
 
+  /**
+   * A token's request also counts as long as its response takes at this rate. The client need not
+   * read the response, so nothing else bounds the traffic between the nodes.
+   */
+  private static final int TOKEN_BYTES_PER_MILLISECOND = 256;
+
   private static final int MAX_RESPONSE_BYTES = 4 << 20;
   private static final Set<String> ALLOWED_TYPES =
       Set.of("application/json", "application/problem+json", "application/x-ndjson");
@@ -147,8 +153,11 @@ public final class NodeProxy {
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .handle(
             (received, failure) -> {
-              if (PeerHttp.lostConnection(received, failure)) {
-                CompletableFuture.delayedExecutor(RECONNECT_COST_SECONDS, TimeUnit.SECONDS)
+              long costMillis =
+                  (PeerHttp.lostConnection(received, failure) ? RECONNECT_COST_SECONDS * 1000L : 0)
+                      + (tenant.hasToken() ? body.countedBytes() / TOKEN_BYTES_PER_MILLISECOND : 0);
+              if (costMillis > 0) {
+                CompletableFuture.delayedExecutor(costMillis, TimeUnit.MILLISECONDS)
                     .execute(() -> permits.release(tenant, 1));
               } else {
                 permits.release(tenant, 1);

@@ -32,8 +32,10 @@ final class TailSource implements ChunkSource {
   /**
    * Pause between two lookups of a cursor beyond the log, each of which a growing log would start.
    */
-  private static final Executor AFTER_PAUSE =
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+  private static final long PAUSE_MILLIS = 100;
+
+  /** The pause grows with each lookup, because the log may never reach the cursor. */
+  private static final long MAX_PAUSE_MILLIS = 2000;
 
   private final Node node;
   private final CursorLocator cursors;
@@ -56,6 +58,7 @@ final class TailSource implements ChunkSource {
   private @Nullable EntryChunker entries;
 
   private boolean longReads;
+  private long pauseMillis;
   private long remaining;
 
   /**
@@ -196,7 +199,7 @@ final class TailSource implements ChunkSource {
     location =
         cursor.sequence() <= before.lastSequence()
             ? cursors.locate(cursor, client)
-            : CompletableFuture.runAsync(() -> {}, AFTER_PAUSE)
+            : CompletableFuture.runAsync(() -> {}, afterPause())
                 .thenCompose(_ -> cursors.locate(cursor, client));
     var _ =
         location.whenComplete(
@@ -206,6 +209,11 @@ final class TailSource implements ChunkSource {
                 publisher.wake();
               }
             });
+  }
+
+  private Executor afterPause() {
+    pauseMillis = Math.min(pauseMillis + PAUSE_MILLIS, MAX_PAUSE_MILLIS);
+    return CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS);
   }
 
   /** Writes each entry as one event whose id is the cursor after the entry. */

@@ -2,6 +2,7 @@ package io.replog.http.response;
 
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
+import io.replog.http.tenant.RoundRobinExecutor;
 import io.replog.node.api.Node;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -9,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscriber;
@@ -33,11 +35,15 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   /** Longest turn of a stream on a thread for long reads, because other streams may wait for it. */
   private static final long MAX_TURN_NANOS = 250_000_000;
 
+  /** A turn ends after this time if another tenant waits for the thread. */
+  private static final long MAX_CONTESTED_TURN_NANOS = 10_000_000;
+
   private static final long POLL_NANOS = 100_000;
 
   private final ChunkSource source;
   private final Executor executor;
   private final Executor longReaders;
+  private final BooleanSupplier anotherTenantWaits;
 
   /**
    * Passes chunks to the framework. The framework fails if it gets a chunk after the connection has
@@ -82,6 +88,10 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
     this.source = source;
     this.executor = client.whileOpen(executor);
     this.longReaders = client.whileOpen(longReaders);
+    this.anotherTenantWaits =
+        () ->
+            longReaders instanceof RoundRobinExecutor pool
+                && pool.hasTaskOfOtherThan(client.tenant());
     this.eventLoop = client.whileOpen(client::executeInTurn);
     this.disconnectListener = client.onClose(this::cancel);
   }
@@ -116,7 +126,8 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   /** Asks the source again after it returned {@link ChunkSource#NOTHING_YET}. From any thread. */
   public void wake() {
-    if (wakeUps.getAndIncrement() == 0) {
+    // The node wakes all live streams for each append. A request of the client wakes a stream too.
+    if (demand.get() > 0 && wakeUps.getAndIncrement() == 0) {
       submit();
     }
   }
@@ -148,8 +159,8 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   private void runLongReads() {
     needsLongRead = false;
     source.allowLongReads(true);
-    long end = System.nanoTime() + MAX_TURN_NANOS;
-    while (awaitDemand(end) && sendChunk()) {
+    long began = System.nanoTime();
+    while (awaitDemand(began) && sendChunk()) {
       // sendChunk has sent a chunk
     }
     source.allowLongReads(false);
@@ -157,13 +168,22 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   }
 
   /** Returns whether the client requests a chunk before its turn ends. */
-  private boolean awaitDemand(long end) {
-    long now = System.nanoTime();
-    long idleEnd = Math.min(end - now, MAX_IDLE_NANOS) + now;
-    while (demand.get() == 0 && !finished && System.nanoTime() - idleEnd < 0) {
+  private boolean awaitDemand(long turnBeganNanos) {
+    long idleEnd = System.nanoTime() + MAX_IDLE_NANOS;
+    while (!finished && !isTurnOver(System.nanoTime() - turnBeganNanos)) {
+      if (demand.get() > 0) {
+        return true;
+      } else if (System.nanoTime() - idleEnd >= 0) {
+        return false;
+      }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    return demand.get() > 0 && System.nanoTime() - end < 0;
+    return false;
+  }
+
+  private boolean isTurnOver(long usedNanos) {
+    return usedNanos >= MAX_TURN_NANOS
+        || (usedNanos >= MAX_CONTESTED_TURN_NANOS && anotherTenantWaits.getAsBoolean());
   }
 
   /**

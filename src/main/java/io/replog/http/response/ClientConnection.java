@@ -28,18 +28,39 @@ import org.jspecify.annotations.Nullable;
  * response.
  */
 public final class ClientConnection {
+  private static final String TENANT = "replog.tenant";
+
   private final Channel channel;
+
+  /** Null if the request has no authenticated tenant, so that the connection's tenant applies. */
+  private final @Nullable Tenant tenant;
 
   /** Null if the connection is closed already. */
   private final @Nullable FairQueueHandler queue;
 
   public ClientConnection(Channel channel) {
+    this(channel, null);
+  }
+
+  /** Creates the connection of a request whose token belongs to the given tenant. */
+  public ClientConnection(Channel channel, @Nullable Tenant tenant) {
+    this.tenant = tenant;
     this.channel = channel;
     this.queue = channel.pipeline().get(FairQueueHandler.class);
   }
 
   public static ClientConnection of(HttpRequest<?> request) {
-    return new ClientConnection(nettyRequest(request).getChannelHandlerContext().channel());
+    return new ClientConnection(
+        nettyRequest(request).getChannelHandlerContext().channel(),
+        request.getAttribute(TENANT, Tenant.class).orElse(null));
+  }
+
+  /**
+   * Records the tenant that has sent a request. The connection's tenant can be another one, because
+   * a client can pipeline a request with another token.
+   */
+  public static void setTenant(HttpRequest<?> request, Tenant tenant) {
+    request.setAttribute(TENANT, tenant);
   }
 
   private static NettyHttpRequest<?> nettyRequest(HttpRequest<?> request) {
@@ -144,8 +165,11 @@ public final class ClientConnection {
     return tenant().equals(Tenant.Unauthenticated.ANONYMOUS);
   }
 
-  /** Returns the party to which the server charges this connection now. From any thread. */
+  /** Returns the tenant of the request, or else of the connection. From any thread. */
   public Tenant tenant() {
+    if (tenant != null) {
+      return tenant;
+    }
     return queue == null ? Tenant.Unauthenticated.NEW : queue.tenant();
   }
 

@@ -75,6 +75,11 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
     }
   }
 
+  /** Returns whether a task of another tenant waits for a thread. */
+  public synchronized boolean hasTaskOfOtherThan(Tenant tenant) {
+    return tasks.hasOtherThan(tenant);
+  }
+
   private synchronized Runnable next() {
     isTurnOfUnknown = !ofUnknown.isEmpty() && (tasks.isEmpty() || !isTurnOfUnknown);
     RoundRobinQueue<Task> queue = isTurnOfUnknown ? ofUnknown : tasks;

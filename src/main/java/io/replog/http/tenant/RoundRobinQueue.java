@@ -32,6 +32,11 @@ final class RoundRobinQueue<T> {
     size++;
   }
 
+  /** Returns whether another party has an element. */
+  boolean hasOtherThan(Object party) {
+    return queues.size() > (queues.containsKey(party) ? 1 : 0);
+  }
+
   /** Removes the next element. The queue must not be empty. */
   T remove() {
     var turn = queues.pollFirstEntry();

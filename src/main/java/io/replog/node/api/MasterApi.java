@@ -41,10 +41,12 @@ public interface MasterApi {
   /**
    * Gets the receipt of a committed entry after a quorum of the ring has signed for it.
    *
+   * @param token name of the client's token, empty if clients need none; tokens take turns
    * @param patience maximum time to wait for the signatures
    * @return a handle that stops waiting, for a client that disconnected
    */
-  Cancellable receipt(long sequence, Duration patience, Consumer<ReceiptResult> onResult);
+  Cancellable receipt(
+      long sequence, String token, Duration patience, Consumer<ReceiptResult> onResult);
 
   /** Adds a secondary, or changes its URL. A standby serves this request too. */
   void register(String id, String url, Consumer<RegistrationResult> onResult);
@@ -81,7 +83,7 @@ public interface MasterApi {
 
     @Override
     default Cancellable receipt(
-        long sequence, Duration patience, Consumer<ReceiptResult> onResult) {
+        long sequence, String token, Duration patience, Consumer<ReceiptResult> onResult) {
       onResult.accept(notMaster());
       return () -> {};
     }

@@ -433,8 +433,9 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   }
 
   @Override
-  public Cancellable receipt(long sequence, Duration patience, Consumer<ReceiptResult> onResult) {
-    return certification.requestReceipt(sequence, patience, onResult);
+  public Cancellable receipt(
+      long sequence, String token, Duration patience, Consumer<ReceiptResult> onResult) {
+    return certification.requestReceipt(sequence, token, patience, onResult);
   }
 
   @Override

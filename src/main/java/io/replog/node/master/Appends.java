@@ -190,15 +190,15 @@ final class Appends {
   /**
    * Looks for an earlier append with the same idempotency key or, if configured, with the same
    * content. The key is looked up first: a reused key with other content is rejected, even if the
-   * log has that content from another append. If there is an earlier append, this method first
-   * writes the frames of this turn to the log, since the earlier append may be among them.
+   * log has that content from another append. If the earlier append belongs to this turn, this
+   * method first writes the frames of this turn to the log.
    *
    * @param keepFrom the nodes may have trimmed the entries below this sequence
    * @return null if the append is new
    */
   @Nullable Decision findDuplicate(AppendRequest request, long keepFrom) {
     String key = request.key();
-    Earlier byKey = key == null ? null : findByKey(key, request.token(), keepFrom);
+    Earlier byKey = key == null ? null : findByKey(key, request.token());
     Earlier earlier =
         byKey == null && config.deduplicateByContent()
             ? deduplicator
@@ -208,39 +208,41 @@ final class Appends {
     if (earlier == null) {
       return null;
     }
-    flush(); // if the write of the earlier append fails, this append is new
+    if (earlier.firstSequence() > localLog.lastSequence()) {
+      flush(); // if the write of the earlier append fails, this append is new
+    }
     if (earlier.firstSequence() > localLog.lastSequence()) {
       return null;
     }
     if (key != null && byKey != null && !byKey.hasMessages(request.payloads())) {
       return Admission.reject(new Refusal.KeyReused(key, byKey.firstSequence()));
     }
+    if (earlier.lastSequence() < keepFrom && request.concern() instanceof WriteConcern.Certified) {
+      // no node can sign a trimmed entry, so the append would block the queue for signatures
+      return new Decision.Rejected(outcome(duplicate(request, earlier, _ -> {}), false));
+    }
     return new Decision.Duplicate(earlier);
   }
 
-  /** Ignores a token's trimmed appends, because the nodes can neither list nor certify them. */
-  private @Nullable Earlier findByKey(String key, @Nullable String token, long keepFrom) {
+  private @Nullable Earlier findByKey(String key, @Nullable String token) {
     String identity = Deduplicator.identityOf(key);
     Earlier own = token == null ? null : tokenKeys.find(token, identity, loop.nanoTime());
-    return own != null && own.firstSequence() >= keepFrom
-        ? own
-        : deduplicator.find(identity).orElse(null);
+    return own != null ? own : deduplicator.find(identity).orElse(null);
   }
 
   /** Answers a duplicate once the earlier append meets the write concern of this request. */
   Node.Cancellable awaitEarlier(
       AppendRequest request, Earlier earlier, Consumer<AppendOutcome> onResult) {
-    Pending pending =
-        new Pending(
-            request,
-            onResult,
-            earlier.firstSequence(),
-            earlier.lastSequence(),
-            earlier.epoch(),
-            true);
+    Pending pending = duplicate(request, earlier, onResult);
     awaitWriteConcern(pending, request.timeout());
     scheduleEvaluation.run();
     return () -> cancel(pending);
+  }
+
+  private static Pending duplicate(
+      AppendRequest request, Earlier earlier, Consumer<AppendOutcome> onResult) {
+    return new Pending(
+        request, onResult, earlier.firstSequence(), earlier.lastSequence(), earlier.epoch(), true);
   }
 
   /**
@@ -413,18 +415,20 @@ final class Appends {
 
   private void answer(Pending pending, boolean satisfied) {
     cancelTimeout(pending);
-    complete(
-        pending,
-        new Appended(
-            pending.firstSequence,
-            pending.lastSequence,
-            pending.epoch,
-            pending.concern,
-            pending.journal,
-            satisfied,
-            localLog.committedSequence() >= pending.lastSequence,
-            pending.duplicate,
-            copies.apply(pending.lastSequence)));
+    complete(pending, outcome(pending, satisfied));
+  }
+
+  private Appended outcome(Pending pending, boolean satisfied) {
+    return new Appended(
+        pending.firstSequence,
+        pending.lastSequence,
+        pending.epoch,
+        pending.concern,
+        pending.journal,
+        satisfied,
+        localLog.committedSequence() >= pending.lastSequence,
+        pending.duplicate,
+        copies.apply(pending.lastSequence));
   }
 
   private static void complete(Pending pending, AppendOutcome outcome) {

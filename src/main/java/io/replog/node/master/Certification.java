@@ -23,11 +23,13 @@ import io.replog.replication.PeerMessage.Mastership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -81,10 +83,12 @@ final class Certification {
 
   /** A request that waits for a receipt. */
   private static final class ReceiptRequest {
+    private final String token;
     private final Consumer<ReceiptResult> onResult;
     private NodeLoop.@Nullable Timer timeout;
 
-    private ReceiptRequest(Consumer<ReceiptResult> onResult) {
+    private ReceiptRequest(String token, Consumer<ReceiptResult> onResult) {
+      this.token = token;
       this.onResult = onResult;
     }
   }
@@ -107,6 +111,10 @@ final class Certification {
           return size() > MAX_CERTIFICATES;
         }
       };
+
+  /** The tokens that have had a round for a receipt since the last pass over all tokens. */
+  private final Set<String> servedTokens = new HashSet<>();
+
   private int waitingRequests;
   private long number;
 
@@ -161,9 +169,22 @@ final class Certification {
       }
     }
     if (!requests.isEmpty() && !rounds.containsKey(lastForReceipt)) {
-      lastForReceipt = requests.keySet().iterator().next();
+      lastForReceipt = nextForReceipt();
       start(lastForReceipt);
     }
+  }
+
+  /** Returns the oldest awaited entry of a token that has its turn. A request must be waiting. */
+  private long nextForReceipt() {
+    for (var waiting : requests.entrySet()) {
+      for (ReceiptRequest request : waiting.getValue()) {
+        if (servedTokens.add(request.token)) {
+          return waiting.getKey();
+        }
+      }
+    }
+    servedTokens.clear();
+    return nextForReceipt();
   }
 
   /** Satisfies a retry without queuing if the master already has the entry's certificate. */
@@ -201,7 +222,8 @@ final class Certification {
    * @param patience how long to wait for the signatures
    * @return stops waiting; may be closed on any thread
    */
-  Cancellable requestReceipt(long sequence, Duration patience, Consumer<ReceiptResult> onResult) {
+  Cancellable requestReceipt(
+      long sequence, String token, Duration patience, Consumer<ReceiptResult> onResult) {
     ReceiptResult refusal = refusal(sequence);
     if (refusal != null) {
       onResult.accept(refusal);
@@ -212,7 +234,7 @@ final class Certification {
       onResult.accept(buildReceipt(sequence, signatures));
       return () -> {};
     }
-    ReceiptRequest request = new ReceiptRequest(onResult);
+    ReceiptRequest request = new ReceiptRequest(token, onResult);
     waitingRequests++;
     request.timeout = context.loop().schedule(patience, () -> timedOut(sequence, request));
     requests.computeIfAbsent(sequence, _ -> new ArrayList<>()).add(request);

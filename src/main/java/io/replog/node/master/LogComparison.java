@@ -45,6 +45,9 @@ final class LogComparison {
 
   private long sequence;
 
+  /** A search reads frames on the threads of two nodes, so each heartbeat allows only one. */
+  private boolean hasSearched;
+
   /**
    * Heartbeats until a node without a response counts as unanswered. Heartbeats are counted instead
    * of time: while this process is suspended, it cannot receive responses, and the other nodes are
@@ -94,7 +97,7 @@ final class LogComparison {
   }
 
   private void beginNext() {
-    if (!waiting.isEmpty() || nextWaiting.isEmpty()) {
+    if (hasSearched || !waiting.isEmpty() || nextWaiting.isEmpty()) {
       return;
     }
     waiting.addAll(nextWaiting);
@@ -145,6 +148,7 @@ final class LogComparison {
 
   private void advance(PeerSession session, Comparison node, PrefixSearch search) {
     node.search = search;
+    hasSearched = true;
     if (search.done()) {
       Hash hash = node.hash;
       node.report =
@@ -169,6 +173,8 @@ final class LogComparison {
           });
       finishIfComplete();
     }
+    hasSearched = false;
+    beginNext();
   }
 
   void failPending() {

@@ -34,7 +34,10 @@ class CertifiedTokensTest {
   private Appended append(int messages, WriteConcern concern, String key) {
     var batch = Collections.nCopies(messages, new byte[500]);
     AtomicReference<AppendOutcome> outcome = new AtomicReference<>();
-    var _ = master.node().append(new AppendRequest(batch, concern, true, null, null, key, "web"), outcome::set);
+    var _ =
+        master
+            .node()
+            .append(new AppendRequest(batch, concern, true, null, null, key, "web"), outcome::set);
     assertThat(clock.until(SOON, () -> outcome.get() != null)).isTrue();
     return (Appended) outcome.get();
   }

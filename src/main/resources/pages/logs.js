@@ -58,6 +58,9 @@ async function follow(id) {
       log.failed = null;
       keepOnly(log, log.last - 3 * ROWS + 1, log.last);
       if (before !== body.last || body.messages.length > 0) draw();
+      // the relay of /nodes/... limits a token's bytes a second, and all nodes share this limit
+      const length = body.messages.reduce((sum, text) => sum + text.length, 0);
+      if (!isSelf(id) && length > 32_768) await pause((length * nodes().length) / 4096);
       if (body.next <= body.last) continue;
       if (crowd) await pause(60 * nodes().length);
       else if (before === null) await pause(10);

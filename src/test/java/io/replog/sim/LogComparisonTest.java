@@ -80,6 +80,29 @@ class LogComparisonTest {
     assertThat(reports).extracting(VerifyReport::equal).containsExactly(true);
   }
 
+  @Test
+  void aSecondaryThatIsBehindCausesOneSearchAHeartbeat() {
+    isLost =
+        (secondary, message) ->
+            secondary.equals("secondary-0") && message instanceof PeerMessage.Replicate;
+    var request =
+        new AppendRequest(
+            List.of(new byte[1]), new WriteConcern.Majority(), true, null, null, null);
+    cluster.node("master-0").node().append(request, _ -> {});
+    clock.run(Duration.ofMillis(200));
+
+    for (int answered = -1, step = 0; step < 200; step++) {
+      if (reports.size() > answered) {
+        answered = reports.size();
+        verify();
+      }
+      clock.run(Duration.ofMillis(10));
+    }
+
+    // 2 s have eight heartbeats
+    assertThat(reports).hasSizeBetween(8, 9).noneMatch(VerifyReport::equal);
+  }
+
   /** Secondary 0 is behind until it answers. Secondary 1 never answers, so the comparison lasts. */
   @Test
   void aSecondaryThatCatchesUpDuringAComparisonHasNotDiverged() {

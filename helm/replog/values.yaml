@@ -124,8 +124,10 @@ auth:
   openMetrics: false
 
 tls:
-  # -- Name of an existing Secret with `tls.crt`, `tls.key` and `ca.crt`. Empty: the nodes issue their own certificates. Use a certificate authority for this cluster only, because everybody with a certificate of it can act as a node. `ca.crt` must be this authority, not a root above it. The certificate must allow server and client authentication and contain the names of the Services
+  # -- Name of an existing Secret with `tls.crt`, `tls.key` and `ca.crt`. Empty: the nodes issue their own certificates. Use a certificate authority for this cluster only, because everybody with a certificate of it can act as a node. The certificate must allow server and client authentication and contain the names of the Services
   existingSecret: ""
+  # -- Name of an existing Secret whose `ca.crt` replaces that of `tls.existingSecret`. Needed if an intermediate authority issues the nodes' certificate and that `ca.crt` is its root, with which no node starts
+  caSecret: ""
   # -- Let cert-manager create and renew such a Secret. Requires cert-manager
   certManager: false
 

@@ -86,8 +86,10 @@ default
 {{- end -}}
 {{- end -}}
 {{- $nginx := (.Values.ingress).annotations | default dict -}}
-{{- if and (.Values.ingress).enabled (include "replog.tokens" .) (hasKey $nginx "nginx.ingress.kubernetes.io/backend-protocol") (not (hasKey $nginx "nginx.ingress.kubernetes.io/proxy-ssl-verify")) -}}
-{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to pods that it has not verified. Set proxy-ssl-verify as \"Reach it from outside\" in docs/kubernetes.md shows, or to \"off\" if you trust the pod network" -}}
+{{- $verify := get $nginx "nginx.ingress.kubernetes.io/proxy-ssl-verify" | toString -}}
+{{- $decided := or (eq $verify "off") (and (eq $verify "on") (get $nginx "nginx.ingress.kubernetes.io/proxy-ssl-secret")) -}}
+{{- if and (.Values.ingress).enabled (include "replog.tokens" .) (hasKey $nginx "nginx.ingress.kubernetes.io/backend-protocol") (not $decided) -}}
+{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to pods that it has not verified. Set proxy-ssl-secret and proxy-ssl-verify as \"Reach it from outside\" in docs/kubernetes.md shows, or proxy-ssl-verify to \"off\" if you trust the pod network" -}}
 {{- end -}}
 {{- range (.Values.httpRoute).parentRefs -}}
 {{- if and (include "replog.tokens" $) (or (not (or .sectionName .port)) (eq (int .port) 80) (eq (.sectionName | default "") "http")) -}}
@@ -115,6 +117,9 @@ default
 {{- end -}}
 {{- if ne (empty .Values.evidence.existingSecret) (empty .Values.evidence.ringConfigMap) -}}
 {{- fail "evidence: existingSecret goes with ringConfigMap; a node signs only what the others can check" -}}
+{{- end -}}
+{{- if and .Values.tls.caSecret (not .Values.tls.existingSecret) -}}
+{{- fail "tls.caSecret: needs tls.existingSecret with the nodes' certificate" -}}
 {{- end -}}
 {{- if and .Values.tls.certManager .Values.tls.existingSecret -}}
 {{- fail "tls: certManager makes the Secret that existingSecret would name; give one of them" -}}
@@ -250,7 +255,7 @@ Services, but perhaps not 127.0.0.1, so the pod resolves one of these names to i
 {{- end }}
 {{- if include "replog.tlsSecret" . }}
 - name: REPLOG_TLS_CA_FILE
-  value: /etc/replog/tls/ca.crt
+  value: /etc/replog/{{ if .Values.tls.caSecret }}ca{{ else }}tls{{ end }}/ca.crt
 {{- else if include "replog.secret" . }}
 - name: REPLOG_CLUSTER_SECRET_FILE
   value: /etc/replog/auth/cluster-secret
@@ -269,6 +274,11 @@ Services, but perhaps not 127.0.0.1, so the pod resolves one of these names to i
   mountPath: /etc/replog/tls
   readOnly: true
 {{- end }}
+{{- if .Values.tls.caSecret }}
+- name: tls-ca
+  mountPath: /etc/replog/ca
+  readOnly: true
+{{- end }}
 {{- end -}}
 
 {{- define "replog.trustVolumes" -}}
@@ -283,6 +293,13 @@ Services, but perhaps not 127.0.0.1, so the pod resolves one of these names to i
   secret:
     secretName: {{ . }}
     defaultMode: 0440
+{{- end }}
+{{- with .Values.tls.caSecret }}
+- name: tls-ca
+  secret:
+    secretName: {{ . }}
+    defaultMode: 0440
+    items: [{key: ca.crt, path: ca.crt}]
 {{- end }}
 {{- end -}}
 

@@ -120,11 +120,11 @@ public record NodeIdentity(
   }
 
   /**
-   * Checks that a trusted authority has signed each certificate of a peer, directly or through
-   * later certificates of the chain. Only such certificates may reach the JDK, which checks
-   * signatures last: before that, it parses nested algorithms in exponential time, caches their
-   * names, and normalizes names in quadratic time. The caller must still validate the chain with
-   * {@link #nodes}.
+   * Checks that a trusted authority has itself signed each certificate of a peer. An intermediate
+   * authority that the peer presents makes no node, because it may serve other purposes. Only such
+   * certificates may reach the JDK, which checks signatures last: before that, it parses nested
+   * algorithms in exponential time, caches their names, and normalizes names in quadratic time. The
+   * caller must still validate the chain with {@link #nodes}.
    *
    * @throws CertificateException if a certificate is neither signed so, nor an authority, nor an
    *     issuer in this node's own chain
@@ -138,7 +138,7 @@ public record NodeIdentity(
     }
     List<X509Certificate> issuers = new ArrayList<>(List.of(nodes.getAcceptedIssuers()));
     issuers.removeIf(Certificates::hasExpired);
-    for (int i = presented.size() - 1; i >= 0; i--) {
+    for (int i = 0; i < presented.size(); i++) {
       byte[] encoded = presented.get(i);
       if (contains(issuers, encoded)) {
         continue;
@@ -155,13 +155,11 @@ public record NodeIdentity(
         } else if (i == 0
             && Certificates.hasExpired(certificate)) { // PKIX would accept it as a trust anchor
           throw new CertificateException("the certificate has expired");
-        } else if (isAuthority && !Certificates.hasExpired(certificate)) {
-          issuers.add(certificate);
         }
-      } else if (!contains(chain.subList(1, chain.size()), encoded)) {
+      } else if (i == 0 || !contains(chain.subList(1, chain.size()), encoded)) {
         throw new CertificateException(
-            "no authority of this cluster has signed the certificate, or the authority has expired;"
-                + " in a chain, each certificate must precede its issuer");
+            "no authority of this cluster has signed the certificate, or the authority has"
+                + " expired");
       }
     }
   }

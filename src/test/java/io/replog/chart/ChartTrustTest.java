@@ -217,4 +217,23 @@ class ChartTrustTest {
     assertThat(Chart.one(Chart.objects(BOTH), "Role", "replog-master").parts("rules"))
         .noneMatch(rule -> rule.text("resources").contains("secrets"));
   }
+
+  @Test
+  void aSecretOfItsOwnReplacesTheRootInTheSecretOfTheCertificate() {
+    assertThat(pods(Chart.objects(Map.of("tls.existingSecret", "node", "tls.caSecret", "issuer"))))
+        .hasSize(2)
+        .allSatisfy(
+            pod -> {
+              assertThat(environment(pod))
+                  .containsEntry("REPLOG_TLS_CA_FILE", "/etc/replog/ca/ca.crt");
+              assertThat(pod.parts("containers").getFirst().parts("volumeMounts"))
+                  .filteredOn(mount -> mount.text("mountPath").equals("/etc/replog/ca"))
+                  .extracting(mount -> mount.text("name"))
+                  .containsExactly("tls-ca");
+              assertThat(pod.parts("volumes"))
+                  .filteredOn(volume -> volume.text("name").equals("tls-ca"))
+                  .extracting(volume -> volume.text("secret.secretName"))
+                  .containsExactly("issuer");
+            });
+  }
 }

@@ -49,6 +49,8 @@ class ChartValuesTest {
           service: {type: LoadBalancer}             | security.allowAnonymous
           ingress: {enabled: true}                  | security.allowAnonymous
           {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/backend-protocol: HTTPS}}, security: {enabled: true}} | proxy-ssl-verify
+          {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/backend-protocol: HTTPS, nginx.ingress.kubernetes.io/proxy-ssl-verify: 'on'}}, security: {enabled: true}} | proxy-ssl-secret
+          tls: {caSecret: a}                        | needs tls.existingSecret
           httpRoute: {parentRefs: [{name: a}]}      | security.allowAnonymous
           {httpRoute: {parentRefs: [{name: a}]}, security: {enabled: true}} | sectionName
           {httpRoute: {parentRefs: [{name: a, port: 80}]}, security: {enabled: true}} | HTTPS

@@ -87,14 +87,18 @@ class NodeIdentityTest {
     "RSA, SHA512withRSAandMGF1",
     "Ed25519, Ed25519"
   })
-  void onlyAuthoritiesMaySignInAChain(String keyType, String algorithm) throws Exception {
+  void onlyTrustedAuthoritiesMaySignInAChain(String keyType, String algorithm) throws Exception {
     KeyPairGenerator keys = KeyPairGenerator.getInstance(keyType);
     KeyPair root = keys.generateKeyPair();
     KeyPair middle = keys.generateKeyPair();
     X509Certificate leaf = issue(keys.generateKeyPair(), middle, algorithm, false);
-    byte[] intermediate = issue(middle, root, algorithm, true).getEncoded();
+    X509Certificate issuer = issue(middle, root, algorithm, true);
+    byte[] intermediate = issuer.getEncoded();
     X509Certificate authority = issue(root, root, algorithm, true);
     var node =
+        new NodeIdentity(
+            ours.key(), List.of(leaf), Certificates.trusting(List.of(authority, issuer)));
+    var onlyRoot =
         new NodeIdentity(ours.key(), List.of(leaf), Certificates.trusting(List.of(authority)));
 
     assertThatCode(
@@ -102,7 +106,8 @@ class NodeIdentityTest {
                 node.requireSignedByAuthority(
                     List.of(leaf.getEncoded(), intermediate, authority.getEncoded())))
         .doesNotThrowAnyException();
-    assertRejected(node, leaf.getEncoded());
+    assertRejected(onlyRoot, leaf.getEncoded());
+    assertRejected(onlyRoot, leaf.getEncoded(), intermediate);
     byte[] otherLeaf = issue(middle, middle, algorithm, false).getEncoded();
     assertRejected(node, leaf.getEncoded(), otherLeaf, intermediate);
     assertRejected(node, leaf.getEncoded(), intermediate, intermediate);

@@ -6,6 +6,8 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
+import io.replog.node.api.Node.ReceiptResult;
+import io.replog.replication.PeerMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,8 +22,25 @@ class CertifiedTokensTest {
   private static final SimCluster.Shape SHAPE =
       new SimCluster.Shape(1, 3, true, 10, NetworkConditions.FINE, 1_000_000, null).withKeys();
 
+  /** The secondaries do not sign this entry, as if they had trimmed it. */
+  private long neverSigned;
+
   private final SimClock clock = new SimClock(Trace.off());
-  private final SimCluster cluster = SimCluster.of(SHAPE, clock, 7, PlantedPortBug.NONE);
+  private final SimCluster cluster =
+      SimCluster.of(
+          SHAPE,
+          clock,
+          7,
+          new PlantedPortBug() {
+            @Override
+            public List<PeerMessage> intercept(
+                SimCluster network, String from, String to, PeerMessage message) {
+              return message instanceof PeerMessage.Attest attest
+                      && attest.attestation().statement().sequence() == neverSigned
+                  ? List.of()
+                  : List.of(message);
+            }
+          });
   private final SimNode master = cluster.node("master-0");
 
   @BeforeEach
@@ -43,7 +62,7 @@ class CertifiedTokensTest {
   }
 
   @Test
-  void tokensTakeTurnsForReceipts() {
+  void aReceiptDoesNotWaitBehindThoseOfAnotherToken() {
     assertThat(append(20, new WriteConcern.All(), null).satisfied()).isTrue();
 
     List<String> order = new ArrayList<>();
@@ -53,7 +72,21 @@ class CertifiedTokensTest {
     }
 
     assertThat(clock.until(SOON, () -> order.size() == 19)).isTrue();
-    assertThat(order.indexOf("auditor")).isEqualTo(1);
+    assertThat(order.indexOf("auditor")).isBetween(0, 2);
+  }
+
+  @Test
+  void anEntryThatNobodySignsBlocksOnlyTheTokensThatWaitForIt() {
+    assertThat(append(20, new WriteConcern.All(), null).satisfied()).isTrue();
+    neverSigned = 1;
+    List<ReceiptResult> results = new ArrayList<>();
+    var _ = master.node().receipt(1, "auditor", Duration.ofSeconds(1), results::add);
+    var _ = master.node().receipt(1, "crawler", Duration.ofMinutes(1), _ -> {});
+    var _ = master.node().receipt(2, "auditor", Duration.ofSeconds(5), results::add);
+
+    assertThat(clock.until(SOON, () -> results.size() == 2)).isTrue();
+    assertThat(results.getFirst()).isInstanceOf(ReceiptResult.NoQuorum.class);
+    assertThat(results.getLast()).isInstanceOf(ReceiptResult.Given.class);
   }
 
   @Test

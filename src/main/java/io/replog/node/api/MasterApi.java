@@ -41,7 +41,8 @@ public interface MasterApi {
   /**
    * Gets the receipt of a committed entry after a quorum of the ring has signed for it.
    *
-   * @param token name of the client's token, empty if clients need none; tokens take turns
+   * @param token name of the client's token, empty if clients need none; tokens do not wait for
+   *     each other
    * @param patience maximum time to wait for the signatures
    * @return a handle that stops waiting, for a client that disconnected
    */

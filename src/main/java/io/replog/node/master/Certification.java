@@ -23,13 +23,12 @@ import io.replog.replication.PeerMessage.Mastership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +48,9 @@ final class Certification {
    */
   static final int MAX_FOR_APPENDS = 8;
 
+  /** Maximum number of tokens whose receipts are certified at the same time, one entry each. */
+  private static final int MAX_FOR_RECEIPTS = 8;
+
   /** Maximum number of certificates kept in memory. */
   private static final int MAX_CERTIFICATES = 1024;
 
@@ -56,7 +58,7 @@ final class Certification {
    * Maximum number of rounds. A client that gives up its appends leaves their rounds until the next
    * heartbeat.
    */
-  private static final int MAX_ROUNDS = 3 * MAX_FOR_APPENDS;
+  private static final int MAX_ROUNDS = 3 * MAX_FOR_APPENDS + MAX_FOR_RECEIPTS;
 
   /** The signatures for one entry so far. */
   private static final class Round {
@@ -111,18 +113,15 @@ final class Certification {
           return size() > MAX_CERTIFICATES;
         }
       };
-
-  /** The tokens that have had a round for a receipt since the last pass over all tokens. */
-  private final Set<String> servedTokens = new HashSet<>();
-
   private int waitingRequests;
   private long number;
 
   /**
-   * The sequence of the last round for a receipt. The next one waits for the end of this round,
-   * also if its request has timed out, so that requests cannot outrun the secondaries.
+   * The sequence of each token's round for a receipt. The token's next round waits for the end of
+   * this round, also if its request has timed out, so that requests cannot outrun the secondaries.
+   * Other tokens do not wait: a round never ends if the secondaries have trimmed its entry.
    */
-  private long lastForReceipt;
+  private final Map<String, Long> roundOfToken = new HashMap<>();
 
   private long announcedSequence;
 
@@ -168,23 +167,16 @@ final class Certification {
         start(sequence);
       }
     }
-    if (!requests.isEmpty() && !rounds.containsKey(lastForReceipt)) {
-      lastForReceipt = nextForReceipt();
-      start(lastForReceipt);
-    }
-  }
-
-  /** Returns the oldest awaited entry of a token that has its turn. A request must be waiting. */
-  private long nextForReceipt() {
-    for (var waiting : requests.entrySet()) {
-      for (ReceiptRequest request : waiting.getValue()) {
-        if (servedTokens.add(request.token)) {
-          return waiting.getKey();
+    roundOfToken.values().removeIf(sequence -> !rounds.containsKey(sequence));
+    for (long sequence : List.copyOf(requests.keySet())) { // start can answer requests
+      for (ReceiptRequest request : requests.getOrDefault(sequence, List.of())) {
+        if (roundOfToken.size() < MAX_FOR_RECEIPTS
+            && roundOfToken.putIfAbsent(request.token, sequence) == null) {
+          start(sequence);
+          break;
         }
       }
     }
-    servedTokens.clear();
-    return nextForReceipt();
   }
 
   /** Satisfies a retry without queuing if the master already has the entry's certificate. */
@@ -384,6 +376,7 @@ final class Certification {
             .removeIf(
                 sequence ->
                     !requests.containsKey(sequence) && !awaitedByAppends.contains(sequence));
+    removed |= roundOfToken.entrySet().removeIf(round -> !awaits(round.getKey(), round.getValue()));
     if (removed) {
       scheduleEvaluation.run();
     }
@@ -398,6 +391,11 @@ final class Certification {
         localAttestor.signWhenCommitted(round.head.statement());
       }
     }
+  }
+
+  private boolean awaits(String token, long sequence) {
+    return requests.getOrDefault(sequence, List.of()).stream()
+        .anyMatch(request -> request.token.equals(token));
   }
 
   /**

@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +16,10 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Only a hello and NewSessionTicket may precede Certificate. A resumed session and TLS 1.3
  *       show no further messages.
- *   <li>Only one handshake record may follow ChangeCipherSpec: Finished, or the ServerHello after a
- *       HelloRetryRequest. This rule forbids a second, encrypted handshake.
+ *   <li>Only one handshake record may follow ChangeCipherSpec: Finished. This rule forbids a
+ *       second, encrypted handshake.
+ *   <li>Only one ServerHello may follow a HelloRetryRequest. The JDK ignores a ChangeCipherSpec
+ *       then, and would still accept TLS 1.2.
  *   <li>With a {@link CertificateFilter}, only the messages of a plain key exchange may follow
  *       Certificate. An OCSP response, for example, would carry certificates past the filter.
  * </ol>
@@ -33,7 +36,14 @@ final class PeerHandshake {
   // Handshake messages (RFC 5246, 7.4)
   private static final int MESSAGE_HEADER_BYTES = 4;
   private static final int LENGTH_BYTES = 3;
+  private static final int SERVER_HELLO = 2;
   private static final int CERTIFICATE = 11;
+
+  /** A HelloRetryRequest is a ServerHello with this random value (RFC 8446, 4.1.3). */
+  private static final byte[] RETRY_RANDOM =
+      HexFormat.of().parseHex("cf21ad74e59a6111be1d8c021e65b891c2a211167abb8c5e079e09e2c8a8339c");
+
+  private static final int RANDOM_POSITION = 6;
 
   /** ClientHello, ServerHello and NewSessionTicket. */
   private static final Set<Integer> BEFORE_CERTIFICATE = Set.of(1, 2, 4);
@@ -48,6 +58,10 @@ final class PeerHandshake {
   private boolean hasCertificate;
   private boolean hasChangedCipher;
   private int finalRecords;
+  private int serverHellos;
+
+  /** How many leading bytes of {@link #RETRY_RANDOM} the first ServerHello has. */
+  private int retryBytes;
 
   /** The position in the current handshake message, which can span records. */
   private int messagePosition;
@@ -109,7 +123,8 @@ final class PeerHandshake {
     return type == APPLICATION_DATA
         || (++withoutData <= MAX_RECORDS_WITHOUT_DATA
             && switch (type) {
-              case HANDSHAKE -> hasChangedCipher ? ++finalRecords == 1 : acceptMessages(body);
+              case HANDSHAKE ->
+                  (hasChangedCipher && !hasRetried()) ? ++finalRecords == 1 : acceptMessages(body);
               case CHANGE_CIPHER_SPEC, ALERT -> true;
               default -> false;
             });
@@ -126,15 +141,29 @@ final class PeerHandshake {
         messageLength = (messageLength << Byte.SIZE) | next;
       } else if (messageType == CERTIFICATE && certificates != null) {
         certificates.write(next);
+      } else if (messageType == SERVER_HELLO
+          && serverHellos == 1
+          && !hasRetried()
+          && messagePosition == RANDOM_POSITION + retryBytes
+          && (byte) next == RETRY_RANDOM[retryBytes]) {
+        retryBytes++;
       }
       messagePosition = (messagePosition + 1) % (MESSAGE_HEADER_BYTES + messageLength);
     }
     return true;
   }
 
+  private boolean hasRetried() {
+    return retryBytes == RETRY_RANDOM.length;
+  }
+
   private boolean beginMessage(int type) {
     messageType = type;
     messageLength = 0;
+    serverHellos += type == SERVER_HELLO ? 1 : 0;
+    if (hasRetried()) {
+      return type == SERVER_HELLO && serverHellos == 2;
+    }
     if (hasCertificate) {
       return !isFiltered || AFTER_CERTIFICATE.contains(type);
     }

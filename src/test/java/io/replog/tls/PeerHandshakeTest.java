@@ -46,4 +46,22 @@ class PeerHandshakeTest {
     assertThat(accepts(HELLO + "0b000007000004000002aa")).isTrue();
     assertThatThrownBy(peer::takeChain).isInstanceOf(CertificateException.class);
   }
+
+  @Test
+  void onlyAServerHelloMayFollowAHelloRetryRequest() {
+    String retry =
+        "1603030026020000220303cf21ad74e59a6111be1d8c021e65b891c2a211167abb8c5e079e09e2c8a8339c";
+    String changeCipher = "140303000101";
+    String hello = "160303000402000000";
+    String keyExchange = "16030300040c000000";
+    String both = "1603030008020000000c000000";
+
+    assertThat(acceptsAll(retry + changeCipher + hello)).isTrue();
+    assertThat(acceptsAll(retry + hello + changeCipher + keyExchange)).isFalse();
+    assertThat(acceptsAll(retry + changeCipher + both)).isFalse();
+  }
+
+  private static boolean acceptsAll(String records) {
+    return new PeerHandshake(false).accept(ByteBuffer.wrap(HexFormat.of().parseHex(records)));
+  }
 }

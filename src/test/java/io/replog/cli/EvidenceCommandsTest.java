@@ -2,6 +2,7 @@ package io.replog.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.replog.core.Entry;
 import io.replog.core.FrameCodec;
@@ -14,6 +15,7 @@ import io.replog.evidence.LogHead;
 import io.replog.evidence.NodeSigner;
 import io.replog.evidence.Receipt;
 import io.replog.evidence.Signed;
+import io.replog.trust.FileAccess;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -98,6 +100,16 @@ class EvidenceCommandsTest {
     Files.delete(keys.resolve("b.key"));
     assertThat(replog("keygen", "--out", keys.toString(), "b")).isEqualTo(1);
     assertThat(err.toString()).contains("b.pub");
+  }
+
+  @Test
+  void keygenWritesNoKeysThatAnotherUserCouldReplace(@TempDir Path shared) throws IOException {
+    Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
+    assumeTrue(FileAccess.replaceableAt(shared).isPresent(), "the temporary directory is private");
+
+    assertThat(replog("keygen", "--out", shared.resolve("keys").toString(), "a")).isEqualTo(1);
+    assertThat(err.toString()).contains("could replace the keys");
+    assertThat(shared.resolve("keys/a.key")).doesNotExist();
   }
 
   @Test

@@ -59,8 +59,8 @@ public final class KeyFiles {
    * has the keys of exactly these nodes.
    *
    * @throws CommandFailedException if the keys belong to other nodes, or if a private key is
-   *     missing; the nodes of a key ring cannot change. Also if the directory belongs to another
-   *     user of this machine
+   *     missing; the nodes of a key ring cannot change. Also if another user of this machine could
+   *     replace the keys
    */
   public void generateOrCheck(List<String> nodes) throws IOException {
     if (!Files.exists(publicKeyDirectory())) {
@@ -83,7 +83,7 @@ public final class KeyFiles {
    * already.
    *
    * @throws IllegalArgumentException if a node id is not valid
-   * @throws CommandFailedException if the directory belongs to another user of this machine
+   * @throws CommandFailedException if another user of this machine could replace the keys
    * @throws FileAlreadyExistsException if one of the files exists already
    */
   public void generate(List<String> nodes) throws IOException {
@@ -107,13 +107,12 @@ public final class KeyFiles {
   }
 
   private void refuseFilesOfOthers() throws IOException {
-    for (Path each : List.of(directory, publicKeyDirectory())) {
-      if (FileAccess.belongsToOther(each)
-          || FileAccess.belongsToOther(each, LinkOption.NOFOLLOW_LINKS)) {
-        throw new CommandFailedException(
-            each
-                + " belongs to another user, who could replace the keys. Choose another directory");
-      }
+    Optional<Path> replaceable = FileAccess.replaceableAt(publicKeyDirectory());
+    if (replaceable.isPresent()) {
+      throw new CommandFailedException(
+          replaceable.get()
+              + " belongs to another user, or that user may write to it, and so could replace the"
+              + " keys. Choose another directory");
     }
   }
 

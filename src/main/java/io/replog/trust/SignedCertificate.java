@@ -4,11 +4,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
+import java.security.NoSuchAlgorithmException;
 import java.security.PublicKey;
+import java.security.Security;
 import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.spec.PSSParameterSpec;
 import java.util.Arrays;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 
@@ -56,15 +59,29 @@ final class SignedCertificate {
     }
   }
 
-  private static Signature verifier(AlgorithmIdentifier identifier)
+  static Signature verifier(AlgorithmIdentifier identifier)
       throws GeneralSecurityException, IOException {
-    Signature verifier = Signature.getInstance(identifier.getAlgorithm().getId());
+    Signature verifier =
+        Signature.getInstance(known("Signature", identifier.getAlgorithm().getId()));
     if (identifier.getAlgorithm().equals(PKCSObjectIdentifiers.id_RSASSA_PSS)) {
       AlgorithmParameters parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
       parameters.init(identifier.getParameters().toASN1Primitive().getEncoded());
-      verifier.setParameter(parameters.getParameterSpec(PSSParameterSpec.class));
+      PSSParameterSpec pss = parameters.getParameterSpec(PSSParameterSpec.class);
+      known("MessageDigest", pss.getDigestAlgorithm());
+      verifier.setParameter(pss);
     }
     return verifier;
+  }
+
+  /**
+   * Returns the name of an algorithm if a provider has it. {@code getInstance} must not get other
+   * names, because the JDK keeps each name in a cache without a limit (CryptoAlgorithmConstraints).
+   */
+  private static String known(String service, String name) throws NoSuchAlgorithmException {
+    if (Stream.of(Security.getProviders()).allMatch(one -> one.getService(service, name) == null)) {
+      throw new NoSuchAlgorithmException("no provider has the " + service + " " + name);
+    }
+    return name;
   }
 
   /** Reads a sequence with its header. */

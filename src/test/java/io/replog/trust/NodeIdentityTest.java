@@ -18,8 +18,13 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.RSASSAPSSparams;
 import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
@@ -185,6 +190,19 @@ class NodeIdentityTest {
         ours,
         Impostor.sequence(
             concatenate(genuine.getTBSCertificate(), Impostor.nestedAlgorithm(), signature)));
+  }
+
+  @Test
+  void noUnknownAlgorithmReachesTheCacheOfTheJdk() {
+    var unknown = new AlgorithmIdentifier(new ASN1ObjectIdentifier("1.2.3.4"));
+    var mask = RSASSAPSSparams.DEFAULT_MASK_GEN_FUNCTION;
+    var digest = new RSASSAPSSparams(unknown, mask, new ASN1Integer(32), new ASN1Integer(1));
+    var pss = new AlgorithmIdentifier(PKCSObjectIdentifiers.id_RSASSA_PSS, digest);
+
+    assertThatThrownBy(() -> SignedCertificate.verifier(unknown))
+        .hasMessage("no provider has the Signature 1.2.3.4");
+    assertThatThrownBy(() -> SignedCertificate.verifier(pss))
+        .hasMessage("no provider has the MessageDigest 1.2.3.4");
   }
 
   @Test

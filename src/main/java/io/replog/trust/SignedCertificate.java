@@ -1,18 +1,18 @@
 package io.replog.trust;
 
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.NoSuchAlgorithmException;
 import java.security.PublicKey;
 import java.security.Security;
 import java.security.Signature;
 import java.security.cert.CertificateException;
+import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.RSASSAPSSparams;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 
 /**
@@ -54,21 +54,24 @@ final class SignedCertificate {
       verifier.initVerify(issuer);
       verifier.update(content);
       return verifier.verify(signature);
-    } catch (GeneralSecurityException | IOException | RuntimeException invalid) {
+    } catch (GeneralSecurityException | RuntimeException invalid) {
       return false; // Bouncy Castle reports a malformed identifier with unchecked exceptions
     }
   }
 
-  static Signature verifier(AlgorithmIdentifier identifier)
-      throws GeneralSecurityException, IOException {
-    Signature verifier =
-        Signature.getInstance(known("Signature", identifier.getAlgorithm().getId()));
+  private static Signature verifier(AlgorithmIdentifier identifier)
+      throws GeneralSecurityException {
+    Signature verifier = Signature.getInstance(known("Signature", identifier));
     if (identifier.getAlgorithm().equals(PKCSObjectIdentifiers.id_RSASSA_PSS)) {
-      AlgorithmParameters parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
-      parameters.init(identifier.getParameters().toASN1Primitive().getEncoded());
-      PSSParameterSpec pss = parameters.getParameterSpec(PSSParameterSpec.class);
-      known("MessageDigest", pss.getDigestAlgorithm());
-      verifier.setParameter(pss);
+      var pss = RSASSAPSSparams.getInstance(identifier.getParameters());
+      var mask = AlgorithmIdentifier.getInstance(pss.getMaskGenAlgorithm().getParameters());
+      verifier.setParameter(
+          new PSSParameterSpec(
+              known("MessageDigest", pss.getHashAlgorithm()),
+              "MGF1",
+              new MGF1ParameterSpec(known("MessageDigest", mask)),
+              pss.getSaltLength().intValueExact(),
+              PSSParameterSpec.TRAILER_FIELD_BC));
     }
     return verifier;
   }
@@ -77,7 +80,9 @@ final class SignedCertificate {
    * Returns the name of an algorithm if a provider has it. {@code getInstance} must not get other
    * names, because the JDK keeps each name in a cache without a limit (CryptoAlgorithmConstraints).
    */
-  private static String known(String service, String name) throws NoSuchAlgorithmException {
+  private static String known(String service, AlgorithmIdentifier identifier)
+      throws NoSuchAlgorithmException {
+    String name = identifier.getAlgorithm().getId();
     if (Stream.of(Security.getProviders()).allMatch(one -> one.getService(service, name) == null)) {
       throw new NoSuchAlgorithmException("no provider has the " + service + " " + name);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.bouncycastle.util.Arrays.concatenate;
 
 import io.replog.replication.http.PeerHttp;
+import java.lang.management.ManagementFactory;
 import java.math.BigInteger;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -21,6 +22,7 @@ import java.util.List;
 import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.nist.NISTObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.RSASSAPSSparams;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -192,17 +194,38 @@ class NodeIdentityTest {
             concatenate(genuine.getTBSCertificate(), Impostor.nestedAlgorithm(), signature)));
   }
 
+  /** The unknown name stands for the signature, for the digest of RSASSA-PSS, or for its mask. */
   @Test
-  void noUnknownAlgorithmReachesTheCacheOfTheJdk() {
-    var unknown = new AlgorithmIdentifier(new ASN1ObjectIdentifier("1.2.3.4"));
-    var mask = RSASSAPSSparams.DEFAULT_MASK_GEN_FUNCTION;
-    var digest = new RSASSAPSSparams(unknown, mask, new ASN1Integer(32), new ASN1Integer(1));
-    var pss = new AlgorithmIdentifier(PKCSObjectIdentifiers.id_RSASSA_PSS, digest);
+  void noUnknownAlgorithmReachesTheCacheOfTheJdk() throws Exception {
+    var sha256 = new AlgorithmIdentifier(NISTObjectIdentifiers.id_sha256);
+    byte[] signature = new DERBitString(new byte[64]).getEncoded();
+    long before = liveBytes();
+    for (int i = 0; i < 300_000; i++) {
+      var unknown =
+          new AlgorithmIdentifier(new ASN1ObjectIdentifier("1.2." + i + ".127".repeat(12)));
+      AlgorithmIdentifier algorithm =
+          switch (i % 3) {
+            case 0 -> unknown;
+            case 1 -> pss(unknown, sha256);
+            default -> pss(sha256, unknown);
+          };
+      byte[] certificate =
+          Impostor.sequence(concatenate(new byte[] {0x30, 0}, algorithm.getEncoded(), signature));
+      assertThat(new SignedCertificate(certificate).isSignedBy(genuine.getPublicKey())).isFalse();
+    }
 
-    assertThatThrownBy(() -> SignedCertificate.verifier(unknown))
-        .hasMessage("no provider has the Signature 1.2.3.4");
-    assertThatThrownBy(() -> SignedCertificate.verifier(pss))
-        .hasMessage("no provider has the MessageDigest 1.2.3.4");
+    assertThat(liveBytes() - before).isLessThan(8 << 20);
+  }
+
+  private static AlgorithmIdentifier pss(AlgorithmIdentifier digest, AlgorithmIdentifier ofMask) {
+    var mask = new AlgorithmIdentifier(PKCSObjectIdentifiers.id_mgf1, ofMask);
+    var parameters = new RSASSAPSSparams(digest, mask, new ASN1Integer(32), new ASN1Integer(1));
+    return new AlgorithmIdentifier(PKCSObjectIdentifiers.id_RSASSA_PSS, parameters);
+  }
+
+  private static long liveBytes() {
+    System.gc();
+    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   @Test

@@ -75,6 +75,12 @@ class TenantTest {
   }
 
   @Test
+  void theIndexNamesTheNodeOnlyToAClientWithAToken() {
+    assertThat(api.get("/").body()).contains("/messages").doesNotContain("MASTER");
+    assertThat(api.get("/", "Authorization", "Bearer " + TOKEN).body()).contains("(MASTER)");
+  }
+
+  @Test
   void aClientCannotNameItsTenant() throws IOException {
     try (Socket client = api.connect()) {
       sendWaitingAppend(client, AUTHORIZATION + Tenant.HEADER + ": another\r\n");

@@ -51,14 +51,14 @@ final class PagesController {
       return page(request, PageFiles.DASHBOARD);
     }
     return CompletableFuture.completedFuture(
-        HttpResponse.ok(text())
+        HttpResponse.ok(text(ClientConnection.of(request).isAnonymous()))
             .contentType(MediaType.TEXT_PLAIN_TYPE)
             .header(HttpHeaders.VARY, HttpHeaders.ACCEPT));
   }
 
-  private String text() {
+  private String text(boolean needsToken) {
     return """
-    replog: %s (%s)
+    replog: %s
 
     /           in a browser: the dashboard
     /messages   the log (Accept: application/json, application/x-ndjson or text/event-stream)
@@ -66,7 +66,10 @@ final class PagesController {
     /health     whether this node is ready for requests
     /api        in a browser: the API documentation (for programs: /openapi.yml)
     """
-        .formatted(node.id(), node.role());
+        .formatted(
+            needsToken
+                ? "send a token for the log and the cluster"
+                : node.id() + " (" + node.role() + ")");
   }
 
   @Get("/api")

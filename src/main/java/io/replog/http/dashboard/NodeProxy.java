@@ -61,8 +61,8 @@ public final class NodeProxy {
   private static final int RECONNECT_COST_SECONDS = 3;
 
   /**
-   * A token's request also counts as long as its response takes at this rate. The client need not
-   * read the response, so nothing else bounds the traffic between the nodes.
+   * After a response, a token keeps its permit for the response's length divided by this rate. The
+   * client need not read the response, so nothing else bounds the traffic between the nodes.
    */
   private static final int TOKEN_BYTES_PER_MILLISECOND = 256;
 

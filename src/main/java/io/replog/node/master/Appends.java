@@ -93,7 +93,7 @@ final class Appends {
    */
   private static final int MAX_TURN_BYTES = 1 << 20;
 
-  /** Capacity of {@link TokenKeys}: about 6 MB of heap. */
+  /** Capacity of {@link TokenKeys}: an estimated 6 MB of heap. */
   private static final int MAX_TOKEN_KEYS = 20_000;
 
   private final NodeConfig config;

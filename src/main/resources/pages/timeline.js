@@ -51,7 +51,9 @@ async function follow(one) {
     await seen();
     const isNewMaster = cluster.lead?.epoch > one.record?.epoch;
     try {
-      const { body } = await ask(leader(), `messages/${one.sequence}`);
+      // only the master that appended the entry knows its times, even if another master leads by now
+      const isOwn = !one.record && one.attempt && cluster.own?.role === 'MASTER';
+      const { body } = await ask(isOwn ? null : leader(), `messages/${one.sequence}`);
       const before = one.record?.timeline?.length ?? -1;
       // a new master does not know the times of entries that an earlier master sent
       if (!body.timeline?.length) body.timeline = one.record?.timeline;

@@ -363,10 +363,8 @@ class DashboardIT {
     Page lecture = page;
     assertThat(lecture.locator("[data-node=" + other.id() + "]")).containsText("standby");
     assertThat(lecture.locator("#w input:checked")).hasValue("majority");
-    other
-        .api()
-        .put("/faults", "{\"partitionedFrom\":[\"secondary-0\",\"secondary-1\"]}")
-        .expect(200);
+    String partition = "{\"partitionedFrom\":[\"secondary-0\",\"secondary-1\"]}";
+    other.api().put("/faults", partition).expect(200);
     assertThat(lecture.locator("[data-node=" + other.id() + "]")).containsText("cut off");
     other.api().delete("/faults").expect(204);
     assertThat(lecture.locator("[data-node=" + other.id() + "]")).containsText("healthy");
@@ -390,8 +388,12 @@ class DashboardIT {
     split.awaitActive().api().append(Append.of("kept").w("majority")).expect(201);
     assertThat(lecture.locator("[data-node=" + other.id() + "]")).containsText("last1");
     lecture.locator("#example").click();
-    List<String> examples = lecture.locator("#answers .text").allTextContents();
-    assertThat(examples).hasSize(2).doesNotHaveDuplicates();
+    assertThat(lecture.locator("#answers .text").allTextContents())
+        .hasSize(2)
+        .doesNotHaveDuplicates();
+    // the page draws the times of the old master also for an append after the takeover
+    assertThat(lecture.locator(".headline")).containsText(Pattern.compile("Entry 3.*lost after"));
+    assertThat(lecture.locator("[data-lane=" + old.id() + "]")).isVisible();
     for (int width : List.of(400, 1920)) {
       Page look = chromium.open(other.url(), width, ColorScheme.LIGHT);
       assertThat(look.locator("#split")).containsText(verdict);
@@ -411,9 +413,7 @@ class DashboardIT {
     assertThat(lecture.locator("[data-node=" + old.id() + "]")).containsText("role unknown");
     lecture.context().close();
     // the new master does not have every entry that the page requests
-    ignoreErrors(
-        ".*(status of"
-            + " (404|409|502|503|507)|ERR_CONNECTION|ERR_SOCKET_NOT_CONNECTED|ERR_INCOMPLETE).*");
+    ignoreErrors(".*( of (404|409|50[237])|ERR_(CONNECTION|SOCKET_NOT_CONNECTED|INCOMPLETE)).*");
   }
 
   /** Checks that the timeline is on the screen while several nodes have faults. */

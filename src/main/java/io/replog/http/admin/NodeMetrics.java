@@ -158,7 +158,10 @@ final class NodeMetrics {
         .register(registry);
   }
 
-  /** Registers the gauges of new secondaries and removes those of secondaries that have left. */
+  /**
+   * Registers the gauges of new secondaries and removes those of secondaries that have left. Other
+   * gauges stay: a concurrent scrape could see a replaced gauge twice, and would then fail.
+   */
   private synchronized void update() {
     List<String> names = node.cluster().nodes().stream().map(Secondary::node).toList();
     if (names.equals(known)) {
@@ -170,8 +173,7 @@ final class NodeMetrics {
             gauge.register(
                 names.stream()
                     .map(name -> row(Tags.of(Meters.SECONDARY, name), name, value))
-                    .toList(),
-                true));
+                    .toList()));
     List<MultiGauge.Row<?>> statuses = new ArrayList<>();
     for (NodeStatus status : NodeStatus.values()) {
       for (String name : names) {
@@ -179,7 +181,7 @@ final class NodeMetrics {
         statuses.add(row(tags, name, secondary -> toNumber(secondary.status() == status)));
       }
     }
-    statusGauge.register(statuses, true);
+    statusGauge.register(statuses);
   }
 
   private MultiGauge.Row<?> row(Tags tags, String name, ToDoubleFunction<Secondary> value) {

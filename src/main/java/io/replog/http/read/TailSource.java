@@ -173,6 +173,7 @@ final class TailSource implements ChunkSource {
   }
 
   private void continueAfter(Location.Found position) {
+    pauseMillis = 0;
     entries =
         chunker(
             EntryReader.after(

@@ -16,6 +16,7 @@ import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
 import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.ClusterAuthority;
 import io.replog.trust.FileAccess;
 import io.replog.trust.MutualTls;
@@ -85,8 +86,16 @@ final class NodeTrust {
       this.tls = null;
     } else {
       watched.add(identity);
-      this.tls = new MutualTls(identity);
+      this.tls = new MutualTls(identity, clientPolicy());
     }
+  }
+
+  /** The chart gives all pods the same tokens, but a rolling upgrade mixes old and new pods. */
+  private ClientPolicy clientPolicy() {
+    if (tokens != null) {
+      return ClientPolicy.TOKENS;
+    }
+    return isInPod || settings.allowAnonymous() ? ClientPolicy.MIXED : ClientPolicy.ANONYMOUS;
   }
 
   private static @Nullable WatchedFile<NodeIdentity> identity(

@@ -7,6 +7,7 @@ import io.micronaut.http.client.HttpClient;
 import io.micronaut.http.client.exceptions.HttpClientException;
 import io.micronaut.http.client.exceptions.HttpClientResponseException;
 import io.micronaut.retry.annotation.Retryable;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import jakarta.inject.Singleton;
 import java.net.URI;
@@ -43,7 +44,11 @@ class RegistrationCall {
   HttpStatus post(URI master, SelfRegistration.Registration body) {
     URI url = master.resolve("/secondaries");
     return http.toBlocking()
-        .exchange(HttpRequest.POST(tls == null ? url : MutualTls.secured(url), body))
+        .exchange(
+            tls == null
+                ? HttpRequest.POST(url, body)
+                : HttpRequest.POST(MutualTls.secured(url), body)
+                    .header(ClientPolicy.HEADER, tls.clientPolicy().name()))
         .status();
   }
 }

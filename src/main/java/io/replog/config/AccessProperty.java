@@ -32,7 +32,9 @@ public final class AccessProperty {
           .describedAs("Serve `/prometheus` without a token even if other requests need one.");
   public static final Property<Boolean> ALLOW_ANONYMOUS =
       ALL.setting("auth.allow-anonymous", bool(), "false")
-          .describedAs("Start without tokens even if the node has run with tokens before.");
+          .describedAs(
+              "Run without tokens even if the node has run with tokens before, or if other nodes"
+                  + " have tokens.");
   public static final Property<Path> SECRET_FILE =
       ALL.setting("cluster.secret-file", file())
           .describedAs(

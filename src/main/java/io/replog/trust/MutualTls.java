@@ -70,12 +70,15 @@ public final class MutualTls {
 
   private final SSLContext context;
   private final Supplier<NodeIdentity> identity;
+  private final ClientPolicy clientPolicy;
 
   /**
    * @param identity returns the current identity of this node
+   * @param clientPolicy whether this node asks its clients for tokens
    */
-  public MutualTls(Supplier<NodeIdentity> identity) {
+  public MutualTls(Supplier<NodeIdentity> identity, ClientPolicy clientPolicy) {
     this.identity = identity;
+    this.clientPolicy = clientPolicy;
     try {
       SSLContext ofJdk = SSLContext.getInstance(VERSION);
       ofJdk.init(
@@ -94,6 +97,11 @@ public final class MutualTls {
   /** Returns the current certificate and authorities of this node. */
   public NodeIdentity identity() {
     return identity.get();
+  }
+
+  /** Returns the policy that this node states in its requests to other nodes. */
+  public ClientPolicy clientPolicy() {
+    return clientPolicy;
   }
 
   /** TLS context for incoming and outgoing connections. */

@@ -15,6 +15,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.connection.TlsDetector;
 import io.replog.http.tenant.RoundRobinExecutor.Source;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.Impostor;
 import io.replog.trust.MutualTls;
 import io.replog.trust.NodeIdentity;
@@ -148,7 +149,8 @@ class TlsRecordsTest {
     CompletableFuture<NodeIdentity> identity =
         new CompletableFuture<NodeIdentity>().orTimeout(30, TimeUnit.SECONDS);
     MutualTls slow =
-        new MutualTls(() -> Thread.currentThread().equals(test) ? own : identity.join());
+        new MutualTls(
+            () -> Thread.currentThread().equals(test) ? own : identity.join(), ClientPolicy.MIXED);
     EmbeddedChannel connection =
         new EmbeddedChannel(
             new TlsDetector(TlsDetector.context(slow), tls, true, new Source("", true)));

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.access.TokenRevocation;
 import io.replog.replication.http.PeerHttp;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
@@ -159,7 +160,7 @@ class TokenRevocationTest {
   @Test
   void aNodeSendsNoRequestOverAnOpenConnectionToANodeWhoseSecretWasRemoved() throws Exception {
     var identity = new AtomicReference<>(TestIdentities.identity("ours"));
-    PeerHttp peers = new PeerHttp(new MutualTls(identity::get));
+    PeerHttp peers = new PeerHttp(new MutualTls(identity::get, ClientPolicy.MIXED));
     var client = peers.currentClient(Duration.ofSeconds(20));
     var request = peers.request(api.request("/cluster").build().uri()).build();
     assertThat(client.get().send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
@@ -178,7 +179,8 @@ class TokenRevocationTest {
     var sockets = TestIdentities.tls("old").context().getSocketFactory();
     try (Api node =
             Api.guarded(
-                new AccessSettings(tokens::get, new MutualTls(identity::get), false, false));
+                new AccessSettings(
+                    tokens::get, new MutualTls(identity::get, ClientPolicy.MIXED), false, false));
         var removed = (SSLSocket) sockets.createSocket(node.connect(), "localhost", 0, true)) {
       removed.startHandshake();
       identity.set(TestIdentities.identity("new"));
@@ -201,7 +203,8 @@ class TokenRevocationTest {
     var sockets = TestIdentities.tls("old").context().getSocketFactory();
     try (Api node =
             Api.guarded(
-                new AccessSettings(tokens::get, new MutualTls(identity::get), false, false));
+                new AccessSettings(
+                    tokens::get, new MutualTls(identity::get, ClientPolicy.MIXED), false, false));
         var removed = (SSLSocket) sockets.createSocket(node.connect(), "localhost", 0, true)) {
       removed.startHandshake();
       identity.set(TestIdentities.identity("new"));

@@ -161,6 +161,57 @@ class TrustIT {
         () -> Files.notExists(data.resolve("needs-tokens")));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"master", "secondary"})
+  void aNodeWithoutTokensReplicatesNoLogOfNodesWithTokens(String forgotten, @TempDir Path data) {
+    int port = Ports.free();
+    Map<String, String> tokenless = new HashMap<>(environment(certificates));
+    tokenless.remove("REPLOG_AUTH_TOKENS_FILE");
+    Map<String, List<String>> commands =
+        Map.of(
+            "secondary",
+                List.of("secondary", "--port", "" + port, "--data", "" + data.resolve("s")),
+            "master",
+                List.of(
+                    "master",
+                    "--port",
+                    "" + Ports.free(),
+                    "--data",
+                    "" + data.resolve("m"),
+                    "--secondaries",
+                    "" + https(port)));
+    Map<String, ReplogProcess> byRole = new HashMap<>();
+    commands.forEach(
+        (role, arguments) -> {
+          var environment = role.equals(forgotten) ? tokenless : environment(certificates);
+          byRole.put(role, processes.add(role + "-0", ReplogProcess.SMALL, arguments, environment));
+        });
+    byRole.values().forEach(ReplogProcess::start);
+
+    ReplogProcess sender = byRole.get("master");
+    String reason =
+        (forgotten.equals("master") ? "requesting" : "responding") + " node has no tokens";
+    Wait.until(
+        "the master logs the reason",
+        Duration.ofSeconds(60),
+        sender,
+        () -> sender.output().contains(reason));
+    assertThat(sender.output()).doesNotContain("active node=");
+
+    byRole.get(forgotten).stop();
+    tokenless.put("REPLOG_AUTH_ALLOW_ANONYMOUS", "true");
+    List<String> arguments = commands.get(forgotten);
+    byRole.put(
+        forgotten, processes.add(forgotten + "-1", ReplogProcess.SMALL, arguments, tokenless));
+    byRole.get(forgotten).start();
+    ReplogProcess active = byRole.get("master");
+    Wait.until(
+        "the master is active",
+        Duration.ofSeconds(60),
+        active,
+        () -> active.output().contains("active node="));
+  }
+
   @Test
   void aNodeAcceptsAPrivateDirectoryBelowASharedOne(@TempDir Path directory) {
     List<String> arguments =

@@ -245,7 +245,8 @@ class NodeIdentityTest {
   /** TLS 1.3 encrypts certificates, which would hide them from the check. */
   @Test
   void aNodeOffersOnlyTls12() {
-    try (var client = new PeerHttp(new MutualTls(() -> ours)).client(Duration.ofSeconds(1))) {
+    try (var client =
+        new PeerHttp(new MutualTls(() -> ours, ClientPolicy.MIXED)).client(Duration.ofSeconds(1))) {
       assertThat(client.sslParameters().getProtocols()).containsExactly(MutualTls.VERSION);
     }
   }

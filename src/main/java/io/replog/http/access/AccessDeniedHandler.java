@@ -44,9 +44,12 @@ final class AccessDeniedHandler
         RouteAttributes.getRouteMatch(request)
             .flatMap(match -> rule.permission(match.getRouteInfo(), request))
             .orElse(Permission.OPERATE);
+    String why = RequestAuthenticator.rejectionReason(request);
     MutableHttpResponse<byte[]> response =
         known || permission == Permission.NODE
-            ? new Problem(Kind.FORBIDDEN, "permission required: " + permission.text())
+            ? new Problem(
+                    Kind.FORBIDDEN,
+                    "permission required: " + permission.text() + (why == null ? "" : "; " + why))
                 .with("needs", permission.text())
                 .response()
             : unauthenticated(request, permission);

@@ -8,10 +8,12 @@ import io.micronaut.security.authentication.Authentication;
 import io.micronaut.security.filters.AuthenticationFetcher;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.tenant.Tenant;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
@@ -52,6 +54,11 @@ public final class RequestAuthenticator implements AuthenticationFetcher<HttpReq
     if (ClientConnection.of(request).isNode()) {
       if (!revocation.trackNode(ClientConnection.of(request).channel())) {
         return reject(request, "the node's certificate is no longer valid");
+      }
+      Optional<String> conflict =
+          access.tls().clientPolicy().conflictWith(request.getHeaders().get(ClientPolicy.HEADER));
+      if (conflict.isPresent()) {
+        return reject(request, conflict.get());
       }
       String role = request.getHeaders().get(ON_BEHALF_OF);
       return authentication(AccessRule.NODE_ROLE, role == null ? AccessRule.NODE_ROLE : role);

@@ -28,6 +28,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
 import io.replog.replication.PeerHello;
 import io.replog.replication.PeerLink;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
@@ -215,6 +216,9 @@ final class ClientLink extends HttpLink {
           .set(HttpHeaderNames.HOST, target.authority())
           .set(HttpHeaderNames.CONTENT_TYPE, CONTENT_TYPE)
           .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
+      if (tls != null) {
+        request.headers().set(ClientPolicy.HEADER, tls.clientPolicy().name());
+      }
       var _ = context.write(request, context.voidPromise());
       drain();
     }

@@ -1,6 +1,7 @@
 package io.replog.replication.http;
 
 import io.replog.tls.StrictSslContext;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import io.replog.trust.NodeIdentity;
 import java.io.IOException;
@@ -103,6 +104,9 @@ public record PeerHttp(@Nullable MutualTls tls) {
    * @param url URL of the other node for clients, {@code http} or {@code https}
    */
   public HttpRequest.Builder request(URI url) {
-    return HttpRequest.newBuilder(tls == null ? url : MutualTls.secured(url));
+    return tls == null
+        ? HttpRequest.newBuilder(url)
+        : HttpRequest.newBuilder(MutualTls.secured(url))
+            .header(ClientPolicy.HEADER, tls.clientPolicy().name());
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.replog.replication.PeerHello;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import io.replog.trust.TestIdentities;
 import java.net.InetAddress;
@@ -34,7 +35,11 @@ class ClientLinkTest implements PeerLinkHandler {
             sockets.createServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var transport =
             new HttpPeerTransport(
-                PeersLoop.INSTANCE, new MutualTls(identity::get), LONG, LONG, 1 << 20)) {
+                PeersLoop.INSTANCE,
+                new MutualTls(identity::get, ClientPolicy.MIXED),
+                LONG,
+                LONG,
+                1 << 20)) {
       transport.open(
           "https://localhost:" + listening.getLocalPort(), _ -> outcome.complete("opened"), this);
       try (Socket peer = listening.accept()) {

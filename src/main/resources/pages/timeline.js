@@ -57,7 +57,7 @@ async function follow(one) {
       const before = one.record?.timeline?.length ?? -1;
       // a new master does not know the times of entries that an earlier master sent
       if (!body.timeline?.length) body.timeline = one.record?.timeline;
-      one.lost = isNewMaster && body.epoch !== one.record.epoch;
+      one.lost = one.attempt ? body.epoch !== one.attempt.epoch : isNewMaster && body.epoch !== one.record.epoch;
       if (!one.lost) one.record = body;
       one.failed = null;
       quiet = before === (body.timeline?.length ?? 0) ? quiet + 1 : 0;
@@ -241,7 +241,7 @@ export function draw() {
   }
   if (answer?.at) end = Math.max(end, answer.at * 1.12);
   const x = scale(end);
-  const master = leader() ?? one.record.timeline.find((event) => event.event === 'appended')?.node;
+  const master = one.record.timeline.find((event) => event.event === 'appended')?.node ?? leader();
   const opened = root.querySelector('details')?.open;
   const counted = [];
   const j = one.attempt?.j ?? true;

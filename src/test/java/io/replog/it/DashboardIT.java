@@ -369,13 +369,13 @@ class DashboardIT {
     other.api().delete("/faults").expect(204);
     assertThat(lecture.locator("[data-node=" + other.id() + "]")).containsText("healthy");
     assertThat(lecture.locator("#quick-node")).hasValue(old.id());
+    lecture.locator("#w input[value='1']").check(new Locator.CheckOptions().setForce(true));
     Locator cut = lecture.locator("#quick").getByText("Cut off");
     cut.click();
     assertThat(cut).hasAttribute("aria-pressed", "true");
     old.api().append(Append.of("lost").w(1)).expect(201);
     assertThat(lecture.locator("[data-node=" + old.id() + "]")).containsText("last1");
     String verdict = old.id() + " believes that it leads";
-    lecture.locator("#w input[value='1']").check(new Locator.CheckOptions().setForce(true));
     lecture.locator("#example").click();
     assertThat(lecture.locator("#split")).containsText(verdict);
     assertThat(lecture.locator("#facts")).containsText("no longer leads");

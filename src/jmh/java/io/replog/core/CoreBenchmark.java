@@ -116,7 +116,7 @@ public class CoreBenchmark {
   public int track() {
     CommitTracker<Integer> tracker = new CommitTracker<>(membership, 0, 0, 0);
     for (int i = 1; i <= ENTRIES; i++) {
-      tracker.register(i, new WriteConcern.Majority(), true, i);
+      tracker.register(i, new WriteConcern.Majority(), true, "", i);
     }
     tracker.masterHas(ENTRIES, ENTRIES);
     tracker.acknowledged("secondary-0", STORE, ENTRIES, ENTRIES);

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which part of the log every node has acknowledged. From that, it computes the committed
@@ -43,9 +44,11 @@ public final class CommitTracker<T> {
     private final long order;
     private final Condition condition;
     private final T subject;
+    private final @Nullable Turn turn;
 
-    private Waiter(long sequence, long order, Condition condition, T subject) {
+    private Waiter(long sequence, long order, Condition condition, @Nullable Turn turn, T subject) {
       this.sequence = sequence;
+      this.turn = turn;
       this.order = order;
       this.condition = condition;
       this.subject = subject;
@@ -64,6 +67,9 @@ public final class CommitTracker<T> {
 
   private static final Condition CERTIFIED = new Condition(new WriteConcern.Certified(), true);
 
+  /** The place of a {@code certified} append in the queue for signatures. */
+  private record Turn(String token, long number) {}
+
   private record Copy(UUID store, long stored, long durable) {}
 
   private final Map<Condition, TreeSet<Waiter<T>>> waiting = new HashMap<>();
@@ -73,6 +79,10 @@ public final class CommitTracker<T> {
   private long masterDurable;
   private long committed;
   private final Set<Long> certified = new HashSet<>();
+
+  /** The number of waiting {@code certified} appends of each token. */
+  private final Map<String, Integer> certifiedOfToken = new HashMap<>();
+
   private long registered;
   private int size;
 
@@ -90,16 +100,44 @@ public final class CommitTracker<T> {
     this.committed = committed;
   }
 
-  /** Registers an append whose last sequence is {@code sequence}. */
-  public Waiter<T> register(long sequence, WriteConcern concern, boolean journal, T subject) {
-    Condition condition =
-        concern instanceof WriteConcern.Certified ? CERTIFIED : new Condition(concern, journal);
-    Waiter<T> waiter = new Waiter<>(sequence, registered++, condition, subject);
+  /**
+   * Registers an append whose last sequence is {@code sequence}.
+   *
+   * @param token name of the client's token, empty if clients need no token
+   */
+  public Waiter<T> register(
+      long sequence, WriteConcern concern, boolean journal, String token, T subject) {
+    boolean isCertified = concern instanceof WriteConcern.Certified;
+    Condition condition = isCertified ? CERTIFIED : new Condition(concern, journal);
+    Waiter<T> waiter =
+        new Waiter<>(
+            sequence, registered++, condition, isCertified ? nextTurn(token) : null, subject);
     waiting
-        .computeIfAbsent(condition, c -> new TreeSet<>(c.equals(CERTIFIED) ? arrival() : order()))
+        .computeIfAbsent(condition, c -> new TreeSet<>(c.equals(CERTIFIED) ? byTurn() : order()))
         .add(waiter);
     size++;
     return waiter;
+  }
+
+  /**
+   * Fair queueing (Demers, Keshav and Shenker, 1989): a token's append waits one turn for each
+   * waiting append of the same token. The current turn admits no further append, and so ends.
+   */
+  private Turn nextTurn(String token) {
+    TreeSet<Waiter<T>> waiters = waiting.get(CERTIFIED);
+    long current = waiters == null ? 0 : turnOf(waiters.first());
+    return new Turn(token, current + certifiedOfToken.merge(token, 1, Integer::sum));
+  }
+
+  private static long turnOf(Waiter<?> waiter) {
+    return waiter.turn == null ? 0 : waiter.turn.number();
+  }
+
+  private void endTurn(Waiter<T> waiter) {
+    if (waiter.turn != null) {
+      certifiedOfToken.computeIfPresent(
+          waiter.turn.token(), (_, count) -> count > 1 ? count - 1 : null);
+    }
   }
 
   /** Stops waiting for an append. Does nothing if the append was answered already. */
@@ -107,6 +145,7 @@ public final class CommitTracker<T> {
     TreeSet<Waiter<T>> waiters = waiting.get(waiter.condition);
     if (waiters != null && waiters.remove(waiter)) {
       size--;
+      endTurn(waiter);
       if (waiters.isEmpty()) {
         waiting.remove(waiter.condition);
       }
@@ -127,6 +166,7 @@ public final class CommitTracker<T> {
     waiting.values().forEach(all::addAll);
     all.sort(order());
     waiting.clear();
+    certifiedOfToken.clear();
     size = 0;
     return all;
   }
@@ -179,8 +219,8 @@ public final class CommitTracker<T> {
   }
 
   /**
-   * The committed sequences for which appends with write concern {@code certified} wait, in the
-   * order of their arrival. So retries of old appends cannot keep a new one waiting.
+   * The committed sequences for which appends with write concern {@code certified} wait. The tokens
+   * take turns, so that the appends or retries of one token cannot keep others waiting.
    *
    * @param max maximum length of the list
    */
@@ -233,6 +273,7 @@ public final class CommitTracker<T> {
       }
     }
     certified.clear();
+    met.forEach(this::endTurn);
     size -= met.size();
     met.sort(order());
     return met;
@@ -292,8 +333,9 @@ public final class CommitTracker<T> {
     return 0;
   }
 
-  private static <T> Comparator<Waiter<T>> arrival() {
-    return Comparator.comparingLong(w -> w.order);
+  private static <T> Comparator<Waiter<T>> byTurn() {
+    return Comparator.<Waiter<T>>comparingLong(CommitTracker::turnOf)
+        .thenComparingLong(w -> w.order);
   }
 
   private static <T> Comparator<Waiter<T>> order() {

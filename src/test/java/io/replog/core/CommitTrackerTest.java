@@ -2,6 +2,7 @@ package io.replog.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -17,8 +18,8 @@ class CommitTrackerTest {
 
   @Test
   void countsTheMastersCopyForOneCopy() {
-    tracker.register(1, copies(1), false, "stored");
-    tracker.register(1, copies(1), true, "durable");
+    tracker.register(1, copies(1), false, "", "stored");
+    tracker.register(1, copies(1), true, "", "durable");
 
     tracker.updateMaster(1, 0);
     assertThat(satisfied()).containsExactly("stored");
@@ -28,9 +29,9 @@ class CommitTrackerTest {
 
   @Test
   void aWaitingAppendDoesNotDelayLaterAppends() {
-    tracker.register(1, copies(3), true, "needs three");
-    tracker.register(2, copies(1), true, "needs one");
-    tracker.register(3, MAJORITY, true, "needs two");
+    tracker.register(1, copies(3), true, "", "needs three");
+    tracker.register(2, copies(1), true, "", "needs one");
+    tracker.register(3, MAJORITY, true, "", "needs two");
 
     tracker.updateMaster(3, 3);
     tracker.acknowledged("a", A, 3, 3);
@@ -42,8 +43,8 @@ class CommitTrackerTest {
 
   @Test
   void journaledAppendsCountOnlyDurableCopies() {
-    tracker.register(1, MAJORITY, true, "durable");
-    tracker.register(1, MAJORITY, false, "stored");
+    tracker.register(1, MAJORITY, true, "", "durable");
+    tracker.register(1, MAJORITY, false, "", "stored");
 
     tracker.updateMaster(1, 1);
     tracker.acknowledged("a", A, 1, 0);
@@ -57,8 +58,8 @@ class CommitTrackerTest {
 
   @Test
   void aLearnerCountsForANumberButNotForAMajority() {
-    tracker.register(1, copies(2), true, "two copies");
-    tracker.register(1, MAJORITY, true, "majority");
+    tracker.register(1, copies(2), true, "", "two copies");
+    tracker.register(1, MAJORITY, true, "", "majority");
     tracker.updateMaster(1, 1);
 
     tracker.acknowledged("learner", LEARNER, 1, 1);
@@ -71,10 +72,10 @@ class CommitTrackerTest {
   @Test
   void aCertificateSatisfiesOnlyTheAppendsOfItsEntry() {
     WriteConcern certified = new WriteConcern.Certified();
-    tracker.register(1, certified, true, "first");
-    tracker.register(2, certified, true, "second");
-    tracker.register(3, certified, true, "third");
-    tracker.register(2, certified, true, "second again");
+    tracker.register(1, certified, true, "", "first");
+    tracker.register(2, certified, true, "", "second");
+    tracker.register(3, certified, true, "", "third");
+    tracker.register(2, certified, true, "", "second again");
     tracker.updateMaster(3, 3);
     assertThat(tracker.uncertified(10)).isEmpty();
 
@@ -91,9 +92,46 @@ class CommitTrackerTest {
   }
 
   @Test
+  void tokensTakeTurnsInTheQueueForSignatures() {
+    tracker.updateMaster(1000, 1000);
+    tracker.acknowledged("a", A, 1000, 1000);
+    assertThat(tracker.committed()).isEqualTo(1000);
+    for (long sequence = 1; sequence <= 96; sequence++) {
+      tracker.register(sequence, new WriteConcern.Certified(), true, "busy", "busy");
+    }
+
+    // a token that always has one append waiting gets every third signature
+    List<String> served = new ArrayList<>();
+    for (long sequence = 100; served.size() < 100; sequence++) {
+      tracker.register(sequence, new WriteConcern.Certified(), true, "calm", "calm");
+      do {
+        tracker.certified(tracker.uncertified(1).getFirst());
+        served.addAll(satisfied());
+      } while (!served.getLast().equals("calm"));
+    }
+    assertThat(String.join(" ", served))
+        .doesNotContain("busy busy busy")
+        .doesNotContain("calm calm");
+  }
+
+  @Test
+  void aCancelledAppendDoesNotDelayTheNextAppendOfItsToken() {
+    tracker.updateMaster(1000, 1000);
+    tracker.acknowledged("a", A, 1000, 1000);
+    assertThat(tracker.committed()).isEqualTo(1000);
+    for (long sequence = 1; sequence <= 5; sequence++) {
+      tracker.register(sequence, new WriteConcern.Certified(), true, "busy", "busy");
+      tracker.remove(tracker.register(99, new WriteConcern.Certified(), true, "calm", "gone"));
+    }
+    tracker.register(100, new WriteConcern.Certified(), true, "calm", "calm");
+
+    assertThat(tracker.uncertified(3)).containsExactly(1L, 100L, 2L);
+  }
+
+  @Test
   void aRetryOfAnOldAppendWaitsForSignaturesBehindEarlierArrivals() {
     for (long sequence : List.of(5L, 6L, 1L, 2L)) {
-      tracker.register(sequence, new WriteConcern.Certified(), true, "append");
+      tracker.register(sequence, new WriteConcern.Certified(), true, "", "append");
     }
     tracker.updateMaster(6, 6);
     tracker.acknowledged("a", A, 5, 5);
@@ -107,7 +145,7 @@ class CommitTrackerTest {
   void aLearnerCanSatisfyANumberBelowTheMajority() {
     CommitTracker<String> five =
         tracker(seat("a", A), seat("b", B), seat("c", null), seat("d", null));
-    five.register(1, copies(2), true, "two of five");
+    five.register(1, copies(2), true, "", "two of five");
     five.updateMaster(1, 1);
 
     five.acknowledged("learner", LEARNER, 1, 1);
@@ -120,7 +158,7 @@ class CommitTrackerTest {
   @Test
   void allIncludesVacantSeats() {
     CommitTracker<String> vacant = tracker(seat("a", A), seat("b", null));
-    vacant.register(1, ALL, true, "all");
+    vacant.register(1, ALL, true, "", "all");
     vacant.updateMaster(1, 1);
     vacant.acknowledged("a", A, 1, 1);
     assertThat(vacant.satisfied()).isEmpty();
@@ -154,7 +192,7 @@ class CommitTrackerTest {
 
   @Test
   void doesNotReturnARemovedAppend() {
-    var waiter = tracker.register(1, copies(1), true, "gone");
+    var waiter = tracker.register(1, copies(1), true, "", "gone");
     tracker.remove(waiter);
     tracker.remove(waiter);
     tracker.updateMaster(1, 1);
@@ -165,9 +203,9 @@ class CommitTrackerTest {
 
   @Test
   void drainsWaitingAppendsInSequenceOrder() {
-    tracker.register(3, ALL, true, "third");
-    tracker.register(1, copies(3), true, "first");
-    tracker.register(2, MAJORITY, true, "second");
+    tracker.register(3, ALL, true, "", "third");
+    tracker.register(1, copies(3), true, "", "first");
+    tracker.register(2, MAJORITY, true, "", "second");
 
     assertThat(tracker.drain())
         .extracting(CommitTracker.Waiter::subject)

@@ -45,7 +45,7 @@ final class AppendScheduler {
   /** The quota of uncommitted bytes ignores shorter appends, which keeps its queue short. */
   private static final long MIN_COUNTED_BYTES = 4 << 10;
 
-  /** The master certifies appends in the order of their arrival, so a long queue delays all. */
+  /** Each waiting {@code certified} append costs all nodes a signature. */
   private static final int MAX_CERTIFIED = 128;
 
   /** The rate limit adds this for each message, so that a batch of empty messages is not free. */

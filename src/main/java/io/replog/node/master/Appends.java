@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,7 @@ final class Appends {
     /** The client's {@code j}: whether a copy counts only after its fsync. */
     private final boolean journal;
 
+    private final String token;
     private final Consumer<AppendOutcome> onResult;
     private final long firstSequence;
     private final long lastSequence;
@@ -73,6 +75,7 @@ final class Appends {
         boolean duplicate) {
       this.concern = request.concern();
       this.journal = request.journal();
+      this.token = Objects.requireNonNullElse(request.token(), "");
       this.onResult = onResult;
       this.firstSequence = firstSequence;
       this.lastSequence = lastSequence;
@@ -316,7 +319,8 @@ final class Appends {
 
   private void awaitWriteConcern(Pending pending, @Nullable Duration timeout) {
     pending.waiter =
-        tracker.register(pending.lastSequence, pending.concern, pending.journal, pending);
+        tracker.register(
+            pending.lastSequence, pending.concern, pending.journal, pending.token, pending);
     if (timeout != null) {
       pending.timeout = loop.schedule(timeout, () -> endWait(pending));
     }

@@ -94,7 +94,7 @@ public record NodeSettings(
    *
    * @param tokens the file with the tokens of clients; null: clients need no token
    * @param openMetrics whether {@code /prometheus} answers without a token
-   * @param allowAnonymous whether a node that has run with tokens may start without them
+   * @param allowAnonymous whether a node may lack tokens that it had, or that other nodes have
    * @param certificate with which nodes authenticate each other; null: no encryption, and anybody
    *     can act as a node
    * @param tlsRequired whether clients must use TLS if {@code certificate} is set

@@ -10,6 +10,7 @@ import io.replog.http.access.AccessTable.Rule;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.node.api.Faults;
 import io.replog.replication.http.PeerHttp;
+import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import io.replog.trust.Role;
 import io.replog.trust.TestIdentities;
@@ -29,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Sends a request to every route as every kind of client. The results are a table in
@@ -336,6 +340,23 @@ class AccessTest {
     try (Api open = Api.guarded(new AccessSettings(AccessTest::tokens, CLUSTER_TLS, false, true))) {
       assertThat(open.get("/prometheus").status()).isEqualTo(200);
       assertThat(open.get("/cluster").status()).isEqualTo(401);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TOKENS,TOKENS,200", "TOKENS,MIXED,200", "TOKENS,ANONYMOUS,401",
+    "ANONYMOUS,TOKENS,401", "ANONYMOUS,ANONYMOUS,200", "MIXED,TOKENS,200"
+  })
+  void nodesWithTokensAndNodesWithoutRejectEachOther(
+      ClientPolicy own, ClientPolicy other, int status) throws Exception {
+    MutualTls tls = new MutualTls(CLUSTER_TLS::identity, own);
+    Supplier<Tokens> tokens = own == ClientPolicy.TOKENS ? AccessTest::tokens : null;
+    PeerHttp peer = new PeerHttp(new MutualTls(CLUSTER_TLS::identity, other));
+    try (Api node = Api.guarded(new AccessSettings(tokens, tls, false, false));
+        HttpClient client = peer.client(Duration.ofSeconds(10))) {
+      var request = peer.request(node.request("/cluster").build().uri()).build();
+      assertThat(client.send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(status);
     }
   }
 

@@ -13,6 +13,7 @@ import io.micronaut.web.router.RouteInfo;
 import io.micronaut.web.router.RouteMatch;
 import io.micronaut.web.router.UriRouteInfo;
 import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.response.ClientConnection;
 import io.replog.trust.Role;
 import jakarta.inject.Singleton;
 import java.util.Optional;
@@ -63,7 +64,7 @@ final class AccessRule implements SecurityRule<HttpRequest<?>> {
       return false;
     }
     if (access.tokens() == null && permission != Permission.JOIN && permission != Permission.NODE) {
-      return true;
+      return !ClientConnection.of(request).isNode() || authentication != null;
     }
     if (authentication != null && authentication.getRoles().contains(NODE_ROLE)) {
       return AccessTable.allowsNode(permission);

@@ -99,6 +99,21 @@ class TlsRecordsTest {
     }
   }
 
+  /** The JDK consumes no further input then, so Netty would keep all input in memory. */
+  @Test
+  void aClientThatEndsTlsButNotItsConnectionIsDisconnected() throws Exception {
+    try (Socket raw = api.connect()) {
+      var sockets = trustingAll(MutualTls.VERSION).getSocketFactory();
+      SSLSocket client = (SSLSocket) sockets.createSocket(raw, "localhost", 0, false);
+      raw.setSoTimeout(5_000);
+      assertThat(firstLine(client)).isEqualTo("HTTP/1.1 200");
+
+      client.close(); // sends close_notify, and leaves the raw socket open
+
+      assertThat(raw.getInputStream().readAllBytes()).as("at most an alert").hasSizeLessThan(64);
+    }
+  }
+
   @Test
   void anInvalidRecordInABodyLogsNoError() throws Exception {
     ListAppender<ILoggingEvent> log = new ListAppender<>();

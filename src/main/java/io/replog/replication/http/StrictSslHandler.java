@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslClosedEngineException;
 import io.netty.handler.ssl.SslHandler;
 import io.replog.trust.MutualTls;
 import java.util.List;
@@ -131,7 +132,6 @@ public final class StrictSslHandler extends SslHandler {
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
       throws SSLException {
     int start = in.readerIndex();
-    boolean isHandshake = !handshakeFuture().isDone();
     boolean isRejected = in.readableBytes() >= RECORD_HEADER_BYTES && !isAllowedRecord(in);
     if (!isRejected) {
       super.decode(context, in, out);
@@ -143,11 +143,29 @@ public final class StrictSslHandler extends SslHandler {
         onHandshakeRecord.accept(in.readerIndex() - start);
       }
     } else {
-      isRejected |= isHandshake && in.readableBytes() > MAX_WAITING_BYTES;
+      isRejected |= in.readableBytes() > MAX_WAITING_BYTES;
     }
-    if (isRejected || withoutData > MAX_RECORDS_WITHOUT_DATA) {
+    // after the peer's close_notify the JDK neither reads nor writes (RFC 5246, 7.2.1)
+    if (isRejected || withoutData > MAX_RECORDS_WITHOUT_DATA || hasPeerClosed()) {
       in.skipBytes(in.readableBytes());
       var _ = context.close();
+    }
+  }
+
+  private boolean hasPeerClosed() {
+    return handshakeFuture().isSuccess() && engine().isInboundDone();
+  }
+
+  /**
+   * Keeps the failure of a late write from the HTTP server, which would get the failure while it
+   * reads the next request, and would then log an error.
+   */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
+    if (cause instanceof SslClosedEngineException) {
+      var _ = context.close();
+    } else {
+      super.exceptionCaught(context, cause);
     }
   }
 

@@ -25,6 +25,9 @@ final class StrictSslEngine extends SSLEngine {
   /** A record with the fatal alert certificate_unknown (RFC 5246, 7.2). */
   private static final byte[] CERTIFICATE_UNKNOWN = {21, 3, 3, 0, 2, 2, 46};
 
+  /** The cipher suite of {@link SSLEngine#getSession} until a handshake is complete. */
+  private static final String NO_CIPHER_SUITE = "SSL_NULL_WITH_NULL_NULL";
+
   private final SSLEngine inner;
   private final @Nullable CertificateFilter filter;
 
@@ -61,7 +64,22 @@ final class StrictSslEngine extends SSLEngine {
         failure = INVALID_ORDER;
       }
       throwIfFailed();
+      if (result.getStatus() == Status.CLOSED) {
+        requireOrderlyClose(result.bytesConsumed() == 0 && source.hasRemaining());
+      }
       return result;
+    }
+  }
+
+  /**
+   * After the alerts user_canceled and close_notify, the JDK ends a handshake without an error, and
+   * Netty reports a success. A closed engine consumes nothing, and Netty keeps all further input.
+   */
+  private void requireOrderlyClose(boolean hasFurtherInput) throws SSLException {
+    if (inner.getSession().getCipherSuite().equals(NO_CIPHER_SUITE)) {
+      throw new SSLHandshakeException("the peer has cancelled the TLS handshake");
+    } else if (hasFurtherInput) {
+      throw new SSLException("the peer has sent data after the end of TLS");
     }
   }
 

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslHandler;
 import io.replog.client.Credentials;
 import io.replog.client.ReplogClient;
 import io.replog.trust.Impostor;
@@ -20,11 +23,14 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.util.HexFormat;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +68,50 @@ class StrictSslContextTest {
 
       assertThatThrownBy(client::health).hasStackTraceContaining("may be an impostor");
       assertThat(trusted.get()).isFalse();
+    }
+  }
+
+  /** The framework's HTTP client uses Netty's plain handler for a secondary's registration. */
+  @Test
+  void aServerThatCancelsTheHandshakeIsDisconnected() throws Exception {
+    SslHandler client = handler(true);
+    EmbeddedChannel connection = new EmbeddedChannel(client);
+    byte[] userCanceledAndCloseNotify = HexFormat.of().parseHex("1503030002015a15030300020100");
+
+    assertThatThrownBy(
+            () -> connection.writeInbound(Unpooled.wrappedBuffer(userCanceledAndCloseNotify)))
+        .hasMessageContaining("cancelled the TLS handshake");
+    assertThat(client.handshakeFuture().isSuccess()).isFalse();
+    assertThat(connection.isOpen()).isFalse();
+  }
+
+  @Test
+  void aServerThatSendsDataAfterTheEndOfTlsIsDisconnected() throws Exception {
+    SslHandler ofServer = handler(false);
+    EmbeddedChannel server = new EmbeddedChannel(ofServer);
+    EmbeddedChannel client = new EmbeddedChannel(handler(true));
+    while (!client.outboundMessages().isEmpty()) {
+      transfer(client, server);
+      transfer(server, client);
+    }
+    var _ = ofServer.closeOutbound();
+    transfer(server, client);
+    byte[] record = HexFormat.of().parseHex("1703030028" + "61".repeat(40));
+
+    assertThatThrownBy(() -> client.writeInbound(Unpooled.wrappedBuffer(record)))
+        .hasMessageContaining("after the end of TLS");
+    assertThat(client.isOpen()).isFalse();
+  }
+
+  private SslHandler handler(boolean isClient) throws Exception {
+    SSLEngine engine = StrictSslContext.of(context("TLSv1.2")).createSSLEngine();
+    engine.setUseClientMode(isClient);
+    return new SslHandler(engine);
+  }
+
+  private static void transfer(EmbeddedChannel from, EmbeddedChannel to) {
+    for (Object output = from.readOutbound(); output != null; output = from.readOutbound()) {
+      to.writeInbound(output);
     }
   }
 

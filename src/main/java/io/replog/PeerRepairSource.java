@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
@@ -20,6 +21,9 @@ final class PeerRepairSource implements RepairSource, AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
 
+  /** A response can be one frame of any size. The JDK keeps the bytes twice. */
+  private static final long MAX_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
   private final URI url;
   private final PeerHttp peers;
   private final HttpClient client;
@@ -33,8 +37,8 @@ final class PeerRepairSource implements RepairSource, AutoCloseable {
   @Override
   public ByteBuffer frames(long from, long upTo) throws IOException {
     URI target = url.resolve("/frames?from=" + from + "&upTo=" + upTo);
-    var sent =
-        client.sendAsync(peers.request(target).build(), HttpResponse.BodyHandlers.ofByteArray());
+    var body = BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES);
+    var sent = client.sendAsync(peers.request(target).build(), body);
     try {
       // the timeout of the JDK's request would cover only the head of the response
       HttpResponse<byte[]> response = sent.get(RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

@@ -3,7 +3,6 @@ package io.replog;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.netty.util.internal.PlatformDependent;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -46,19 +45,20 @@ final class DirectMemoryWatch {
     this.onFatalError = onFatalError;
   }
 
-  /** Checks Netty's default allocator once a second, until the executor shuts down. */
+  /** Checks Netty's default allocator once a second, until the loops shut down. */
   static void start(
-      ScheduledExecutorService executor,
-      IntSupplier shedConnections,
-      Consumer<Throwable> onFatalError) {
+      EventLoops loops, IntSupplier shedConnections, Consumer<Throwable> onFatalError) {
     var buffers = ((ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT).metric();
     var watch =
         new DirectMemoryWatch(
             PlatformDependent.maxDirectMemory(),
             buffers::usedDirectMemory,
-            shedConnections,
+            () -> {
+              loops.emptyBufferCaches();
+              return shedConnections.getAsInt();
+            },
             onFatalError);
-    var _ = executor.scheduleWithFixedDelay(watch::check, 1, 1, TimeUnit.SECONDS);
+    var _ = loops.node().scheduleWithFixedDelay(watch::check, 1, 1, TimeUnit.SECONDS);
   }
 
   void check() {

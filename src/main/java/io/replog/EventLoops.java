@@ -2,6 +2,7 @@ package io.replog;
 
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.inject.qualifiers.Qualifiers;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -52,6 +53,21 @@ final class EventLoops implements AutoCloseable {
   /** The loop that runs the node's turns and its outgoing streams. */
   EventLoop node() {
     return node.next();
+  }
+
+  /**
+   * Empties the buffer caches of the loops' threads, soon. One cached buffer keeps a whole chunk of
+   * the pool allocated. From any thread.
+   */
+  void emptyBufferCaches() {
+    Runnable empty =
+        () -> {
+          // the first call keeps as many buffers as the thread has recently used
+          PooledByteBufAllocator.DEFAULT.trimCurrentThreadCache();
+          PooledByteBufAllocator.DEFAULT.trimCurrentThreadCache();
+        };
+    node.forEach(loop -> loop.execute(empty));
+    http.forEach(loop -> loop.execute(empty));
   }
 
   /** Micronaut properties that make the HTTP server use these loops. */

@@ -209,7 +209,7 @@ final class NodeServer {
                 "orderly-stop"));
     SupervisorWatch.start(settings.supervisedBy());
     var connections = context.getBean(ServerPipeline.class).connections();
-    DirectMemoryWatch.start(loops.node(), () -> connections.shedTo(0), this::onFatalError);
+    DirectMemoryWatch.start(loops, () -> connections.shedTo(0), this::onFatalError);
     HeapWatch.start(loops.node(), connections);
     trust.watch(
         () -> {

@@ -79,7 +79,7 @@ default
 {{- end -}}
 {{- if not (or (include "replog.tokens" .) .Values.security.allowAnonymous) -}}
 {{- range concat (.Values.networkPolicy.clients | default list) (.Values.networkPolicy.readers | default list) -}}
-{{- $selects := or (.namespaceSelector).matchLabels (.namespaceSelector).matchExpressions (.podSelector).matchLabels (.podSelector).matchExpressions -}}
+{{- $selects := or (.namespaceSelector).matchLabels (.namespaceSelector).matchExpressions -}}
 {{- if or (hasSuffix "/0" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not $selects)) -}}
 {{- fail "networkPolicy: a peer that matches every address or namespace would let everybody use the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
 {{- end -}}

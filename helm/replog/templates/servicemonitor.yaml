@@ -27,7 +27,7 @@ spec:
         {{- with include "replog.tlsSecret" $ }}
         ca:
           secret:
-            name: {{ . }}
+            name: {{ $.Values.tls.caSecret | default . }}
             key: ca.crt
         # Prometheus connects to the pods' IP addresses; their certificate is valid for the Service's name
         serverName: {{ include "replog.fullname" $ }}

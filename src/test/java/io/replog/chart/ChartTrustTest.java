@@ -219,6 +219,21 @@ class ChartTrustTest {
   }
 
   @Test
+  void prometheusTrustsOnlyTheAuthorityOfTheNodes() {
+    var values =
+        Map.of(
+            "tls.existingSecret",
+            "node",
+            "tls.caSecret",
+            "issuer",
+            "security.enabled",
+            "true",
+            "metrics.serviceMonitor.enabled",
+            "true");
+    assertThat(scrapedEndpoint(values).text("tlsConfig.ca.secret.name")).isEqualTo("issuer");
+  }
+
+  @Test
   void aSecretOfItsOwnReplacesTheRootInTheSecretOfTheCertificate() {
     assertThat(pods(Chart.objects(Map.of("tls.existingSecret", "node", "tls.caSecret", "issuer"))))
         .hasSize(2)

@@ -59,6 +59,7 @@ class ChartValuesTest {
           networkPolicy: {readers: [{namespaceSelector: {matchLabels: {}}}]} | security.allowAnonymous
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas
+          networkPolicy: {clients: [{namespaceSelector: {}, podSelector: {matchLabels: {a: b}}}]} | security.allowAnonymous
           networkPolicy: {clients: [{pod: x}]}      | /networkPolicy/clients/0
           evidence: {existingSecret: k}             | evidence: existingSecret goes with
           evidence: {ringConfigMap: r}              | evidence: existingSecret goes with

@@ -162,7 +162,7 @@ public final class Certificates {
   }
 
   /** Creates a trust manager that accepts the public authorities of the JDK. */
-  public static X509ExtendedTrustManager trustingPublicAuthorities() {
+  static X509ExtendedTrustManager trustingPublicAuthorities() {
     try {
       return trusting((KeyStore) null);
     } catch (GeneralSecurityException e) {

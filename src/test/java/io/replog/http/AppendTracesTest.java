@@ -27,6 +27,7 @@ class AppendTracesTest {
   private static final String PARENT = "00f067aa0ba902b7";
 
   private final List<String> received = new CopyOnWriteArrayList<>();
+  private final List<String> upgrades = new CopyOnWriteArrayList<>();
   private HttpServer collector;
   private Api api;
 
@@ -36,6 +37,7 @@ class AppendTracesTest {
     collector.createContext(
         "/v1/traces",
         exchange -> {
+          upgrades.addAll(exchange.getRequestHeaders().getOrDefault("Upgrade", List.of()));
           received.add(new String(exchange.getRequestBody().readAllBytes(), ISO_8859_1));
           exchange.sendResponseHeaders(200, -1);
           exchange.close();
@@ -78,6 +80,15 @@ class AppendTracesTest {
     assertThat(all)
         .contains(bytes(TRACE), bytes(PARENT), "append", "copy", "replog.sequence", "durable")
         .contains("service.instance.id", "master-0");
+  }
+
+  /** The JDK queues the frames of HTTP/2 without a limit, so a collector could fill the heap. */
+  @Test
+  void theExporterOffersNoUpgradeToHttp2() {
+    append("00-" + TRACE + "-" + PARENT + "-01");
+    api.stopServer(); // stopping the server exports the remaining spans
+    assertThat(received).isNotEmpty();
+    assertThat(upgrades).isEmpty();
   }
 
   @Test

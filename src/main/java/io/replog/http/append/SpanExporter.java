@@ -17,8 +17,6 @@ import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.node.api.Node.EntryTimeline;
-import io.replog.tls.StrictSslContext;
-import io.replog.trust.Certificates;
 import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -83,8 +81,7 @@ final class SpanExporter implements AutoCloseable {
                 BatchSpanProcessor.builder(
                         OtlpHttpSpanExporter.builder()
                             .setEndpoint(base + "/v1/traces")
-                            .setSslContext(
-                                StrictSslContext.of(null), Certificates.trustingPublicAuthorities())
+                            .setComponentLoader(CollectorClient.LOADER)
                             .build())
                     .build())
             .build();

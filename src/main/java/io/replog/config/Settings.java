@@ -40,11 +40,6 @@ public final class Settings {
 
   private static final Pattern NUMBERED = Pattern.compile(".*-(\\d{1,4})");
 
-  /** Excludes the variables that Kubernetes sets for a Service such as {@code replog-tls}. */
-  private static final Pattern SECURITY_SETTING =
-      Pattern.compile(
-          "(?i)^replog.(auth|tls|ssl|tokens|(cluster.)?sec(ur|ret)|.*(tokens?|secret).file)(?!.*_(SERVICE_|PORT))");
-
   private static final int MAX_QUOTED_LENGTH = 80;
 
   private final NodeKind kind;
@@ -215,83 +210,7 @@ public final class Settings {
   }
 
   private NodeSettings.Trust trust() {
-    List<String> misspelled = unknown().stream().filter(SECURITY_SETTING.asPredicate()).toList();
-    if (!misspelled.isEmpty()) {
-      throw new InvalidSettingException(
-          "unknown security setting %s; the node would run without this protection. docs/configuration.md lists the settings"
-              .formatted(String.join(", ", misspelled)));
-    }
-    for (var file :
-        List.of(
-            AccessProperty.TOKENS_FILE,
-            AccessProperty.SECRET_FILE,
-            AccessProperty.CERTIFICATE_FILE)) {
-      var variable = file.variables().stream().filter(environment::containsKey).findFirst();
-      if (variable.isPresent() && find(file).isEmpty()) {
-        throw new InvalidSettingException(variable.get() + " is empty; name a file, or unset it");
-      }
-    }
-    Path tokens = find(AccessProperty.TOKENS_FILE).orElse(null);
-    NodeSettings.Certificate certificate = certificate();
-    String requires =
-        " requires %s or %s; without a certificate "
-            .formatted(AccessProperty.SECRET_FILE.name(), AccessProperty.CERTIFICATE_FILE.name());
-    if (tokens != null && certificate == null) {
-      throw new InvalidSettingException(
-          source(AccessProperty.TOKENS_FILE)
-              + requires
-              + "anybody who can connect to a node could act as a node, without a token");
-    }
-    if (certificate == null
-        && isSet(AccessProperty.TLS_REQUIRED)
-        && get(AccessProperty.TLS_REQUIRED)) {
-      throw new InvalidSettingException(
-          source(AccessProperty.TLS_REQUIRED) + requires + "the node serves plain HTTP");
-    }
-    Path ring = find(AccessProperty.EVIDENCE_RING).orElse(null);
-    Path key = find(AccessProperty.EVIDENCE_KEY).orElse(null);
-    if (key != null && ring == null) {
-      throw new InvalidSettingException(
-          "%s requires %s; a node signs only statements that the other nodes can check"
-              .formatted(source(AccessProperty.EVIDENCE_KEY), AccessProperty.EVIDENCE_RING.name()));
-    }
-    return new NodeSettings.Trust(
-        tokens,
-        get(AccessProperty.OPEN_METRICS),
-        get(AccessProperty.ALLOW_ANONYMOUS),
-        certificate,
-        get(AccessProperty.TLS_REQUIRED),
-        ring,
-        key,
-        get(Property.CLUSTER_SHARED_DATA));
-  }
-
-  private NodeSettings.@Nullable Certificate certificate() {
-    Path secret = find(AccessProperty.SECRET_FILE).orElse(null);
-    Path certificate = find(AccessProperty.CERTIFICATE_FILE).orElse(null);
-    Path key = find(AccessProperty.KEY_FILE).orElse(null);
-    Path authorities = find(AccessProperty.CA_FILE).orElse(null);
-    if (certificate == null && key == null) {
-      List<String> names =
-          Stream.of(AccessProperty.TLS_NAMES, AccessProperty.HOSTS)
-              .flatMap(property -> find(property).orElse(List.of()).stream())
-              .toList();
-      return secret == null ? null : new NodeSettings.Certificate.OfSecret(secret, names);
-    }
-    Property<Path> given =
-        certificate == null ? AccessProperty.KEY_FILE : AccessProperty.CERTIFICATE_FILE;
-    if (secret != null) {
-      throw new InvalidSettingException(
-          "%s and %s are both set; a node gets its certificate either from a file or from the secret"
-              .formatted(source(AccessProperty.SECRET_FILE), source(given)));
-    }
-    if (certificate == null || key == null || authorities == null) {
-      throw new InvalidSettingException(
-          source(given)
-              + " is set; a certificate requires replog.tls.certificate-file, replog.tls.key-file"
-              + " and replog.tls.ca-file");
-    }
-    return new NodeSettings.Certificate.OfFiles(certificate, key, authorities);
+    return new TrustSettings(this, environment.keySet()).read();
   }
 
   /**

@@ -350,6 +350,12 @@ class SettingsTest {
   void aMisspelledSecuritySettingStopsTheStart() {
     assertThatThrownBy(() -> master(Map.of("REPLOG_CLUSTER_SECURE", "true")))
         .hasMessageStartingWith("unknown security setting REPLOG_CLUSTER_SECURE");
+    for (String name : List.of("REPLOG_CERTIFICATE_FILE", "REPLOG_KEY_FILE", "REPLOG_CA_FILE")) {
+      assertThatThrownBy(() -> master(Map.of(name, "file"))).hasMessageContaining(name);
+    }
+    assertThatThrownBy(
+            () -> master(Map.of("REPLOG_CLUSTER_SECRET_FILE", "s", "REPLOG_TOKEN_FILE", "t")))
+        .hasMessageContaining("REPLOG_TOKEN_FILE is a setting of clients");
     assertThatThrownBy(() -> master(Map.of("REPLOG_AUTH_TOKEN_FILE", "tokens")))
         .hasMessageStartingWith("unknown security setting REPLOG_AUTH_TOKEN_FILE");
     assertThatThrownBy(() -> master(Map.of("replog.auth.tokens-file", "tokens")))

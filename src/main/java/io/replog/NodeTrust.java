@@ -50,6 +50,7 @@ import org.slf4j.LoggerFactory;
 final class NodeTrust {
   private static final Logger LOG = LoggerFactory.getLogger(NodeTrust.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final int CHECKS_PER_EXPIRY_CHECK = 10;
   private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
 
   /** Empty files in the data directory that record which credentials the node has run with. */
@@ -77,7 +78,10 @@ final class NodeTrust {
     this.isInPod = node.kubernetes() != null;
     Path file = settings.tokens();
     this.tokens =
-        file == null ? null : new WatchedFile<>(file, Tokens.MAX_FILE_BYTES, Tokens::parse);
+        file == null
+            ? null
+            : new WatchedFile<>(file, Tokens.MAX_FILE_BYTES, Tokens::parse)
+                .revoking(Tokens::retainListed);
     if (tokens != null) {
       watched.add(tokens);
     }
@@ -168,7 +172,8 @@ final class NodeTrust {
   /**
    * Checks the files every second, and reads them again after a change, until the process ends.
    *
-   * @param onChanged called after new tokens, secrets or certificates took effect
+   * @param onChanged called after new tokens, secrets or certificates took effect, and every 10 s
+   *     if the certificates of other nodes can expire
    */
   void watch(Runnable onChanged) {
     if (!watched.isEmpty()) {
@@ -180,6 +185,8 @@ final class NodeTrust {
   private void watchFiles(Runnable onChanged) {
     Instant nextWarning = Instant.MIN;
     String logged = "";
+    boolean canExpire = settings.certificate() instanceof Certificate.OfFiles;
+    long checks = 0;
     try {
       while (true) {
         String fingerprint = identity == null ? "" : identity.get().fingerprint();
@@ -193,10 +200,16 @@ final class NodeTrust {
           nextWarning = now.plus(WARNING_INTERVAL);
         }
         Thread.sleep(CHECK_INTERVAL);
+        boolean hasChanged = false;
         for (WatchedFile<?> file : watched) {
-          if (file.reloadIfChanged(settings.sharedFiles() ? _ -> {} : this::requirePrivate)) {
-            onChanged.run();
-          }
+          hasChanged |=
+              file.reloadIfChanged(settings.sharedFiles() ? _ -> {} : this::requirePrivate);
+        }
+        if (hasChanged || (canExpire && ++checks % CHECKS_PER_EXPIRY_CHECK == 0)) {
+          onChanged.run();
+        }
+        if (hasChanged && !isInPod) {
+          warnAboutReadableSecrets();
         }
       }
     } catch (InterruptedException e) {
@@ -258,12 +271,10 @@ final class NodeTrust {
             data,
             data);
       }
-      for (Path file : secretFiles()) {
-        warnAboutSecrets(file);
-      }
     } catch (IOException e) {
       LOG.warn("cannot read the permissions of a file: {}", e.getMessage());
     }
+    warnAboutReadableSecrets();
   }
 
   private List<Path> secretFiles() {
@@ -278,21 +289,30 @@ final class NodeTrust {
         .toList();
   }
 
-  private static void warnAboutSecrets(Path file) throws IOException {
-    if (FileAccess.isReadableByOthers(file)) {
-      LOG.warn(
-          "other users of this machine can read the secrets in {}: make the user of this process"
-              + " its owner, and run chmod 600 {}",
-          file,
-          file);
+  /** Only warns, because a node that rejects a changed file would keep revoked credentials. */
+  private void warnAboutReadableSecrets() {
+    for (Path file : secretFiles()) {
+      try {
+        if (FileAccess.isReadableByOthers(file)) {
+          LOG.warn(readableSecrets(file));
+        }
+      } catch (IOException e) {
+        LOG.warn("cannot read the permissions of a file: {}", e.getMessage());
+      }
     }
+  }
+
+  private static String readableSecrets(Path file) {
+    return "other users of this machine can read the secrets in %s: make the user of this process its owner, and run chmod 600 %s"
+        .formatted(file, file);
   }
 
   /**
    * Creates a missing data directory, and checks that no other user of the machine can replace the
-   * directory or a file of credentials, as OpenSSH's {@code StrictModes} does. Also checks that the
-   * node has the kinds of credentials with which it has run before. A pod needs only the check of
-   * the tokens: it has no other users, and no omission turns its certificate off.
+   * directory or a file of credentials, or read a secret, as OpenSSH's {@code StrictModes} does.
+   * Also checks that the node has the kinds of credentials with which it has run before. A pod
+   * needs only the check of the tokens: it has no other users, and no omission turns its
+   * certificate off.
    *
    * @throws BadTrustFileException if a check fails
    */
@@ -321,6 +341,11 @@ final class NodeTrust {
         try (Stream<Path> keys = Files.list(ring)) {
           reject(ring, FileAccess.createPrivate(ring));
           keys.forEach(this::requirePrivate);
+        }
+      }
+      for (Path file : secretFiles()) {
+        if (!settings.sharedFiles() && FileAccess.isReadableByEverybody(file)) {
+          throw new BadTrustFileException(readableSecrets(file));
         }
       }
     } catch (IOException e) {

@@ -304,8 +304,8 @@ public record Property<T>(
       ALL.setting("cluster.shared-data", bool(), "false")
           .describedAs(
               "Whether a node and `replog cluster` accept a data directory or a file of credentials"
-                  + " that another user can replace. Such a user can reach your files through"
-                  + " links. The image sets `true`: a container has no other users.");
+                  + " that another user can replace, or secrets that every user can read. The image"
+                  + " sets `true`: a container has no other users.");
   public static final Property<List<Duration>> CLUSTER_DELAYS =
       ALL.setting("cluster.delays", delays(LONGEST_DELAY))
           .option("--delays")

@@ -109,21 +109,18 @@ public final class ClusterAuthority {
 
   /**
    * Parses a secret file with one secret in each line. A second line is allowed while the secret is
-   * being changed.
+   * being changed. A line that begins with {@code #} is a comment.
    *
    * @return one or two authorities; the first one issues this node's certificate
    * @throws BadTrustFileException if the text is not a valid secret file
    */
   public static List<ClusterAuthority> parse(String text) {
-    List<String> secrets = text.lines().map(String::strip).filter(l -> !l.isEmpty()).toList();
+    List<String> secrets =
+        text.lines().map(String::strip).filter(l -> !l.isEmpty() && !l.startsWith("#")).toList();
     if (secrets.isEmpty() || secrets.size() > MAX_SECRETS) {
       throw new BadTrustFileException(
-          "must have one line, or two lines while the secret is being changed, not "
+          "must have one line with a secret, or two lines while the secret is being changed, not "
               + secrets.size());
-    }
-    if (secrets.stream().anyMatch(secret -> secret.startsWith("#"))) {
-      throw new BadTrustFileException(
-          "a cluster secret must not begin with #: this file has no comments");
     }
     if (secrets.stream().anyMatch(secret -> secret.length() < MIN_SECRET_LENGTH)) {
       throw new BadTrustFileException(

@@ -17,6 +17,7 @@ import java.util.Optional;
 public final class FileAccess {
   private static final int OTHERS_READ = 04;
   private static final int OTHERS_WRITE = 02;
+  private static final int OTHERS_ENTER = 01;
   private static final int GROUP_WRITE = 020;
   private static final int GROUP_OR_OTHERS_ENTER = 011;
   private static final int STICKY = 01000;
@@ -28,6 +29,18 @@ public final class FileAccess {
   public static boolean isReadableByOthers(Path file) throws IOException {
     int mode = (Integer) Files.getAttribute(file, "unix:mode");
     return belongsToOther(file) || (mode & OTHERS_READ) != 0;
+  }
+
+  /** Returns whether every user can read the file, and can enter all directories above it. */
+  public static boolean isReadableByEverybody(Path file) throws IOException {
+    int needed = OTHERS_READ;
+    for (Path part = file.toRealPath(); part != null; part = part.getParent()) {
+      if (((Integer) Files.getAttribute(part, "unix:mode") & needed) == 0) {
+        return false;
+      }
+      needed = OTHERS_ENTER;
+    }
+    return true;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.replog.trust;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -37,8 +38,7 @@ public final class Tokens {
   /** The client to which a token belongs, and its role. */
   public record Holder(String name, Role role) {}
 
-  @SuppressWarnings("ArrayRecordComponent") // never compared as a record
-  private record Line(Holder holder, byte[] hash) {}
+  private record Line(Holder holder, ByteBuffer hash) {}
 
   private final List<Line> lines;
 
@@ -54,16 +54,16 @@ public final class Tokens {
    */
   public static Tokens parse(String text) {
     List<Line> lines = new ArrayList<>();
-    Set<String> seen = new HashSet<>();
+    Set<ByteBuffer> seen = new HashSet<>();
     int number = 0;
     for (String raw : text.lines().toList()) {
       number++;
-      String line = raw.strip();
-      if (line.isEmpty() || line.startsWith("#")) {
+      String line = withoutComment(raw);
+      if (line.isEmpty()) {
         continue;
       }
       Line read = line(line.split("\\s+"), number);
-      if (!seen.add(HexFormat.of().formatHex(read.hash()))) {
+      if (!seen.add(read.hash())) {
         throw new BadTrustFileException("line " + number + ": duplicate token");
       }
       lines.add(read);
@@ -80,6 +80,23 @@ public final class Tokens {
     return new Tokens(lines);
   }
 
+  private static String withoutComment(String line) {
+    return line.replaceFirst("(?s)(^|\\s)#.*", "").strip();
+  }
+
+  /** Returns those of these tokens that a valid line of the text lists with the same holder. */
+  public Tokens retainListed(String text) {
+    Set<Line> listed = new HashSet<>();
+    for (String raw : text.lines().toList()) {
+      try {
+        listed.add(line(withoutComment(raw).split("\\s+"), 0));
+      } catch (BadTrustFileException _) {
+        // an invalid line lists no token, and the caller has logged why
+      }
+    }
+    return new Tokens(lines.stream().filter(listed::contains).toList());
+  }
+
   private static Line line(String[] words, int number) {
     if (words.length != 3) {
       throw invalid(number, "must be NAME ROLE TOKEN or NAME ROLE sha256:HEX");
@@ -91,7 +108,7 @@ public final class Tokens {
         Role.of(words[1])
             .orElseThrow(
                 () -> invalid(number, "the role must be metrics, read, append or operate"));
-    return new Line(new Holder(words[0], role), hash(words[2], number));
+    return new Line(new Holder(words[0], role), ByteBuffer.wrap(hash(words[2], number)));
   }
 
   private static byte[] hash(String token, int number) {
@@ -130,6 +147,7 @@ public final class Tokens {
    * Returns the holder of a token, null if the token is unknown. Takes the same time for every
    * token.
    */
+  @SuppressWarnings("ByteBufferBackingArray") // each buffer wraps a whole array
   public @Nullable Holder holder(String presented) {
     if (presented.length() < MIN_LENGTH || presented.length() > MAX_LENGTH) {
       return null;
@@ -137,7 +155,7 @@ public final class Tokens {
     byte[] hash = Digests.sha256(presented.getBytes(UTF_8));
     Holder found = null;
     for (Line line : lines) {
-      if (MessageDigest.isEqual(line.hash(), hash)) {
+      if (MessageDigest.isEqual(line.hash().array(), hash)) {
         found = line.holder();
       }
     }

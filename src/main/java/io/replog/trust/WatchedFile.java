@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -18,13 +20,16 @@ import org.slf4j.LoggerFactory;
 /**
  * The parsed value of one or more small files, which are read again when they change. If the new
  * content is invalid, the old value stays in use. So an incomplete file neither locks out clients
- * nor admits anyone.
+ * nor admits anyone. A file that stays invalid can still revoke: see {@link #revoking}.
  *
  * <p>{@link #get} may be called from any thread, {@link #reloadIfChanged} from one thread at a
  * time.
  */
 public final class WatchedFile<T> implements Supplier<T> {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFile.class);
+
+  /** So many checks in a row tell an invalid file from a file that somebody is still writing. */
+  static final int CHECKS_BEFORE_REVOCATION = 10;
 
   private final List<Path> paths;
   private final int longest;
@@ -34,6 +39,8 @@ public final class WatchedFile<T> implements Supplier<T> {
   /** Content or error for which a failure was logged last. */
   private @Nullable Object reported;
 
+  private int failedChecks;
+  private @Nullable BiFunction<T, String, T> retain;
   private volatile T value;
 
   /**
@@ -55,6 +62,17 @@ public final class WatchedFile<T> implements Supplier<T> {
     this.parser = parser;
     this.texts = read();
     this.value = parsed(texts);
+  }
+
+  /**
+   * Lets a single file revoke credentials also while it stays invalid or missing. Otherwise a typo
+   * would keep a removed credential valid. Call this method before the first reload.
+   *
+   * @param retain returns the part of the old value that the text still contains
+   */
+  public WatchedFile<T> revoking(BiFunction<T, String, T> retain) {
+    this.retain = retain;
+    return this;
   }
 
   @Override
@@ -90,10 +108,25 @@ public final class WatchedFile<T> implements Supplier<T> {
       Object failure = now == null ? String.valueOf(e.getMessage()) : now;
       if (!failure.equals(reported)) {
         reported = failure;
+        failedChecks = 0;
         LOG.error("{}; the previous content stays in use", e.getMessage());
       }
+      // other errors, such as too many open files, say nothing about the content
+      boolean isKnown = now != null || e.getCause() instanceof NoSuchFileException;
+      return isKnown
+          && ++failedChecks == CHECKS_BEFORE_REVOCATION
+          && revoke(now == null ? "" : now.getFirst());
+    }
+  }
+
+  private boolean revoke(String text) {
+    if (retain == null) {
       return false;
     }
+    value = retain.apply(value, text);
+    texts = List.of(); // the previous content is a change too now
+    LOG.error("{} is still invalid; only its unchanged lines stay in use", names());
+    return true;
   }
 
   /**

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TrustIT {
   private static final String READER = "reader-token-0123456789";
   private static final String WRITER = "writer-token-0123456789";
+  private static final String ADMIN = "admin-token-0123456789";
   private static final String LATER = "later-token-0123456789";
   private static final Duration SOON = Duration.ofSeconds(20);
 
@@ -50,7 +51,8 @@ class TrustIT {
   void files() throws IOException {
     Path files = Files.createDirectories(processes.newDirectory("trust"));
     tokens = files.resolve("tokens");
-    Files.writeString(tokens, "reader read " + READER + "\nwriter append " + WRITER + "\n");
+    Files.writeString(
+        tokens, "reader read " + READER + "\nwriter append " + WRITER + "\nanna operate " + ADMIN);
     Files.setPosixFilePermissions(tokens, PosixFilePermissions.fromString("rw-r--r--"));
     certificates = new TestCertificates(files.resolve("tls"));
     certificates.issue();
@@ -125,6 +127,30 @@ class TrustIT {
 
     assertThat(refused.err()).contains("another user owns " + shared, "SHARED_DATA=true");
     assertThat(data.resolve("state")).doesNotExist();
+  }
+
+  @Test
+  void aNodeRefusesASecretThatEverybodyCanRead(@TempDir Path parent) throws IOException {
+    Files.setPosixFilePermissions(parent, PosixFilePermissions.fromString("rwxr-xr-x"));
+    assumeTrue(Files.getPosixFilePermissions(parent.getParent()).contains(OTHERS_EXECUTE));
+    Path secret =
+        Files.writeString(parent.resolve("secret"), "a secret of more than 32 characters");
+    Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-r--r--"));
+    var strict =
+        Map.of("REPLOG_CLUSTER_SECRET_FILE", "" + secret, "REPLOG_CLUSTER_SHARED_DATA", "false");
+
+    var refused =
+        processes.run(
+            strict,
+            "",
+            "master",
+            "--port",
+            "" + Ports.free(),
+            "--data",
+            "" + parent.resolve("data"));
+
+    assertThat(refused.exitCode()).isEqualTo(1);
+    assertThat(refused.err()).contains("chmod 600 " + secret);
   }
 
   @Test
@@ -263,6 +289,11 @@ class TrustIT {
     assertThat(append(standby, null, "no").statusCode()).isEqualTo(401);
     assertThat(get(master, READER, "/faults").statusCode()).isIn(200, 404);
     assertThat(delete(master, WRITER, "/secondaries/secondary-0").statusCode()).isEqualTo(403);
+    assertThat(delete(master, ADMIN, "/secondaries/none").statusCode()).isEqualTo(404);
+    Wait.until(
+        "the master logs the operator's request",
+        SOON,
+        () -> nodes.get(2).output().contains("sends DELETE /secondaries/none token=anna"));
 
     // the commands send the token and check the certificate too
     var shown = command(Map.of("REPLOG_TOKEN", READER), "read", "--url", master.toString());
@@ -305,7 +336,7 @@ class TrustIT {
         "the tail of the removed token ends",
         SOON,
         () -> !tail.isAlive() && tail.output().contains("401 unauthenticated"));
-    Files.writeString(tokens, "half a li");
+    Files.writeString(tokens, "later append " + LATER + "\nhalf a li");
     Wait.until(
         "every node has logged that the file is invalid",
         SOON,
@@ -314,6 +345,10 @@ class TrustIT {
                 .filter(node -> node != outsider)
                 .allMatch(node -> node.output().contains("the previous content stays in use")));
     assertThat(append(master, LATER, "still").statusCode()).isEqualTo(201);
+    Wait.until(
+        "the invalid file revokes",
+        Duration.ofSeconds(60),
+        () -> get(master, READER, "/cluster").statusCode() == 401);
 
     // nodes read changed certificates
     String next = certificates.issue();
@@ -321,7 +356,7 @@ class TrustIT {
         "the node uses the new certificate",
         SOON,
         () ->
-            get(master, READER, "/health")
+            get(master, LATER, "/health")
                 .sslSession()
                 .orElseThrow()
                 .getPeerPrincipal()

@@ -242,7 +242,8 @@ class MutualTlsTest {
         .hasMessageContaining("head -c 32 /dev/urandom | base64");
     assertThatThrownBy(() -> ClusterAuthority.parse("\n")).hasMessageContaining("not 0");
     assertThatThrownBy(() -> ClusterAuthority.parse("# the secret of all nodes of the cluster"))
-        .hasMessageContaining("must not begin with #");
+        .hasMessageContaining("not 0");
+    assertThat(ClusterAuthority.parse("#" + "old".repeat(20) + "\n" + "new".repeat(20))).hasSize(1);
   }
 
   @Test

@@ -66,6 +66,34 @@ class WatchedFileTest {
   }
 
   @Test
+  void aFileThatStaysInvalidRevokesTokensButAddsNone() throws IOException {
+    String kept = "kept read 0123456789abcdef\n";
+    String valid = kept + "gone read fedcba9876543210 # a comment\nup read 1111111111111111";
+    Path file = Files.writeString(directory.resolve("tokens"), valid);
+    WatchedFile<Tokens> tokens = watched(file).revoking(Tokens::retainListed);
+
+    Files.writeString(file, kept + "new read 0000000000000000\nup operate 1111111111111111\ntypo");
+    assertRevokesAfterTheLastCheck(tokens);
+    assertThat(tokens.get().size()).isOne();
+    assertThat(tokens.get().holder("0123456789abcdef")).isNotNull();
+
+    Files.delete(file);
+    assertRevokesAfterTheLastCheck(tokens);
+    assertThat(tokens.get().size()).isZero();
+
+    Files.writeString(file, valid);
+    assertThat(tokens.reloadIfChanged(_ -> {})).isTrue();
+    assertThat(tokens.get().size()).isEqualTo(3);
+  }
+
+  private static void assertRevokesAfterTheLastCheck(WatchedFile<Tokens> tokens) {
+    for (int check = 1; check <= 2 * WatchedFile.CHECKS_BEFORE_REVOCATION; check++) {
+      assertThat(tokens.reloadIfChanged(_ -> {}))
+          .isEqualTo(check == WatchedFile.CHECKS_BEFORE_REVOCATION);
+    }
+  }
+
+  @Test
   void anUnexpectedErrorOfTheParserDoesNotEndTheReloading() throws IOException {
     Path file = Files.writeString(directory.resolve("number"), "1");
     WatchedFile<Integer> number = new WatchedFile<>(file, 10, Integer::valueOf);

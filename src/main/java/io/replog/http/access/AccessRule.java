@@ -19,6 +19,8 @@ import jakarta.inject.Singleton;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides for Micronaut whether a request is allowed, by the permissions in {@link AccessTable}.
@@ -28,6 +30,8 @@ import org.reactivestreams.Publisher;
 @Singleton
 @Requires(beans = AccessSettings.class)
 final class AccessRule implements SecurityRule<HttpRequest<?>> {
+  private static final Logger LOG = LoggerFactory.getLogger(AccessRule.class);
+
   /** The role of an authenticated node. */
   static final String NODE_ROLE = "node";
 
@@ -69,7 +73,16 @@ final class AccessRule implements SecurityRule<HttpRequest<?>> {
     if (authentication != null && authentication.getRoles().contains(NODE_ROLE)) {
       return AccessTable.allowsNode(permission);
     }
-    return AccessTable.allows(permission, role(authentication));
+    boolean isAllowed = AccessTable.allows(permission, role(authentication));
+    if (isAllowed && authentication != null && !AccessTable.allows(permission, Role.APPEND)) {
+      LOG.info(
+          "an operator sends {} {} token={} from={}",
+          request.getMethodName(),
+          request.getUri().getRawPath(),
+          authentication.getName(),
+          request.getRemoteAddress());
+    }
+    return isAllowed;
   }
 
   /**

@@ -73,11 +73,9 @@ final class TrustSettings {
         && settings.isSet(AccessProperty.TOKEN_FILE)
         && !settings.get(AccessProperty.ALLOW_ANONYMOUS)) {
       throw new InvalidSettingException(
-          "%s is a setting of clients, and this node would require no token; set %s, or %s"
+          "%s is a setting of clients, and this node would require no token; unset it, or set %s"
               .formatted(
-                  settings.source(AccessProperty.TOKEN_FILE),
-                  AccessProperty.TOKENS_FILE.name(),
-                  AccessProperty.ALLOW_ANONYMOUS.name()));
+                  settings.source(AccessProperty.TOKEN_FILE), AccessProperty.TOKENS_FILE.name()));
     }
     Path ring = settings.find(AccessProperty.EVIDENCE_RING).orElse(null);
     Path key = settings.find(AccessProperty.EVIDENCE_KEY).orElse(null);

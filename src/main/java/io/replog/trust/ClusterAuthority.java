@@ -109,14 +109,14 @@ public final class ClusterAuthority {
 
   /**
    * Parses a secret file with one secret in each line. A second line is allowed while the secret is
-   * being changed. A line that begins with {@code #} is a comment.
+   * being changed. A word that starts with {@code #} begins a comment.
    *
    * @return one or two authorities; the first one issues this node's certificate
    * @throws BadTrustFileException if the text is not a valid secret file
    */
   public static List<ClusterAuthority> parse(String text) {
     List<String> secrets =
-        text.lines().map(String::strip).filter(l -> !l.isEmpty() && !l.startsWith("#")).toList();
+        text.lines().map(Tokens::withoutComment).filter(l -> !l.isEmpty()).toList();
     if (secrets.isEmpty() || secrets.size() > MAX_SECRETS) {
       throw new BadTrustFileException(
           "must have one line with a secret, or two lines while the secret is being changed, not "

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tokens of clients. Each line of the file is {@code NAME ROLE TOKEN} or {@code NAME ROLE
  * sha256:HEX}. The second form contains only the SHA-256 of the token, so that the file reveals no
- * token. Empty lines and lines that start with {@code #} are ignored. A name may have several
- * tokens, so that clients can switch from an old token to a new one.
+ * token. A word that starts with {@code #} begins a comment. A name may have several tokens, so
+ * that clients can switch from an old token to a new one.
  *
  * <p>Immutable. This class stores only hashes and compares a presented token with all of them, so
  * that the response time reveals nothing about the tokens.
@@ -80,7 +80,8 @@ public final class Tokens {
     return new Tokens(lines);
   }
 
-  private static String withoutComment(String line) {
+  /** Removes surrounding space, and a comment: a word that begins with {@code #}, and the rest. */
+  static String withoutComment(String line) {
     return line.replaceFirst("(?s)(^|\\s)#.*", "").strip();
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -92,6 +93,7 @@ public final class WatchedFile<T> implements Supplier<T> {
       now = read();
       if (now.equals(texts)) {
         reported = null;
+        failedChecks = 0;
         return false;
       }
       paths.forEach(check);
@@ -102,21 +104,26 @@ public final class WatchedFile<T> implements Supplier<T> {
       texts = now;
       value = next;
       reported = null;
+      failedChecks = 0;
       LOG.info("reloaded file={}", names());
       return true;
     } catch (BadTrustFileException e) {
       Object failure = now == null ? String.valueOf(e.getMessage()) : now;
       if (!failure.equals(reported)) {
         reported = failure;
-        failedChecks = 0;
         LOG.error("{}; the previous content stays in use", e.getMessage());
       }
-      // other errors, such as too many open files, say nothing about the content
-      boolean isKnown = now != null || e.getCause() instanceof NoSuchFileException;
-      return isKnown
-          && ++failedChecks == CHECKS_BEFORE_REVOCATION
+      return isLasting(e.getCause())
+          && ++failedChecks % CHECKS_BEFORE_REVOCATION == 0
           && revoke(now == null ? "" : now.getFirst());
     }
+  }
+
+  /** Returns false for an error such as too many open files, which a flood could cause. */
+  private static boolean isLasting(@Nullable Throwable cause) {
+    return !(cause instanceof IOException)
+        || cause instanceof NoSuchFileException
+        || cause instanceof AccessDeniedException;
   }
 
   private boolean revoke(String text) {

@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
@@ -243,7 +244,11 @@ class MutualTlsTest {
     assertThatThrownBy(() -> ClusterAuthority.parse("\n")).hasMessageContaining("not 0");
     assertThatThrownBy(() -> ClusterAuthority.parse("# the secret of all nodes of the cluster"))
         .hasMessageContaining("not 0");
-    assertThat(ClusterAuthority.parse("#" + "old".repeat(20) + "\n" + "new".repeat(20))).hasSize(1);
+    assertThat(
+            ClusterAuthority.parse("#" + "old".repeat(20) + "\n" + "new".repeat(20) + " # today"))
+        .extracting(ClusterAuthority::certificate)
+        .extracting(X509Certificate::getPublicKey)
+        .containsExactly(new ClusterAuthority("new".repeat(20)).certificate().getPublicKey());
   }
 
   @Test

@@ -84,10 +84,14 @@ class WatchedFileTest {
     Files.writeString(file, valid);
     assertThat(tokens.reloadIfChanged(_ -> {})).isTrue();
     assertThat(tokens.get().size()).isEqualTo(3);
+
+    Files.writeString(file, valid + " ".repeat(200)); // too long to be read
+    assertRevokesAfterTheLastCheck(tokens);
+    assertThat(tokens.get().size()).isZero();
   }
 
   private static void assertRevokesAfterTheLastCheck(WatchedFile<Tokens> tokens) {
-    for (int check = 1; check <= 2 * WatchedFile.CHECKS_BEFORE_REVOCATION; check++) {
+    for (int check = 1; check <= WatchedFile.CHECKS_BEFORE_REVOCATION; check++) {
       assertThat(tokens.reloadIfChanged(_ -> {}))
           .isEqualTo(check == WatchedFile.CHECKS_BEFORE_REVOCATION);
     }

@@ -78,7 +78,7 @@ final class AccessRule implements SecurityRule<HttpRequest<?>> {
       LOG.info(
           "an operator sends {} {} token={} from={}",
           request.getMethodName(),
-          request.getUri().getRawPath(),
+          "%.200s".formatted(request.getUri().getRawPath()),
           authentication.getName(),
           request.getRemoteAddress());
     }

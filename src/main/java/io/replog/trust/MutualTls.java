@@ -139,11 +139,13 @@ public final class MutualTls {
     }
   }
 
-  /** Returns whether the peer's certificate is still valid, and of a trusted authority. */
+  /** Returns whether a new handshake would still accept the peer's certificates. */
   public boolean stillTrusts(SSLSession session) {
     try {
       X509Certificate[] chain = (X509Certificate[]) session.getPeerCertificates();
-      new TrustedNodes(identity).checkClientTrusted(chain, "UNKNOWN");
+      NodeIdentity current = identity.get();
+      current.requireSignedByAuthority(NodeIdentity.encoded(List.of(chain)));
+      current.nodes().checkClientTrusted(chain, "UNKNOWN");
       return true;
     } catch (SSLPeerUnverifiedException | CertificateException e) {
       return false;

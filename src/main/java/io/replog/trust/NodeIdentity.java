@@ -169,8 +169,7 @@ public record NodeIdentity(
     return encoded(known).stream().anyMatch(one -> Arrays.equals(one, certificate));
   }
 
-  private static List<byte[]> encoded(List<X509Certificate> certificates)
-      throws CertificateException {
+  static List<byte[]> encoded(List<X509Certificate> certificates) throws CertificateException {
     List<byte[]> all = new ArrayList<>();
     for (X509Certificate certificate : certificates) {
       all.add(certificate.getEncoded());

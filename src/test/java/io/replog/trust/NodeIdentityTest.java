@@ -8,6 +8,7 @@ import static org.bouncycastle.util.Arrays.concatenate;
 import io.replog.replication.http.PeerHttp;
 import java.lang.management.ManagementFactory;
 import java.math.BigInteger;
+import java.net.InetAddress;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.cert.CertificateException;
@@ -19,6 +20,9 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.Date;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
 import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.DERBitString;
@@ -172,6 +176,42 @@ class NodeIdentityTest {
     assertThatThrownBy(() -> NodeIdentity.parse(leaf, key, issuer + root))
         .hasMessageContaining("trusts CN=company");
     assertThat(NodeIdentity.parse(leaf + issuer + root, key, issuer).chain()).hasSize(3);
+  }
+
+  /** Path validation alone accepts both an expired trust anchor and a presented intermediate. */
+  @Test
+  void anOpenConnectionMustPassTheChecksOfANewHandshake() throws Exception {
+    KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
+    KeyPair top = keys.generateKeyPair();
+    KeyPair middle = keys.generateKeyPair();
+    KeyPair own = keys.generateKeyPair();
+    String algorithm = "SHA256withECDSA";
+    Instant end = Instant.now().plusSeconds(3600);
+    X509Certificate root = issue(top, top, algorithm, true, end, "company", "company");
+    X509Certificate issuer = issue(middle, top, algorithm, true, end, "log", "company");
+    X509Certificate expired =
+        issue(middle, top, algorithm, true, Instant.now().minusSeconds(60), "log", "company");
+    var chain = List.of(issue(own, middle, algorithm, false, end, "node", "log"), issuer);
+    var peer = new NodeIdentity(own.getPrivate(), chain, Certificates.trusting(List.of(issuer)));
+    var identity = new AtomicReference<>(peer);
+    MutualTls tls = new MutualTls(identity::get, ClientPolicy.MIXED);
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    try (var listening = tls.context().getServerSocketFactory().createServerSocket(0, 1, loopback);
+        var client =
+            (SSLSocket)
+                tls.context().getSocketFactory().createSocket(loopback, listening.getLocalPort());
+        var server = (SSLSocket) listening.accept()) {
+      Thread.ofVirtual().start(server::getSession);
+      client.setSoTimeout(20_000);
+      SSLSession session = client.getSession();
+      assertThat(tls.stillTrusts(session)).isTrue();
+
+      for (X509Certificate authority : List.of(root, expired)) {
+        identity.set(
+            new NodeIdentity(ours.key(), ours.chain(), Certificates.trusting(List.of(authority))));
+        assertThat(tls.stillTrusts(session)).isFalse();
+      }
+    }
   }
 
   @Test

@@ -91,7 +91,9 @@ default
 {{- if and (.Values.ingress).enabled (include "replog.tokens" .) (hasKey $nginx "nginx.ingress.kubernetes.io/backend-protocol") (not $decided) -}}
 {{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to pods that it has not verified. Set proxy-ssl-secret and proxy-ssl-verify as \"Reach it from outside\" in docs/kubernetes.md shows, or proxy-ssl-verify to \"off\" if you trust the pod network" -}}
 {{- end -}}
-{{- if and (.Values.ingress).enabled (include "replog.tlsSecret" .) (eq (get $nginx "nginx.ingress.kubernetes.io/proxy-ssl-secret") (printf "%s/%s" .Release.Namespace (include "replog.tlsSecret" .))) -}}
+{{- $withKey := list (include "replog.tlsSecret" .) -}}
+{{- if .Values.tls.certManager }}{{ $withKey = append $withKey (printf "%s-ca" (include "replog.fullname" .)) }}{{ end -}}
+{{- if and (.Values.ingress).enabled (include "replog.tlsSecret" .) (has (get $nginx "nginx.ingress.kubernetes.io/proxy-ssl-secret" | trimPrefix (printf "%s/" .Release.Namespace)) $withKey) -}}
 {{- fail "ingress.annotations: proxy-ssl-secret would give the proxy a node's key. Name a Secret that has only ca.crt" -}}
 {{- end -}}
 {{- range (.Values.httpRoute).parentRefs -}}

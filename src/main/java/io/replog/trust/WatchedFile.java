@@ -128,6 +128,7 @@ public final class WatchedFile<T> implements Supplier<T> {
 
   private boolean revoke(String text) {
     if (retain == null) {
+      LOG.error("{} is still invalid; the previous content stays in use", names());
       return false;
     }
     value = retain.apply(value, text);

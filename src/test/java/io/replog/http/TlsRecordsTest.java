@@ -79,16 +79,20 @@ class TlsRecordsTest {
   void recordsWithDataDoNotCount() throws Exception {
     try (SSLSocket client = connect(trustingAll(MutualTls.VERSION))) {
       for (int i = 0; i < 100; i++) {
-        client.getOutputStream().write(REQUEST.getBytes(UTF_8));
-        String response = "";
-        while (!response.endsWith("\r\n\r\n")) {
-          response += (char) client.getInputStream().read();
-        }
-        assertThat(response).startsWith("HTTP/1.1 200");
-        int length = Integer.parseInt(response.replaceAll("(?is).*content-length: (\\d+).*", "$1"));
-        client.getInputStream().readNBytes(length);
+        assertIsServed(client);
       }
     }
+  }
+
+  private static void assertIsServed(SSLSocket client) throws IOException {
+    client.getOutputStream().write(REQUEST.getBytes(UTF_8));
+    String response = "";
+    while (!response.endsWith("\r\n\r\n")) {
+      response += (char) client.getInputStream().read();
+    }
+    assertThat(response).startsWith("HTTP/1.1 200");
+    int length = Integer.parseInt(response.replaceAll("(?is).*content-length: (\\d+).*", "$1"));
+    client.getInputStream().readNBytes(length);
   }
 
   @Test
@@ -106,7 +110,10 @@ class TlsRecordsTest {
       var sockets = trustingAll(MutualTls.VERSION).getSocketFactory();
       SSLSocket client = (SSLSocket) sockets.createSocket(raw, "localhost", 0, false);
       raw.setSoTimeout(5_000);
-      assertThat(firstLine(client)).isEqualTo("HTTP/1.1 200");
+      // after so much output a reset is possible, which would end a kubectl port-forward
+      for (int i = 0; i < 50; i++) {
+        assertIsServed(client);
+      }
 
       client.close(); // sends close_notify, and leaves the raw socket open
 

@@ -148,7 +148,8 @@ public final class StrictSslHandler extends SslHandler {
     // after the peer's close_notify the JDK neither reads nor writes (RFC 5246, 7.2.1)
     if (isRejected || withoutData > MAX_RECORDS_WITHOUT_DATA || hasPeerClosed()) {
       in.skipBytes(in.readableBytes());
-      var _ = context.close();
+      // an unsent alert would turn the close into a reset, which ends a kubectl port-forward
+      var _ = context.flush().close();
     }
   }
 

@@ -43,6 +43,7 @@ import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.tenant.ConnectionLimit;
 import io.replog.http.tenant.FairQueueHandler;
+import io.replog.http.tenant.RoundRobinExecutor.Source;
 import io.replog.http.tenant.Tenant;
 import io.replog.http.tenant.TimeSlice;
 import io.replog.trust.Tokens;
@@ -79,7 +80,7 @@ public final class ServerPipeline
   private final MemoryLimit heldRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
   private final MemoryLimit begunRequests = new MemoryLimit(Runtime.getRuntime().maxMemory() / 16);
   private final MemoryLimit output = new MemoryLimit(Runtime.getRuntime().maxMemory() / 3);
-  private final Map<EventLoop, Map<Tenant, TimeSlice>> slices = new ConcurrentHashMap<>();
+  private final Map<EventLoop, Map<SliceOwner, TimeSlice>> slices = new ConcurrentHashMap<>();
   private final SocketBuffers socketBuffers = new SocketBuffers();
   private final ConnectionLimit connections;
 
@@ -112,6 +113,16 @@ public final class ServerPipeline
     return connections;
   }
 
+  /**
+   * Connections without a token get slices of their own if their address is known. In a shared
+   * slice, a probe would wait for every address of a flood at each step of its handshake.
+   */
+  private record SliceOwner(Tenant tenant, boolean isPreferred) {
+    static SliceOwner of(Tenant tenant, Source source) {
+      return new SliceOwner(tenant, tenant instanceof Tenant.Unauthenticated && source.isKnown());
+    }
+  }
+
   private final class Customizer implements NettyServerCustomizer {
     private final @Nullable Channel channel;
 
@@ -133,14 +144,15 @@ public final class ServerPipeline
         return;
       }
       EventLoop loop = channel.eventLoop();
-      Map<Tenant, TimeSlice> ofLoop = slices.computeIfAbsent(loop, _ -> new HashMap<>());
+      Source source = connections.sourceOf(channel);
+      Map<SliceOwner, TimeSlice> ofLoop = slices.computeIfAbsent(loop, _ -> new HashMap<>());
       FairQueueHandler queue =
-          new FairQueueHandler(tenant -> ofLoop.computeIfAbsent(tenant, _ -> new TimeSlice(loop)));
+          new FairQueueHandler(
+              tenant ->
+                  ofLoop.computeIfAbsent(SliceOwner.of(tenant, source), _ -> new TimeSlice(loop)));
       ChannelPipeline pipeline = channel.pipeline();
       if (tls != null && access != null) {
-        pipeline.addFirst(
-            new TlsDetector(
-                tls, access.tls(), access.tlsRequired(), connections.sourceOf(channel)));
+        pipeline.addFirst(new TlsDetector(tls, access.tls(), access.tlsRequired(), source));
       }
       String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
       HeaderLimit headers = new HeaderLimit();

@@ -3,12 +3,15 @@ package io.replog.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.channel.Channel;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.connection.AcceptThrottle;
 import io.replog.http.tenant.ConnectionLimit;
+import io.replog.http.tenant.FairQueueHandler;
 import io.replog.http.tenant.Tenant;
 import io.replog.trust.MutualTls;
 import io.replog.trust.TestIdentities;
@@ -71,6 +74,33 @@ class ConnectionLimitTest {
     accepted.runPendingTasks();
     listener.runPendingTasks();
     assertThat(listener.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void aConnectionThatFailsBeforeItsSetUpDoesNotStopTheListener() {
+    EmbeddedChannel listener = new EmbeddedChannel(new AcceptThrottle());
+    for (int i = 0; i < 20; i++) {
+      NioSocketChannel failed = new NioSocketChannel();
+      failed.unsafe().closeForcibly();
+      listener.writeInbound(failed);
+    }
+    assertThat(listener.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void newConnectionsOfAKnownAddressDoNotShareTheTimeOfUnknownAddresses() throws IOException {
+    assertThat(isServed(connect(), "an-unknown-token")).isTrue();
+    Channel unknown = api.newestConnection();
+    Channel known;
+    do {
+      assertThat(isServed(connect(), "an-unknown-token")).isTrue();
+      known = api.newestConnection();
+    } while (!known.eventLoop().equals(unknown.eventLoop()));
+
+    assertThat(List.of(unknown, known))
+        .extracting(channel -> channel.pipeline().get(FairQueueHandler.class))
+        .extracting("slice")
+        .doesNotHaveDuplicates();
   }
 
   /**

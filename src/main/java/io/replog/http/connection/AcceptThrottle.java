@@ -23,6 +23,9 @@ public final class AcceptThrottle extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     context.fireChannelRead(accepted); // assigns the connection to its event loop
+    if (!((Channel) accepted).isOpen()) {
+      return; // has no loop if an option has failed, as on macOS after the client's reset
+    }
     if (++waiting == MAX_WAITING) {
       context.channel().config().setAutoRead(false);
     }

@@ -186,7 +186,10 @@ public final class Standby extends NonLeadingPhase {
       return;
     }
     String takeoverObstacle = takeoverObstacle();
-    if (takeoverObstacle == null) {
+    if (context().active() != null && catchUp.isFetching()) {
+      // A takeover would discard the response, and the secondaries still hear the master.
+      scheduleAttempt();
+    } else if (takeoverObstacle == null) {
       logMissingVoters();
       phases().become(new Takeover(phases()));
     } else {

@@ -50,21 +50,21 @@ final class StandbyCatchUp {
   }
 
   /**
-   * Called at every heartbeat. Starts to copy if a source has a different log, no request is
-   * pending, and the disk has room.
+   * Called at every heartbeat. Trims like the source. Starts to copy if a source has a different
+   * log, no request is pending, and the disk has room.
    */
   void tick() {
+    PeerSession source = source();
+    ReplicaStatus status = source == null ? null : source.replicaStatus();
+    if (status != null) {
+      trimLike(status.start());
+    }
     boolean waiting =
         context.loop().nanoTime() - requestedAtNanos < context.config().requestTimeout().toNanos();
     if (!(step instanceof Step.Idle) && waiting) {
       return;
     }
     step = new Step.Idle();
-    PeerSession source = source();
-    ReplicaStatus status = source == null ? null : source.replicaStatus();
-    if (status != null) {
-      trimLike(status.start());
-    }
     if (source == null
         || status == null
         || status.lastSequence() < context.localLog().committedSequence()
@@ -79,6 +79,11 @@ final class StandbyCatchUp {
     high = Math.max(low, high);
     // The first request is for the last entry that both logs may have: usually they have it.
     compare(source, status, new PrefixSearch(low, high), high);
+  }
+
+  /** Returns whether the standby waits for frames that it has requested. */
+  boolean isFetching() {
+    return step instanceof Step.Fetching;
   }
 
   /**
@@ -251,6 +256,9 @@ final class StandbyCatchUp {
       commitIfEqual(fetched.status());
       step = new Step.Idle();
     } else {
+      // The frames continue the local hash chain, so the local log is a prefix of the log that this
+      // status describes. Under load the two logs are never equal.
+      localLog.commit(fetched.status().committedSequence());
       session.send(new FetchRequest(localLog.lastSequence() + 1));
     }
   }

@@ -60,6 +60,26 @@ class UncommittedQuotaTest {
   }
 
   @Test
+  void shortAppendsCountToo() {
+    api.node.appendUncommitted("a");
+    api.node.outcome =
+        request ->
+            new AppendOutcome.Appended(
+                1, 1, 1, request.concern(), false, true, false, false, List.of());
+    assertThat(lastOfManyAppends()).isEqualTo(503);
+
+    byte[] message = "a".repeat(4_000).getBytes(UTF_8);
+    int accepted = 0;
+    while (accepted < 1_000
+        && api.post("/messages?w=1", "text/plain", message, "Authorization", "Bearer " + BULK)
+                .status()
+            == 201) {
+      accepted++;
+    }
+    assertThat(accepted).isLessThan(MESSAGE.length / message.length + 2);
+  }
+
+  @Test
   void batchesOfEmptyMessagesExceedTheRateOfATokenBesideAnotherToken() {
     assertThat(append(WEB)).isEqualTo(201);
     assertThat(api.node.appends).extracting(AppendRequest::token).containsExactly("web");

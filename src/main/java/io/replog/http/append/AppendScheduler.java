@@ -14,7 +14,9 @@ import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.Node.Watermarks;
 import jakarta.inject.Singleton;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,7 +44,9 @@ final class AppendScheduler {
   /** An append that takes this much memory waits for its tenant's turn. */
   private static final long MIN_LONG_BYTES = 64 << 10;
 
-  /** The quota of uncommitted bytes ignores shorter appends, which keeps its queue short. */
+  /**
+   * Shorter appends are added up before they count as uncommitted, which keeps that queue short.
+   */
   private static final long MIN_COUNTED_BYTES = 4 << 10;
 
   /** Each waiting {@code certified} append costs all nodes a signature. */
@@ -63,6 +67,9 @@ final class AppendScheduler {
   private final Quota waitingForSignatures = new Quota(MAX_CERTIFIED);
   private final Quota uncommittedBytes = new Quota(maxUncommittedBytes);
   private final Queue<Uncommitted> uncommitted = new ConcurrentLinkedQueue<>();
+
+  /** The bytes of each token's short appends that its next counted append includes. */
+  private final Map<Tenant, AtomicLong> uncounted = new ConcurrentHashMap<>();
 
   AppendScheduler(Node node, HttpSettings settings) {
     this.node = node;
@@ -117,15 +124,30 @@ final class AppendScheduler {
           }
           onResult.accept(outcome);
         };
-    return request.memoryBytes() < MIN_COUNTED_BYTES
-        ? node.append(request, releasing, inTurn)
-        : appendCounted(request, releasing, inTurn, tenant);
+    AtomicLong sum = uncounted.computeIfAbsent(tenant, _ -> new AtomicLong());
+    long own = request.memoryBytes();
+    long earlier = sum.getAndUpdate(bytes -> bytes + own < MIN_COUNTED_BYTES ? bytes + own : 0);
+    if (earlier + own < MIN_COUNTED_BYTES) {
+      return node.append(request, releasing, inTurn);
+    }
+    Consumer<AppendOutcome> restoring =
+        outcome -> {
+          if (outcome instanceof AppendOutcome.Refused) {
+            sum.addAndGet(earlier);
+          }
+          releasing.accept(outcome);
+        };
+    return appendCounted(request, earlier + own, restoring, inTurn, tenant);
   }
 
   private Cancellable appendCounted(
-      AppendRequest request, Consumer<AppendOutcome> onResult, Executor inTurn, Tenant tenant) {
+      AppendRequest request,
+      long counted,
+      Consumer<AppendOutcome> onResult,
+      Executor inTurn,
+      Tenant tenant) {
     releaseCommitted();
-    AtomicLong bytes = new AtomicLong(request.memoryBytes());
+    AtomicLong bytes = new AtomicLong(counted);
     if (!uncommittedBytes.tryAcquire(tenant, bytes.get())) {
       return reject(onResult, new Refusal.AppendQueueFull(maxUncommittedBytes));
     }

@@ -172,6 +172,7 @@ final class NodeServer {
       return FAILED;
     }
     ProcessLimits.checkDisk(settings);
+    trust.onOpened(directory);
     EvidenceKeys keys;
     try {
       keys = trust.keys(directory.state().node());

@@ -12,6 +12,7 @@ import io.replog.evidence.NodeSigner;
 import io.replog.http.access.AccessSettings;
 import io.replog.node.evidence.EvidenceKeys;
 import io.replog.replication.http.PeerHttp;
+import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
 import io.replog.trust.BadTrustFileException;
@@ -67,6 +68,7 @@ final class NodeTrust {
   private final @Nullable MutualTls tls;
   private final @Nullable WatchedFile<NodeIdentity> identity;
   private final List<WatchedFile<?>> watched = new ArrayList<>();
+  private volatile @Nullable DataDirectory directory;
 
   /**
    * Reads the files.
@@ -90,16 +92,21 @@ final class NodeTrust {
       this.tls = null;
     } else {
       watched.add(identity);
-      this.tls = new MutualTls(identity, clientPolicy());
+      this.tls = new MutualTls(identity, this::clientPolicy);
     }
   }
 
-  /** The chart gives all pods the same tokens, but a rolling upgrade mixes old and new pods. */
+  /**
+   * The chart gives all pods the same tokens, but a rolling upgrade mixes old and new pods. An old
+   * pod has the log already. A new pod without tokens, as after a rollback, must not get the log.
+   */
   private ClientPolicy clientPolicy() {
     if (tokens != null) {
       return ClientPolicy.TOKENS;
     }
-    return isInPod || settings.allowAnonymous() ? ClientPolicy.MIXED : ClientPolicy.ANONYMOUS;
+    DataDirectory open = directory;
+    boolean isOldPod = isInPod && open != null && open.state().everReconciled();
+    return isOldPod || settings.allowAnonymous() ? ClientPolicy.MIXED : ClientPolicy.ANONYMOUS;
   }
 
   private static @Nullable WatchedFile<NodeIdentity> identity(
@@ -126,6 +133,11 @@ final class NodeTrust {
   /** Mutual TLS between nodes; null if nodes do not authenticate each other. */
   @Nullable MutualTls tls() {
     return tls;
+  }
+
+  /** Called when the node has opened its data directory. */
+  void onOpened(DataDirectory opened) {
+    directory = opened;
   }
 
   /**

@@ -53,7 +53,7 @@ public final class DataDirectory implements Closeable {
   private final ReserveFile reserve;
   private final SegmentedLog log;
   private final @Nullable LostTail lostTail;
-  private NodeState state;
+  private volatile NodeState state;
   private @Nullable GroupCommit groupCommit;
   private boolean closed;
 

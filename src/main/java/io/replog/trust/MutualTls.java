@@ -70,13 +70,13 @@ public final class MutualTls {
 
   private final SSLContext context;
   private final Supplier<NodeIdentity> identity;
-  private final ClientPolicy clientPolicy;
+  private final Supplier<ClientPolicy> clientPolicy;
 
   /**
    * @param identity returns the current identity of this node
-   * @param clientPolicy whether this node asks its clients for tokens
+   * @param clientPolicy returns whether this node asks its clients for tokens
    */
-  public MutualTls(Supplier<NodeIdentity> identity, ClientPolicy clientPolicy) {
+  public MutualTls(Supplier<NodeIdentity> identity, Supplier<ClientPolicy> clientPolicy) {
     this.identity = identity;
     this.clientPolicy = clientPolicy;
     try {
@@ -101,7 +101,7 @@ public final class MutualTls {
 
   /** Returns the policy that this node states in its requests to other nodes. */
   public ClientPolicy clientPolicy() {
-    return clientPolicy;
+    return clientPolicy.get();
   }
 
   /** TLS context for incoming and outgoing connections. */

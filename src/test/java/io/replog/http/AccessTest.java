@@ -350,9 +350,9 @@ class AccessTest {
   })
   void nodesWithTokensAndNodesWithoutRejectEachOther(
       ClientPolicy own, ClientPolicy other, int status) throws Exception {
-    MutualTls tls = new MutualTls(CLUSTER_TLS::identity, own);
+    MutualTls tls = new MutualTls(CLUSTER_TLS::identity, () -> own);
     Supplier<Tokens> tokens = own == ClientPolicy.TOKENS ? AccessTest::tokens : null;
-    PeerHttp peer = new PeerHttp(new MutualTls(CLUSTER_TLS::identity, other));
+    PeerHttp peer = new PeerHttp(new MutualTls(CLUSTER_TLS::identity, () -> other));
     try (Api node = Api.guarded(new AccessSettings(tokens, tls, false, false));
         HttpClient client = peer.client(Duration.ofSeconds(10))) {
       var request = peer.request(node.request("/cluster").build().uri()).build();

@@ -172,7 +172,8 @@ class TlsRecordsTest {
         new CompletableFuture<NodeIdentity>().orTimeout(30, TimeUnit.SECONDS);
     MutualTls slow =
         new MutualTls(
-            () -> Thread.currentThread().equals(test) ? own : identity.join(), ClientPolicy.MIXED);
+            () -> Thread.currentThread().equals(test) ? own : identity.join(),
+            () -> ClientPolicy.MIXED);
     EmbeddedChannel connection =
         new EmbeddedChannel(
             new TlsDetector(TlsDetector.context(slow), tls, true, new Source("", true)));

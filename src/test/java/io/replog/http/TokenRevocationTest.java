@@ -160,7 +160,7 @@ class TokenRevocationTest {
   @Test
   void aNodeSendsNoRequestOverAnOpenConnectionToANodeWhoseSecretWasRemoved() throws Exception {
     var identity = new AtomicReference<>(TestIdentities.identity("ours"));
-    PeerHttp peers = new PeerHttp(new MutualTls(identity::get, ClientPolicy.MIXED));
+    PeerHttp peers = new PeerHttp(new MutualTls(identity::get, () -> ClientPolicy.MIXED));
     var client = peers.currentClient(Duration.ofSeconds(20));
     var request = peers.request(api.request("/cluster").build().uri()).build();
     assertThat(client.get().send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
@@ -180,7 +180,10 @@ class TokenRevocationTest {
     try (Api node =
             Api.guarded(
                 new AccessSettings(
-                    tokens::get, new MutualTls(identity::get, ClientPolicy.MIXED), false, false));
+                    tokens::get,
+                    new MutualTls(identity::get, () -> ClientPolicy.MIXED),
+                    false,
+                    false));
         var removed = (SSLSocket) sockets.createSocket(node.connect(), "localhost", 0, true)) {
       removed.startHandshake();
       identity.set(TestIdentities.identity("new"));
@@ -204,7 +207,10 @@ class TokenRevocationTest {
     try (Api node =
             Api.guarded(
                 new AccessSettings(
-                    tokens::get, new MutualTls(identity::get, ClientPolicy.MIXED), false, false));
+                    tokens::get,
+                    new MutualTls(identity::get, () -> ClientPolicy.MIXED),
+                    false,
+                    false));
         var removed = (SSLSocket) sockets.createSocket(node.connect(), "localhost", 0, true)) {
       removed.startHandshake();
       identity.set(TestIdentities.identity("new"));

@@ -193,6 +193,7 @@ class TrustIT {
     int port = Ports.free();
     Map<String, String> tokenless = new HashMap<>(environment(certificates));
     tokenless.remove("REPLOG_AUTH_TOKENS_FILE");
+    tokenless.put("REPLOG_KUBERNETES_ENABLED", "" + forgotten.equals("secondary")); // a new pod
     Map<String, List<String>> commands =
         Map.of(
             "secondary",

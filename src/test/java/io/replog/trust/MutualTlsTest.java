@@ -199,7 +199,8 @@ class MutualTlsTest {
   void aSessionCannotBeResumedAfterTheSecretHasChanged() throws IOException {
     AtomicReference<NodeIdentity> identity = new AtomicReference<>(TestIdentities.identity("old"));
     SSLContext client = TestIdentities.tls("old", "new").context();
-    try (SSLServerSocket listening = listen(new MutualTls(identity::get, ClientPolicy.MIXED))) {
+    try (SSLServerSocket listening =
+        listen(new MutualTls(identity::get, () -> ClientPolicy.MIXED))) {
       assertThat(isNode(client, listening)).isTrue();
 
       identity.set(TestIdentities.identity("new"));
@@ -211,7 +212,7 @@ class MutualTlsTest {
   void anOpenSessionIsNotTrustedAfterItsSecretWasRemoved() throws IOException {
     AtomicReference<NodeIdentity> identity =
         new AtomicReference<>(TestIdentities.identity("new", "old"));
-    MutualTls client = new MutualTls(identity::get, ClientPolicy.MIXED);
+    MutualTls client = new MutualTls(identity::get, () -> ClientPolicy.MIXED);
     try (SSLServerSocket listening = listen(TestIdentities.tls("old", "new"));
         SSLSocket socket =
             (SSLSocket)

@@ -194,7 +194,7 @@ class NodeIdentityTest {
     var chain = List.of(issue(own, middle, algorithm, false, end, "node", "log"), issuer);
     var peer = new NodeIdentity(own.getPrivate(), chain, Certificates.trusting(List.of(issuer)));
     var identity = new AtomicReference<>(peer);
-    MutualTls tls = new MutualTls(identity::get, ClientPolicy.MIXED);
+    MutualTls tls = new MutualTls(identity::get, () -> ClientPolicy.MIXED);
     InetAddress loopback = InetAddress.getLoopbackAddress();
     try (var listening = tls.context().getServerSocketFactory().createServerSocket(0, 1, loopback);
         var client =
@@ -286,7 +286,8 @@ class NodeIdentityTest {
   @Test
   void aNodeOffersOnlyTls12() {
     try (var client =
-        new PeerHttp(new MutualTls(() -> ours, ClientPolicy.MIXED)).client(Duration.ofSeconds(1))) {
+        new PeerHttp(new MutualTls(() -> ours, () -> ClientPolicy.MIXED))
+            .client(Duration.ofSeconds(1))) {
       assertThat(client.sslParameters().getProtocols()).containsExactly(MutualTls.VERSION);
     }
   }

@@ -15,7 +15,7 @@ public final class TestIdentities {
    */
   public static MutualTls tls(String... secrets) {
     NodeIdentity identity = identity(secrets);
-    return new MutualTls(() -> identity, ClientPolicy.MIXED);
+    return new MutualTls(() -> identity, () -> ClientPolicy.MIXED);
   }
 
   /** Returns a trust manager for a client of the nodes that have this secret. */

@@ -36,7 +36,7 @@ class ClientLinkTest implements PeerLinkHandler {
         var transport =
             new HttpPeerTransport(
                 PeersLoop.INSTANCE,
-                new MutualTls(identity::get, ClientPolicy.MIXED),
+                new MutualTls(identity::get, () -> ClientPolicy.MIXED),
                 LONG,
                 LONG,
                 1 << 20)) {

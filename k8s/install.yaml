@@ -452,7 +452,7 @@ spec:
             failureThreshold: 6
           resources:
             limits:
-              memory: 768Mi
+              memory: 1Gi
             requests:
               cpu: 100m
               memory: 256Mi
@@ -619,7 +619,7 @@ spec:
                 command: [sleep, "2"]
           resources:
             limits:
-              memory: 768Mi
+              memory: 1Gi
             requests:
               cpu: 100m
               memory: 256Mi

@@ -25,13 +25,13 @@ master:
   persistence:
     # -- Store the log of a single master on a PersistentVolumeClaim. `false`: use an emptyDir
     enabled: true
-  # -- Resource requests and limits of a master. Its Java heap is half of the memory limit
+  # -- Resource requests and limits of a master. Its Java heap is 3/8 of the memory limit
   resources:
     requests:
       cpu: 100m
       memory: 256Mi
     limits:
-      memory: 768Mi
+      memory: 1Gi
   podDisruptionBudget:
     # -- Create a PodDisruptionBudget that allows one unavailable master
     enabled: true
@@ -47,13 +47,13 @@ secondaries:
   replicaCount: 2
   # -- Artificial latency before a secondary stores received entries, in ms. One number for all secondaries, or a list by pod ordinal (0 for pods that are not in the list). For experiments
   delaysMs: []
-  # -- Resource requests and limits of a secondary. Its Java heap is half of the memory limit
+  # -- Resource requests and limits of a secondary. Its Java heap is 3/8 of the memory limit
   resources:
     requests:
       cpu: 100m
       memory: 256Mi
     limits:
-      memory: 768Mi
+      memory: 1Gi
   podDisruptionBudget:
     # -- Create a PodDisruptionBudget that allows one unavailable secondary
     enabled: true

@@ -44,7 +44,7 @@ class ChartValuesTest {
           persistence: {size: much}                 | /persistence/size
           persistence: {size: 0Gi}                  | /persistence/size
           master: {resources: {limits: {memory: 128Mi}}} | master.resources: requests.memory (256Mi) must not
-          secondaries: {resources: {requests: {memory: 1G}}} | secondaries.resources: requests.memory (1G)
+          secondaries: {resources: {requests: {memory: 2G}}} | secondaries.resources: requests.memory (2G)
           persistence: {retention: {whenScaled: No}} | /persistence/retention/whenScaled
           service: {type: LoadBalancer}             | security.allowAnonymous
           ingress: {enabled: true}                  | security.allowAnonymous

@@ -77,7 +77,7 @@ class ImageScriptTest {
         .doesNotContain("2g", "AOTCache");
     assertThat(run(Map.of(), "bench").output()).contains("-Xmx128m").doesNotContain("AOTCache");
     assertThat(run(Map.of("REPLOG_HEAP", "2g"), "master").output()).contains("-Xmx2g", "AOTCache");
-    assertThat(run(Map.of(), "secondary").output()).contains("MaxRAMPercentage=50", "AOTCache");
+    assertThat(run(Map.of(), "secondary").output()).contains("MaxRAMPercentage=37.5", "AOTCache");
   }
 
   @Test

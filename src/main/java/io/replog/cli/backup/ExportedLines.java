@@ -1,6 +1,7 @@
 package io.replog.cli.backup;
 
 import io.replog.cli.terminal.CommandFailedException;
+import io.replog.cli.terminal.TerminalWriter;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
@@ -17,12 +18,6 @@ import org.jspecify.annotations.Nullable;
  * one; the first line also contains the hash before its entry. Not thread-safe.
  */
 final class ExportedLines {
-  /**
-   * Maximum length of a line in bytes: a message of 1 MiB with every byte escaped, and the other
-   * fields.
-   */
-  private static final int LONGEST_LINE = 7 << 20;
-
   private final InputStream in;
   private final String name;
   private final HashChain chain = new HashChain();
@@ -98,7 +93,7 @@ final class ExportedLines {
       if (b == '\n') {
         return line.toByteArray();
       }
-      if (line.size() == LONGEST_LINE) {
+      if (line.size() == EntryJsonLine.MAX_BYTES) {
         lines++;
         throw invalid("the line is too long for an entry");
       }
@@ -140,6 +135,7 @@ final class ExportedLines {
   }
 
   private CommandFailedException invalid(String why) {
-    return new CommandFailedException("%s, line %d: %s".formatted(name, lines, why));
+    return new CommandFailedException(
+        "%s, line %d: %s".formatted(name, lines, TerminalWriter.escapeLineFeeds(why)));
   }
 }

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  *     verify its hash chain, otherwise null
  */
 public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
+  /** Maximum length of a line: a message of 1 MiB with every byte escaped, and the other fields. */
+  public static final int MAX_BYTES = 7 << 20;
+
   private static final JsonFactory JSON =
       JsonFactory.builder().enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION).build();
 

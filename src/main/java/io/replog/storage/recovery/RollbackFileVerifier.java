@@ -67,6 +67,9 @@ final class RollbackFileVerifier {
           lineStart = at + i + 1;
         }
       }
+      if (line.size() > EntryJsonLine.MAX_BYTES) {
+        return new Problem(lineStart, "the line is longer than any entry");
+      }
     }
     if (line.size() > 0) {
       return new Problem(lineStart, "the last line is incomplete");

@@ -230,6 +230,11 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
       }
 
       @Override
+      public void receiving() {
+        loop.execute(() -> role.receiving(peer));
+      }
+
+      @Override
       public void closed(String why) {
         loop.execute(() -> role.closed(peer));
       }

@@ -2,6 +2,15 @@ package io.replog.replication;
 
 /** Receives the events of one end of a link. The calls come one at a time, on any thread. */
 public interface PeerLinkHandler {
+  /** Bytes of a message between two calls of {@link #receiving}. */
+  int PROGRESS_BYTES = 256 << 10;
+
+  /**
+   * Called when another {@link #PROGRESS_BYTES} of a long message have arrived. The peer's
+   * heartbeats wait behind that message, so this call is the only sign that the peer is alive.
+   */
+  default void receiving() {}
+
   /** Called for every message from the peer. */
   void received(PeerMessage message);
 

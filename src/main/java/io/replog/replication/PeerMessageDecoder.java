@@ -20,6 +20,9 @@ public final class PeerMessageDecoder {
     /** Called once, before the first message, after the peer has sent a valid hello. */
     void helloReceived();
 
+    /** Called like {@link PeerLinkHandler#receiving}. */
+    default void receiving() {}
+
     /** Called for each message. */
     void received(PeerMessage message);
   }
@@ -117,6 +120,8 @@ public final class PeerMessageDecoder {
     if (filled == length) {
       body = null;
       sink.received(PeerMessageCodec.decode(ByteBuffer.wrap(target), true));
+    } else if (filled % PeerLinkHandler.PROGRESS_BYTES < taken) {
+      sink.receiving();
     }
   }
 }

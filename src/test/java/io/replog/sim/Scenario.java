@@ -164,10 +164,15 @@ final class Scenario {
 
   /** Starts an append with a majority's disks, and sets the outcome when the master answers. */
   AtomicReference<AppendOutcome> appendLater(SimNode master, String message, String key) {
+    return appendLater(master, List.of(message), key);
+  }
+
+  /** Starts the append of a batch. */
+  AtomicReference<AppendOutcome> appendLater(SimNode master, List<String> messages, String key) {
     var operation =
         new Operation.Append(
             history.appends().size(),
-            List.of(message),
+            messages,
             key,
             new WriteConcern.Majority(),
             true,

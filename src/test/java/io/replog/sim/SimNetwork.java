@@ -1,5 +1,7 @@
 package io.replog.sim;
 
+import static io.replog.replication.PeerLinkHandler.PROGRESS_BYTES;
+
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
@@ -317,6 +319,9 @@ final class SimNetwork {
     /** When the last byte of the sent messages leaves the sender. */
     private long busyUntilNanos;
 
+    /** Grows for a long message, for which a real link has room too. */
+    private long queueLimitBytes = QUEUE_LIMIT_BYTES;
+
     Channel(Link link, End from, End to) {
       this.link = link;
       this.from = from;
@@ -328,7 +333,7 @@ final class SimNetwork {
       if (link.broken || from.ended) {
         return;
       }
-      if (queuedBytes() > QUEUE_LIMIT_BYTES) {
+      if (queuedBytes() > queueLimitBytes) {
         link.close(from, "the peer does not read");
         return;
       }
@@ -348,7 +353,13 @@ final class SimNetwork {
       if (perByte > 0) {
         int size =
             PeerMessageCodec.headBytes(message) + PeerMessageCodec.frames(message).remaining();
-        busyUntilNanos = Math.max(busyUntilNanos, clock.nowNanos()) + size * perByte;
+        queueLimitBytes += size > QUEUE_LIMIT_BYTES ? size : 0;
+        long beginNanos = Math.max(busyUntilNanos, clock.nowNanos());
+        busyUntilNanos = beginNanos + size * perByte;
+        for (long part = PROGRESS_BYTES; part < size; part += PROGRESS_BYTES) {
+          long waitNanos = beginNanos + part * perByte - clock.nowNanos();
+          clock.in(waitNanos, to.node.id(), "part", from.node.id(), this::partArrived);
+        }
       }
       long arrival = Math.max(busyUntilNanos, clock.nowNanos()) + delay();
       if (random.nextDouble() < conditions.late()) {
@@ -363,6 +374,13 @@ final class SimNetwork {
           "from",
           new Passing(from.node.id(), message),
           () -> arrived(message));
+    }
+
+    private void partArrived() {
+      PeerLinkHandler receiver = to.handler;
+      if (!to.ended && receiver != null && to.isRunning()) {
+        receiver.receiving();
+      }
     }
 
     private void arrived(PeerMessage message) {

@@ -183,6 +183,11 @@ public final class PeerSession {
           }
 
           @Override
+          public void receiving() {
+            loop.execute(() -> silentTicks = thisAttempt == attempt ? 0 : silentTicks);
+          }
+
+          @Override
           public void closed(String why) {
             loop.execute(() -> onLinkClosed(thisAttempt, why));
           }

@@ -158,6 +158,14 @@ public final class SecondaryRole {
     return statusReporter.view(active, manualEntries.lastSequence(), withdrawn);
   }
 
+  /** A part of a long message counts as a heartbeat, because the heartbeats wait behind it. */
+  public void receiving(IncomingLink peer) {
+    if (peer == master && !faults.shouldDrop(peer.node())) {
+      voteGranter.restartElectionTimeout();
+      acknowledge();
+    }
+  }
+
   public void received(IncomingLink peer, PeerMessage message) {
     if (withdrawn) {
       peer.close();

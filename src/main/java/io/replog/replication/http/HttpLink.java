@@ -68,6 +68,14 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
               }
 
               @Override
+              public void receiving() {
+                PeerLinkHandler now = handler;
+                if (now != null && !ended.get()) {
+                  now.receiving();
+                }
+              }
+
+              @Override
               public void received(PeerMessage message) {
                 PeerLinkHandler now = handler;
                 if (now != null && !ended.get()) {

@@ -43,6 +43,7 @@ final class StandbyCatchUp {
   private final MasterContext context;
   private Step step = new Step.Idle();
   private long requestedAtNanos;
+  private long partsReceived;
   private @Nullable String lastProblem;
 
   StandbyCatchUp(MasterContext context) {
@@ -58,6 +59,10 @@ final class StandbyCatchUp {
     ReplicaStatus status = source == null ? null : source.replicaStatus();
     if (status != null) {
       trimLike(status.start());
+    }
+    if (step instanceof Step.Fetching(PeerSession from) && from.partsReceived() != partsReceived) {
+      partsReceived = from.partsReceived();
+      requestedAtNanos = context.loop().nanoTime(); // a long response is still arriving
     }
     boolean waiting =
         context.loop().nanoTime() - requestedAtNanos < context.config().requestTimeout().toNanos();

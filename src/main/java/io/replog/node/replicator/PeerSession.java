@@ -74,6 +74,7 @@ public final class PeerSession {
   private boolean hasReported;
   private boolean isInOtherCluster;
   private long silentTicks;
+  private long partsReceived;
   private boolean closed;
   private boolean lossLogged;
 
@@ -184,7 +185,7 @@ public final class PeerSession {
 
           @Override
           public void receiving() {
-            loop.execute(() -> silentTicks = thisAttempt == attempt ? 0 : silentTicks);
+            loop.execute(() -> onPartReceived(thisAttempt));
           }
 
           @Override
@@ -214,6 +215,18 @@ public final class PeerSession {
     } else if (!hasReported()) {
       send(statusRequest.get());
     }
+  }
+
+  private void onPartReceived(long linkAttempt) {
+    if (linkAttempt == attempt) {
+      silentTicks = 0;
+      partsReceived++;
+    }
+  }
+
+  /** Counts the calls of {@link PeerLinkHandler#receiving}: grows while a long message arrives. */
+  public long partsReceived() {
+    return partsReceived;
   }
 
   /** Asks the secondary for its status. */

@@ -133,7 +133,7 @@ final class AppendScheduler {
     Consumer<AppendOutcome> restoring =
         outcome -> {
           if (outcome instanceof AppendOutcome.Refused) {
-            sum.addAndGet(earlier);
+            sum.updateAndGet(bytes -> Math.min(bytes + earlier, MIN_COUNTED_BYTES));
           }
           releasing.accept(outcome);
         };

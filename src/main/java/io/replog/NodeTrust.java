@@ -105,8 +105,11 @@ final class NodeTrust {
       return ClientPolicy.TOKENS;
     }
     DataDirectory open = directory;
-    boolean isOldPod = isInPod && open != null && open.state().everReconciled();
-    return isOldPod || settings.allowAnonymous() ? ClientPolicy.MIXED : ClientPolicy.ANONYMOUS;
+    boolean hasLog =
+        open != null && (open.state().everReconciled() || open.log().lastSequence() > 0);
+    return (isInPod && hasLog) || settings.allowAnonymous()
+        ? ClientPolicy.MIXED
+        : ClientPolicy.ANONYMOUS;
   }
 
   private static @Nullable WatchedFile<NodeIdentity> identity(

@@ -378,7 +378,10 @@ final class SimNetwork {
 
     private void partArrived() {
       PeerLinkHandler receiver = to.handler;
-      if (!to.ended && receiver != null && to.isRunning()) {
+      if (!to.ended
+          && receiver != null
+          && to.isRunning()
+          && !blocked(from.node.id(), to.node.id())) {
         receiver.receiving();
       }
     }

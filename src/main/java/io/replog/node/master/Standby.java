@@ -186,8 +186,8 @@ public final class Standby extends NonLeadingPhase {
       return;
     }
     String takeoverObstacle = takeoverObstacle();
-    if (context().active() != null && catchUp.isFetching()) {
-      // A takeover would discard the response, and the secondaries still hear the master.
+    if (catchUp.isFetching() && allSecondariesHearAMaster()) {
+      // A takeover would get no vote, and would discard the response.
       scheduleAttempt();
     } else if (takeoverObstacle == null) {
       logMissingVoters();
@@ -196,6 +196,13 @@ public final class Standby extends NonLeadingPhase {
       context().warnOnce(takeoverObstacle);
       scheduleAttempt();
     }
+  }
+
+  private boolean allSecondariesHearAMaster() {
+    return context().secondaries().all().stream()
+        .filter(PeerSession::hasReported)
+        .map(PeerSession::replicaStatus)
+        .allMatch(status -> status != null && status.activeNode() != null);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.micronaut.buffer.netty.NettyReadBufferFactory;
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.replication.PeerHello;
+import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.RecordingHandler;
 import java.nio.ByteBuffer;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,6 +100,32 @@ class ServerLinkTest {
     link.send(new PeerMessage.WrongCluster(new UUID(0, 0)));
     channel.runPendingTasks();
     assertThat(handler.closedBecause()).singleElement().asString().contains("does not read");
+  }
+
+  @Test
+  void reportsTheProgressOfALongMessage() {
+    AtomicInteger parts = new AtomicInteger();
+    link.setHandler(
+        new PeerLinkHandler() {
+          @Override
+          public void receiving() {
+            parts.incrementAndGet();
+          }
+
+          @Override
+          public void received(PeerMessage message) {}
+
+          @Override
+          public void closed(String why) {}
+        });
+    receive(PeerHello.bytes());
+    receive(ByteBuffer.allocate(4).putInt(0, 1 << 20));
+
+    for (int i = 0; i < 60; i++) {
+      receive(ByteBuffer.allocate(10_000));
+    }
+
+    assertThat(parts).hasValue(600_000 / PeerLinkHandler.PROGRESS_BYTES);
   }
 
   private void assertNoHello() {

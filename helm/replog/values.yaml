@@ -126,7 +126,7 @@ auth:
 tls:
   # -- Name of an existing Secret with `tls.crt`, `tls.key` and `ca.crt`. Empty: the nodes issue their own certificates. Use a certificate authority for this cluster only, because everybody with a certificate of it can act as a node. The certificate must allow server and client authentication and contain the names of the Services
   existingSecret: ""
-  # -- Name of an existing Secret whose `ca.crt` replaces that of `tls.existingSecret`. Needed if an intermediate authority issues the nodes' certificate and that `ca.crt` is its root, with which no node starts
+  # -- Name of an existing Secret whose `ca.crt` replaces that of `tls.existingSecret`. Needed if an intermediate authority issues the nodes' certificate and that `ca.crt` is its root, with which no node starts. Do not name a Secret that also has the key of the authority
   caSecret: ""
   # -- Let cert-manager create and renew such a Secret. Requires cert-manager
   certManager: false

@@ -91,6 +91,10 @@ default
 {{- if and (.Values.ingress).enabled (include "replog.tokens" .) (hasKey $nginx "nginx.ingress.kubernetes.io/backend-protocol") (not $decided) -}}
 {{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to pods that it has not verified. Set proxy-ssl-secret and proxy-ssl-verify as \"Reach it from outside\" in docs/kubernetes.md shows, or proxy-ssl-verify to \"off\" if you trust the pod network" -}}
 {{- end -}}
+{{- $protocol := get $nginx "nginx.ingress.kubernetes.io/backend-protocol" | toString -}}
+{{- if and (.Values.ingress).enabled (include "replog.tokens" .) (or $protocol (eq (.Values.ingress.className | default "") "nginx")) (ne (upper $protocol) "HTTPS") -}}
+{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/kubernetes.md shows" -}}
+{{- end -}}
 {{- $withKey := list (include "replog.tlsSecret" .) -}}
 {{- if .Values.tls.certManager }}{{ $withKey = append $withKey (printf "%s-ca" (include "replog.fullname" .)) }}{{ end -}}
 {{- if and (.Values.ingress).enabled (include "replog.tlsSecret" .) (has (get $nginx "nginx.ingress.kubernetes.io/proxy-ssl-secret" | trimPrefix (printf "%s/" .Release.Namespace)) $withKey) -}}

@@ -47,6 +47,8 @@ class ChartValuesTest {
           secondaries: {resources: {requests: {memory: 2G}}} | secondaries.resources: requests.memory (2G)
           persistence: {retention: {whenScaled: No}} | /persistence/retention/whenScaled
           service: {type: LoadBalancer}             | security.allowAnonymous
+          {ingress: {enabled: true, className: nginx}, security: {enabled: true}} | in clear text
+          networkPolicy: {clients: [{podSelector: {matchLabel: {a: b}}}]} | /networkPolicy/clients/0/podSelector
           ingress: {enabled: true}                  | security.allowAnonymous
           {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/backend-protocol: HTTPS}}, security: {enabled: true}} | proxy-ssl-verify
           {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/backend-protocol: HTTPS, nginx.ingress.kubernetes.io/proxy-ssl-verify: 'on'}}, security: {enabled: true}} | proxy-ssl-secret

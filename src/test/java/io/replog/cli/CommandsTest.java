@@ -289,7 +289,11 @@ public class CommandsTest {
     assertThat(node.requests().stream().map(StubNode.Request::body))
         .containsExactly("{\"message\":\"žluť\"}", "{\"message\":\"\"}", "{\"message\":\"third\"}");
     assertThat(node.requests().stream().map(request -> request.header("Idempotency-key")))
-        .containsExactly("k-1", "k-2", "k-3");
+        .as("the same keys in every run, none of which reveals the next")
+        .containsExactly(
+            "1db6dda6-643b-33d0-acc3-f7fdbf2c62e9",
+            "e13a4551-fda4-3341-bd40-6139f00fe4a7",
+            "8829a65d-2338-3b5c-ba0d-c96cee251187");
     assertThat(err.toString()).contains("stopped at line 3").contains("Too large");
   }
 

@@ -1,5 +1,7 @@
 package io.replog.cli.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
@@ -91,7 +93,7 @@ public final class AppendCommand extends ReplogCommand {
       paramLabel = "KEY",
       description =
           "Idempotency key: a retry with the same key does not append the message again. Lines of"
-              + " the standard input get the keys KEY-1, KEY-2, …. Default: a random key, which the"
+              + " the standard input get keys derived from KEY. Default: a random key, which the"
               + " command prints if a message may be in the log although it failed.")
   private @Nullable String key;
 
@@ -163,12 +165,17 @@ public final class AppendCommand extends ReplogCommand {
         return worst;
       }
       try {
-        worst = Math.max(worst, append(client, line, base + "-" + number));
+        worst = Math.max(worst, append(client, line, keyOfLine(base, number)));
       } catch (ClientException e) {
         err().println("replog: stopped at line " + number);
         throw e;
       }
     }
+  }
+
+  /** Readers see the key of each line, and must not be able to use a later line's key first. */
+  private static String keyOfLine(String base, long number) {
+    return UUID.nameUUIDFromBytes((number + "-" + base).getBytes(UTF_8)).toString();
   }
 
   private int append(ReplogClient client, String message, String messageKey)

@@ -76,6 +76,11 @@ public final class SecondaryProgress {
     return progressed;
   }
 
+  /** Restarts the request timeout, because the sent entries are still arriving. */
+  public void restartTimeout(long nowNanos) {
+    waitingSinceNanos = nowNanos;
+  }
+
   /**
    * Returns whether the secondary has not confirmed sent entries for at least the request timeout.
    */

@@ -34,14 +34,17 @@ final class Scenario {
   }
 
   Scenario(int masters, int secondaries, long seed) {
+    this(masters, secondaries, seed, PlantedPortBug.NONE);
+  }
+
+  Scenario(int masters, int secondaries, long seed, PlantedPortBug ports) {
     SimulatorMain.quiet(Level.OFF);
     SimCluster.Shape shape =
         new SimCluster.Shape(
             masters, secondaries, true, 10_000, NetworkConditions.FINE, 1_000_000, null);
     this.invariants = new Invariants(clock, Trace.off(), history, shape);
     this.cluster =
-        new SimCluster(
-            shape, clock, Trace.off(), new SplittableRandom(seed), invariants, PlantedPortBug.NONE);
+        new SimCluster(shape, clock, Trace.off(), new SplittableRandom(seed), invariants, ports);
     invariants.watch(cluster);
   }
 

@@ -32,6 +32,9 @@ final class SimNetwork {
   /** A link closes when more bytes than this wait to be sent, like in the product. */
   private static final long QUEUE_LIMIT_BYTES = 100_000;
 
+  /** Random runs have short frames. Above this size they arrive in two parts, as long frames do. */
+  private static final int LONG_FRAMES_BYTES = 400;
+
   /** Sees every message in transit, and may replace it with another one, several, or none. */
   interface Tap {
     List<PeerMessage> intercept(String from, String to, PeerMessage message);
@@ -395,6 +398,9 @@ final class SimNetwork {
         delivered++;
         clock.note(message.hashCode());
         tap.arrived(from.node, from.incarnation, to.node, message);
+        if (PeerMessageCodec.frames(message).remaining() > LONG_FRAMES_BYTES) {
+          receiver.receiving();
+        }
         receiver.received(message);
       } else if (to.node.up()) {
         link.breakUp("reset: the other end is another process now");

@@ -53,6 +53,7 @@ final class LogAdoption {
   private final Takeover takeover;
   private @Nullable Step step;
   private long adoptedEpoch;
+  private long partsReceived;
 
   /**
    * @param grants all votes that this epoch got; no more arrive
@@ -96,6 +97,7 @@ final class LogAdoption {
       takeover.failed("the store with the best log disconnected: " + theirs.node());
       return;
     }
+    partsReceived = session.get().partsReceived();
     LOG.info(
         "adopting a log node={} epoch={} from={} lastSequence={} ownLastSequence={}",
         own.node(),
@@ -122,6 +124,10 @@ final class LogAdoption {
       comparing.session().send(new HashRequest(comparing.search().probe()));
     } else if (step instanceof Step.Fetching fetching) {
       fetching.session().send(new HashRequest(context.localLog().lastSequence()));
+      if (fetching.session().partsReceived() != partsReceived) {
+        partsReceived = fetching.session().partsReceived();
+        takeover.onPartReceived();
+      }
     }
   }
 

@@ -107,15 +107,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
       adoption.tick();
     }
     if (step instanceof Step.Reconciling) {
-      // keepFrom 0: nothing is trimmed
-      Heartbeat heartbeat =
-          new Heartbeat(
-              mastership,
-              context().config().id(),
-              context().config().url(),
-              context().localLog().committedSequence(),
-              context().nextHeartbeatRound(),
-              0);
+      Heartbeat heartbeat = nextHeartbeat();
       replicators.values().forEach(replicator -> replicator.heartbeat(heartbeat));
     }
     if (context().loop().nanoTime() - deadlineNanos >= 0) {
@@ -277,6 +269,18 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     extendDeadline();
   }
 
+  /**
+   * Called while a long frame of the best log arrives. Without heartbeats the voters would elect
+   * another candidate meanwhile, and no candidate would ever receive the whole frame.
+   */
+  void onPartReceived() {
+    extendDeadline();
+    Heartbeat heartbeat = nextHeartbeat();
+    context().secondaries().all().stream()
+        .filter(this::granted)
+        .forEach(voter -> voter.send(heartbeat));
+  }
+
   /** Called if the adoption failed; another takeover may succeed. */
   void failed(String why) {
     giveUp(why);
@@ -419,6 +423,17 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     } else {
       var _ = context().loop().schedule(Duration.ZERO, () -> load(loading));
     }
+  }
+
+  private Heartbeat nextHeartbeat() {
+    // keepFrom 0: nothing is trimmed
+    return new Heartbeat(
+        mastership,
+        context().config().id(),
+        context().config().url(),
+        context().localLog().committedSequence(),
+        context().nextHeartbeatRound(),
+        0);
   }
 
   private void giveUp(String why) {

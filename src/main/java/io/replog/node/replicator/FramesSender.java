@@ -168,6 +168,10 @@ final class FramesSender {
             acknowledge.storedSequence(),
             acknowledge.durableSequence(),
             nowNanos);
+    if (oldestHeartbeat != null && acknowledge.round() < oldestHeartbeat.round()) {
+      // The secondary is still receiving the bytes before that heartbeat, such as a long frame.
+      progress.restartTimeout(nowNanos);
+    }
     inFlight.acknowledged(acknowledge.receivedSequence(), acknowledge.storedSequence());
     if (reconciled) {
       times.stored().passed(acknowledge.storedSequence(), nowNanos);

@@ -445,9 +445,7 @@ public final class SecondaryRole {
     }
     voteWhenDurable();
     attestor.signPending();
-    if (receiver.isReceiving()) {
-      acknowledge();
-    }
+    acknowledge();
   }
 
   /**
@@ -464,8 +462,8 @@ public final class SecondaryRole {
   private void acknowledgeNow() {
     acknowledgeDue = false;
     IncomingLink currentMaster = master;
-    if (currentMaster == null) {
-      return;
+    if (currentMaster == null || !receiver.isReceiving()) {
+      return; // before its truncation, this log may have entries that the master lacks
     }
     NodeState state = localLog.state();
     var newest = state.membership().newest();

@@ -91,14 +91,16 @@ default
 {{- if and (.Values.ingress).enabled (include "replog.tokens" .) (hasKey $nginx "nginx.ingress.kubernetes.io/backend-protocol") (not $decided) -}}
 {{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to pods that it has not verified. Set proxy-ssl-secret and proxy-ssl-verify as \"Reach it from outside\" in docs/kubernetes.md shows, or proxy-ssl-verify to \"off\" if you trust the pod network" -}}
 {{- end -}}
-{{- $protocol := get $nginx "nginx.ingress.kubernetes.io/backend-protocol" | toString -}}
-{{- if and (.Values.ingress).enabled (include "replog.tokens" .) (or $protocol (eq (.Values.ingress.className | default "") "nginx")) (ne (upper $protocol) "HTTPS") -}}
-{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/kubernetes.md shows" -}}
-{{- end -}}
 {{- $withKey := list (include "replog.tlsSecret" .) -}}
 {{- if .Values.tls.certManager }}{{ $withKey = append $withKey (printf "%s-ca" (include "replog.fullname" .)) }}{{ end -}}
 {{- if and (.Values.ingress).enabled (include "replog.tlsSecret" .) (has (get $nginx "nginx.ingress.kubernetes.io/proxy-ssl-secret" | trimPrefix (printf "%s/" .Release.Namespace)) $withKey) -}}
 {{- fail "ingress.annotations: proxy-ssl-secret would give the proxy a node's key. Name a Secret that has only ca.crt" -}}
+{{- end -}}
+{{- $protocol := get $nginx "nginx.ingress.kubernetes.io/backend-protocol" | toString -}}
+{{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (eq ((.Values.ingress).className | default "") "nginx") -}}
+{{- $usesTls := or (eq (upper $protocol) "HTTPS") (eq (get $nginx "nginx.ingress.kubernetes.io/ssl-passthrough" | toString) "true") -}}
+{{- if and (.Values.ingress).enabled (include "replog.tokens" .) $isNginx (not $usesTls) -}}
+{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/kubernetes.md shows" -}}
 {{- end -}}
 {{- range (.Values.httpRoute).parentRefs -}}
 {{- if and (include "replog.tokens" $) (or (not (or .sectionName .port)) (eq (int .port) 80) (eq (.sectionName | default "") "http")) -}}

@@ -48,6 +48,7 @@ class ChartValuesTest {
           persistence: {retention: {whenScaled: No}} | /persistence/retention/whenScaled
           service: {type: LoadBalancer}             | security.allowAnonymous
           {ingress: {enabled: true, className: nginx}, security: {enabled: true}} | in clear text
+          {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/proxy-body-size: 8m}}, security: {enabled: true}} | in clear text
           networkPolicy: {clients: [{podSelector: {matchLabel: {a: b}}}]} | /networkPolicy/clients/0/podSelector
           ingress: {enabled: true}                  | security.allowAnonymous
           {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/backend-protocol: HTTPS}}, security: {enabled: true}} | proxy-ssl-verify

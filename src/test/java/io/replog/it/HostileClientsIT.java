@@ -66,7 +66,7 @@ class HostileClientsIT {
             .master();
     node.start();
     node.awaitReady();
-    append("\033]0;title\007");
+    append("\033]0;title\007\u009b2J");
   }
 
   @ParameterizedTest
@@ -107,6 +107,20 @@ class HostileClientsIT {
     for (Socket socket : held) {
       socket.close();
     }
+  }
+
+  @Test
+  void guessedTokensAreLoggedButDoNotFillTheLog() throws IOException {
+    for (int i = 0; i < 200; i++) {
+      readAll(send("GET /messages", "a-guessed-token-" + i, "Connection: close", ""));
+    }
+
+    String warning = "rejected credentials from=/127.0.0.1";
+    Wait.until(
+        "the node warns", TestNode.TO_START, () -> node.process().output().contains(warning));
+    assertThat(node.process().output()).doesNotContain("a-guessed-token");
+    assertThat(node.process().output().lines().filter(line -> line.contains(warning)))
+        .hasSizeLessThan(100);
   }
 
   @Test
@@ -220,7 +234,7 @@ class HostileClientsIT {
 
     assertThat(processes.shell(environment, "script -qec '" + read + "' /dev/null").out())
         .contains("0;title")
-        .doesNotContain("\033]", "\007");
+        .doesNotContain("\033]", "\007", "\u009b");
     assertThat(processes.shell(environment, read).out()).contains("\033]0;title\007");
   }
 

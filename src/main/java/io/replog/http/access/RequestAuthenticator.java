@@ -11,11 +11,15 @@ import io.replog.http.tenant.Tenant;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Authenticates the sender of a request by bearer token or by a node's TLS certificate, before
@@ -25,6 +29,11 @@ import org.reactivestreams.Publisher;
 @Singleton
 @Requires(beans = AccessSettings.class)
 public final class RequestAuthenticator implements AuthenticationFetcher<HttpRequest<?>> {
+  private static final Logger LOG = LoggerFactory.getLogger(RequestAuthenticator.class);
+
+  /** Anybody can send wrong credentials, and could otherwise fill the disk with warnings. */
+  private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
+
   static final String BEARER = "Bearer";
 
   /**
@@ -38,6 +47,8 @@ public final class RequestAuthenticator implements AuthenticationFetcher<HttpReq
 
   private final AccessSettings access;
   private final TokenRevocation revocation;
+  private final AtomicLong rejections = new AtomicLong();
+  private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
 
   RequestAuthenticator(AccessSettings access, TokenRevocation revocation) {
     this.access = access;
@@ -104,7 +115,14 @@ public final class RequestAuthenticator implements AuthenticationFetcher<HttpReq
         .orElse(null);
   }
 
-  private static @Nullable Authentication reject(HttpRequest<?> request, String why) {
+  private @Nullable Authentication reject(HttpRequest<?> request, String why) {
+    long total = rejections.incrementAndGet();
+    long now = System.nanoTime();
+    long due = nextWarningNanos.get();
+    if (now - due >= 0 && nextWarningNanos.compareAndSet(due, now + WARNING_INTERVAL.toNanos())) {
+      LOG.warn(
+          "rejected credentials from={} total={} why={}", request.getRemoteAddress(), total, why);
+    }
     request.setAttribute(REJECTION_REASON, why);
     return null;
   }

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import javax.net.ServerSocketFactory;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -95,7 +96,16 @@ class StolenAddressIT {
     private final List<Socket> connections = new CopyOnWriteArrayList<>();
 
     Listener(int port, int forwardTo) throws IOException {
-      this.socket = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
+      this(ServerSocketFactory.getDefault(), port, forwardTo);
+    }
+
+    /** Answers handshakes with a certificate of this secret, and records the decrypted bytes. */
+    Listener(int port, String secret) throws IOException {
+      this(TestIdentities.tls(secret).context().getServerSocketFactory(), port, 0);
+    }
+
+    private Listener(ServerSocketFactory sockets, int port, int forwardTo) throws IOException {
+      this.socket = sockets.createServerSocket(port, 50, InetAddress.getLoopbackAddress());
       this.forwardTo = forwardTo;
       Thread.ofVirtual().start(this::accept);
     }
@@ -160,6 +170,24 @@ class StolenAddressIT {
       Wait.until(
           "nodes have connected to the listener", SOON, () -> listener.connections.size() > 2);
       assertThat(listener.received()).doesNotContain("Bearer", "payroll", "POST", "GET", "HTTP");
+    }
+  }
+
+  @Test
+  void onlyAListenerWithANodesCertificateGetsARequestAndNeverTheToken() throws IOException {
+    TestNode stopped = cluster.secondary(1);
+    stopped.process().kill();
+    try (Listener impostor = new Listener(stopped.port(), "foreign")) {
+      assertThat(send(cluster.master(), "GET", "/nodes/secondary-1/messages", "").statusCode())
+          .isEqualTo(502);
+      Wait.until("nodes have connected", SOON, () -> impostor.connections.size() > 2);
+      assertThat(impostor.received()).isEmpty();
+    }
+    try (Listener node = new Listener(stopped.port(), "old")) {
+      send(cluster.master(), "GET", "/nodes/secondary-1/messages", "");
+      assertThat(node.received())
+          .containsIgnoringCase("Replog-On-Behalf-Of: operate")
+          .doesNotContain(TOKEN);
     }
   }
 
@@ -246,6 +274,30 @@ class StolenAddressIT {
         });
     Wait.until(
         "the nodes continue to replicate", SOON, () -> append("with the new secret", 5_000) == 201);
+  }
+
+  /** The steps of "Changing secrets without downtime" in docs/security.md. */
+  @Test
+  void everyAppendReachesAllNodesWhileTheSecretIsRotated() throws IOException {
+    String old = Files.readString(secret);
+    String next = "new" + "-".repeat(32) + "\n";
+    List<String> steps = List.of(old + next, next + old, next);
+    for (String step : steps) {
+      TestCertificates.write(secret, step);
+      Wait.until(
+          "all nodes have reloaded the secret",
+          SOON,
+          () -> {
+            assertThat(append("during the rotation", 10_000)).isEqualTo(201);
+            return cluster.nodes().stream().allMatch(node -> reloads(node) > steps.indexOf(step));
+          });
+    }
+    assertThat(append("after the rotation", 10_000)).isEqualTo(201);
+    assertThat(send(cluster.master(), "GET", "/cluster", "").body()).contains("\"epoch\":1,");
+  }
+
+  private static long reloads(TestNode node) {
+    return node.process().output().lines().filter(line -> line.contains("reloaded file=")).count();
   }
 
   @Test

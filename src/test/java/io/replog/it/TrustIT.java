@@ -103,6 +103,14 @@ class TrustIT {
                   .isPresent());
       assertThat(listener.received()).isNotEmpty().doesNotContain("payroll", WRITER, "HTTP");
     }
+    try (var impostor = new StolenAddressIT.Listener(stolen, "foreign")) {
+      assertThat(
+              append(https(standbyPort), WRITER, "payroll")
+                  .headers()
+                  .firstValue("Replog-Forwarded-By"))
+          .isPresent();
+      assertThat(impostor.received()).isEmpty();
+    }
   }
 
   @ParameterizedTest

@@ -25,6 +25,7 @@ class CertifiedTokensTest {
   /** The secondaries do not sign this entry, as if they had trimmed it. */
   private long neverSigned;
 
+  private final List<String> asked = new ArrayList<>();
   private final SimClock clock = new SimClock(Trace.off());
   private final SimCluster cluster =
       SimCluster.of(
@@ -35,6 +36,9 @@ class CertifiedTokensTest {
             @Override
             public List<PeerMessage> intercept(
                 SimCluster network, String from, String to, PeerMessage message) {
+              if (message instanceof PeerMessage.CertifyRequest) {
+                asked.add(to);
+              }
               return message instanceof PeerMessage.Attest attest
                       && attest.attestation().statement().sequence() == neverSigned
                   ? List.of()
@@ -73,6 +77,26 @@ class CertifiedTokensTest {
 
     assertThat(clock.until(SOON, () -> order.size() == 19)).isTrue();
     assertThat(order.indexOf("auditor")).isBetween(0, 2);
+  }
+
+  @Test
+  void requestsDoNotPileUpAtASlowSecondary() {
+    assertThat(append(50, new WriteConcern.All(), null).satisfied()).isTrue();
+    cluster.node("secondary-2").pause();
+    List<ReceiptResult> results = new ArrayList<>();
+    for (int sequence = 1; sequence <= 50; sequence++) {
+      var _ = master.node().receipt(sequence, "crawler", SOON, results::add);
+    }
+
+    assertThat(clock.until(SOON, () -> results.size() == 50)).isTrue();
+    assertThat(results).hasOnlyElementsOfType(ReceiptResult.Given.class);
+    assertThat(Collections.frequency(asked, "secondary-2"))
+        .as("three requests, and three after the next heartbeat")
+        .isBetween(3, 6);
+
+    cluster.node("secondary-2").resume();
+    cluster.node("secondary-0").kill();
+    assertThat(append(1, new WriteConcern.Certified(), null).satisfied()).isTrue();
   }
 
   @Test

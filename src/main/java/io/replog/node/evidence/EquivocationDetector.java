@@ -11,6 +11,7 @@ import io.replog.replication.PeerMessage.Heads;
 import io.replog.replication.PeerMessage.ReportEquivocation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -153,7 +154,6 @@ public final class EquivocationDetector {
     }
     headsToForward.addLast(head);
     addIfProof(statementCache.remember(head));
-    compareWithLog(head.statement());
     return true;
   }
 
@@ -190,6 +190,13 @@ public final class EquivocationDetector {
   public void tick() {
     headQuota.reset();
     attestationQuota.reset();
+    // A comparison reads a whole frame, and the hash of the highest head covers all earlier
+    // entries.
+    headsToForward.stream()
+        .map(Signed::statement)
+        .filter(this::isComparable)
+        .max(Comparator.comparingLong(LogHead::sequence))
+        .ifPresent(this::compareWithLog);
     while (!headsToForward.isEmpty()) {
       List<Signed<LogHead>> batch = new ArrayList<>();
       while (batch.size() < Heads.MAX && !headsToForward.isEmpty()) {
@@ -243,19 +250,20 @@ public final class EquivocationDetector {
     }
   }
 
+  private boolean isComparable(LogHead head) {
+    return localLog.isReconciledWithMaster()
+        && head.epoch() == localLog.state().logEpoch()
+        && head.sequence() <= localLog.durableSequence()
+        && !localLog.isHashTrimmed(head.sequence());
+  }
+
   /**
    * Compares a head of this log's epoch with the entry in this log. A different hash means that the
    * master has two histories. It is not a proof, since no node has signed the entry that is here.
    * But the head is forwarded, and another node may have a signed head that contradicts it.
    */
   private void compareWithLog(LogHead head) {
-    boolean sameEpoch =
-        localLog.isReconciledWithMaster() && head.epoch() == localLog.state().logEpoch();
-    if (sameEpoch
-        && head.sequence() <= localLog.durableSequence()
-        && !localLog.isHashTrimmed(head.sequence())
-        && !localLog.hashAt(head.sequence()).equals(head.hash())
-        && head.epoch() > contradictedEpoch) {
+    if (!localLog.hashAt(head.sequence()).equals(head.hash()) && head.epoch() > contradictedEpoch) {
       contradictedEpoch = head.epoch();
       LOG.error(
           "a head contradicts this log node={} liar={} epoch={} sequence={}",

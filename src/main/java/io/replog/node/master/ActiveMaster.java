@@ -114,7 +114,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             this::onStored,
             this::scheduleEvaluation);
     timeline.setMasterTimes(appends.appendedTimes(), appends.durableTimes());
-    this.reads = new LinearizableReads(context, replicators.values(), this::sendHeartbeats);
+    this.reads = new LinearizableReads(context, replicators.values(), this::nextHeartbeat);
     this.recordUpdater =
         new ClusterRecordUpdater(
             context, mastership, () -> phases.phase() == this, this::onBootstrapLost);
@@ -404,15 +404,18 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   }
 
   private void sendHeartbeats() {
-    Heartbeat heartbeat =
-        new Heartbeat(
-            mastership,
-            context.config().id(),
-            context.config().url(),
-            context.localLog().committedSequence(),
-            context.nextHeartbeatRound(),
-            retention.keepFrom());
+    Heartbeat heartbeat = nextHeartbeat();
     replicators.values().forEach(replicator -> replicator.heartbeat(heartbeat));
+  }
+
+  private Heartbeat nextHeartbeat() {
+    return new Heartbeat(
+        mastership,
+        context.config().id(),
+        context.config().url(),
+        context.localLog().committedSequence(),
+        context.nextHeartbeatRound(),
+        retention.keepFrom());
   }
 
   // ---- reads and administration

@@ -60,6 +60,13 @@ final class Certification {
    */
   private static final int MAX_ROUNDS = 3 * MAX_FOR_APPENDS + MAX_FOR_RECEIPTS;
 
+  /**
+   * A secondary gets no further request while it owes more signatures than this for rounds that
+   * have ended. A quorum does not wait for the slowest secondary, so requests would otherwise pile
+   * up on its link, ahead of entries and heartbeats.
+   */
+  private static final int MAX_LATE_SIGNATURES = 2;
+
   /** The signatures for one entry so far. */
   private static final class Round {
     private final Signed<LogHead> head;
@@ -122,6 +129,12 @@ final class Certification {
    * Other tokens do not wait: a round never ends if the secondaries have trimmed its entry.
    */
   private final Map<String, Long> roundOfToken = new HashMap<>();
+
+  /**
+   * For each secondary: the sequences that it has yet to sign, and the heartbeat round of the
+   * request.
+   */
+  private final Map<String, Map<Long, Long>> unanswered = new HashMap<>();
 
   private long announcedSequence;
 
@@ -191,7 +204,12 @@ final class Certification {
     KeyRing ring = context.keys().ring();
     Attestation statement = attestation.statement();
     Round round = rounds.get(statement.sequence());
-    if (ring == null || round == null || !round.isOf(statement)) {
+    if (ring == null || (round != null && !round.isOf(statement))) {
+      return;
+    }
+    unansweredBy(statement.node()).remove(statement.sequence());
+    if (round == null) {
+      requestSignatures();
       return;
     }
     round.attested.put(statement.node(), attestation);
@@ -282,11 +300,32 @@ final class Certification {
     Signed<LogHead> head = signHead(signer, sequence);
     Round round = new Round(head, epoch);
     rounds.put(sequence, round);
-    CertifyRequest certify = new CertifyRequest(mastership, head);
-    replicators.stream()
-        .filter(SecondaryReplicator::isStreaming)
-        .forEach(replicator -> replicator.session().send(certify));
+    requestSignatures();
     localAttestor.signWhenCommitted(head.statement());
+  }
+
+  /**
+   * Asks each secondary that keeps up for its missing signatures, unless a request is unanswered.
+   */
+  private void requestSignatures() {
+    for (SecondaryReplicator replicator : replicators) {
+      Map<Long, Long> requested = unansweredBy(replicator.node());
+      long late = requested.keySet().stream().filter(one -> !rounds.containsKey(one)).count();
+      if (!replicator.isStreaming() || late > MAX_LATE_SIGNATURES) {
+        continue;
+      }
+      rounds.forEach(
+          (sequence, round) -> {
+            if (!round.attested.containsKey(replicator.node())
+                && requested.putIfAbsent(sequence, context.heartbeatRound()) == null) {
+              replicator.session().send(new CertifyRequest(mastership, round.head));
+            }
+          });
+    }
+  }
+
+  private Map<Long, Long> unansweredBy(String node) {
+    return unanswered.computeIfAbsent(node, _ -> new HashMap<>());
   }
 
   /** Signs the next head of this epoch. Each head gets a number of its own. */
@@ -380,13 +419,15 @@ final class Certification {
     if (removed) {
       scheduleEvaluation.run();
     }
+    unanswered.keySet().retainAll(replicators.stream().map(SecondaryReplicator::node).toList());
+    for (SecondaryReplicator replicator : replicators) {
+      // If the secondary has acknowledged the heartbeat before a request, its link has no backlog.
+      unansweredBy(replicator.node())
+          .values()
+          .removeIf(sent -> sent <= replicator.storeAcks().round());
+    }
+    requestSignatures();
     for (Round round : List.copyOf(rounds.values())) {
-      CertifyRequest request = new CertifyRequest(mastership, round.head);
-      replicators.stream()
-          .filter(
-              replicator ->
-                  replicator.isStreaming() && !round.attested.containsKey(replicator.node()))
-          .forEach(replicator -> replicator.session().send(request));
       if (!round.attested.containsKey(signer.node())) {
         localAttestor.signWhenCommitted(round.head.statement());
       }

@@ -5,9 +5,11 @@ import io.replog.node.api.Node.NotMaster;
 import io.replog.node.api.Node.ReadPermit;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.replication.PeerMessage.Heartbeat;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Grants linearizable reads for an {@link ActiveMaster} (the read index of Raft, section 6.4 of the
@@ -18,24 +20,32 @@ import java.util.function.Consumer;
  * <p>On the node's thread only.
  */
 final class LinearizableReads {
+  /**
+   * A secondary that is further behind gets only the periodic heartbeats. A quorum does not wait
+   * for the slowest secondary, so reads could otherwise fill its link.
+   */
+  private static final int MAX_UNACKNOWLEDGED_ROUNDS = 1024;
+
   private record Waiting(
       long round, long committedSequence, long deadlineNanos, Consumer<ReadPermit> onResult) {}
 
   private final MasterContext context;
   private final Collection<SecondaryReplicator> replicators;
-  private final Runnable sendHeartbeats;
+  private final Supplier<Heartbeat> nextHeartbeat;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private boolean roundScheduled;
 
   /**
    * @param replicators live view: one replicator for each secondary that has reported its status
-   * @param sendHeartbeats sends a heartbeat of a new round to all secondaries
+   * @param nextHeartbeat returns the heartbeat of a new round
    */
   LinearizableReads(
-      MasterContext context, Collection<SecondaryReplicator> replicators, Runnable sendHeartbeats) {
+      MasterContext context,
+      Collection<SecondaryReplicator> replicators,
+      Supplier<Heartbeat> nextHeartbeat) {
     this.context = context;
     this.replicators = replicators;
-    this.sendHeartbeats = sendHeartbeats;
+    this.nextHeartbeat = nextHeartbeat;
   }
 
   void requestReadIndex(Consumer<ReadPermit> onResult) {
@@ -58,7 +68,12 @@ final class LinearizableReads {
 
   private void startRound() {
     roundScheduled = false;
-    sendHeartbeats.run();
+    Heartbeat heartbeat = nextHeartbeat.get();
+    for (SecondaryReplicator replicator : replicators) {
+      if (heartbeat.round() - replicator.storeAcks().round() <= MAX_UNACKNOWLEDGED_ROUNDS) {
+        replicator.heartbeat(heartbeat);
+      }
+    }
     acknowledged();
   }
 

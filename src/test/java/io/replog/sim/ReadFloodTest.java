@@ -1,0 +1,44 @@
+package io.replog.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.node.api.Node.ReadPermit;
+import io.replog.replication.PeerMessage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Linearizable reads arrive faster than one secondary acknowledges their heartbeats. */
+class ReadFloodTest {
+  private int sentToSlow;
+
+  @Test
+  void heartbeatsDoNotPileUpAtASlowSecondary() {
+    Scenario scenario =
+        new Scenario(
+            1,
+            2,
+            7,
+            new PlantedPortBug() {
+              @Override
+              public List<PeerMessage> intercept(
+                  SimCluster cluster, String from, String to, PeerMessage message) {
+                sentToSlow += to.equals("secondary-1") ? 1 : 0;
+                return List.of(message);
+              }
+            });
+    scenario.start();
+    scenario.node("secondary-1").pause();
+
+    List<ReadPermit> permits = new ArrayList<>();
+    for (int i = 0; i < 4_000; i++) {
+      scenario.active().node().readIndex(permits::add);
+      scenario.pass(Duration.ofNanos(500_000));
+    }
+
+    scenario.await("all permits", () -> permits.size() == 4_000);
+    assertThat(permits).hasOnlyElementsOfType(ReadPermit.Granted.class);
+    assertThat(sentToSlow).isBetween(1_000, 1_100);
+  }
+}

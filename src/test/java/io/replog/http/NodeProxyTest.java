@@ -139,6 +139,8 @@ class NodeProxyTest {
     assertThat(here.get("/nodes/secondary-0/faults").json()).containsEntry("delayMs", 40);
     assertThat(here.put("/nodes/secondary-0/faults", "{\"x\":1}").problem())
         .isEqualTo("invalid-request");
+    assertThat(here.put("/nodes/secondary-0/faults", "{}" + " ".repeat(16 << 10)).problem())
+        .isEqualTo("too-large");
     assertThat(here.delete("/nodes/secondary-0/faults").status()).isEqualTo(204);
     assertThat(there.node.faults.delay()).isZero();
 

@@ -102,6 +102,13 @@ final class NodeProxyController {
    * leaves out.
    */
   private static byte[] validated(byte[] body) {
+    if (body.length > RequestBody.MAX_UNCOUNTED_BYTES) { // the proxy keeps the body for seconds
+      throw new ProblemException(
+          new Problem(
+              Problem.Kind.TOO_LARGE,
+              "the faults for another node have %d bytes; %d are allowed"
+                  .formatted(body.length, RequestBody.MAX_UNCOUNTED_BYTES)));
+    }
     FaultsBody.read(body, Faults.NONE);
     return body;
   }

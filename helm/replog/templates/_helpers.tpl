@@ -97,7 +97,7 @@ default
 {{- fail "ingress.annotations: proxy-ssl-secret would give the proxy a node's key. Name a Secret that has only ca.crt" -}}
 {{- end -}}
 {{- $protocol := get $nginx "nginx.ingress.kubernetes.io/backend-protocol" | toString -}}
-{{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (eq ((.Values.ingress).className | default "") "nginx") -}}
+{{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (eq ((.Values.ingress).className | default (get $nginx "kubernetes.io/ingress.class")) "nginx") -}}
 {{- $usesTls := or (eq (upper $protocol) "HTTPS") (eq (get $nginx "nginx.ingress.kubernetes.io/ssl-passthrough" | toString) "true") -}}
 {{- if and (.Values.ingress).enabled (include "replog.tokens" .) $isNginx (not $usesTls) -}}
 {{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/kubernetes.md shows" -}}

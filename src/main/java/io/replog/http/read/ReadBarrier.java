@@ -15,6 +15,7 @@ import io.replog.node.api.Node.Watermarks;
 import jakarta.inject.Singleton;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -112,10 +113,11 @@ final class ReadBarrier {
       Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer) {
     if (!query.maxWait().isZero() && !hasRequestedEntry(query, readIndex)) {
       Runnable finish = () -> finish(query, readIndex, pending, answer);
+      AtomicBoolean isDue = new AtomicBoolean(); // the log advances again before the tenant's turn
       pending.closeWhenDone(
           node.onAdvance(
               () -> {
-                if (hasRequestedEntry(query, readIndex)) {
+                if (hasRequestedEntry(query, readIndex) && !isDue.getAndSet(true)) {
                   connection.execute(finish);
                 }
               }));

@@ -278,7 +278,7 @@ public final class ServerPipeline
         return;
       }
       hasChosenBuffers = true;
-      socketBuffers.assign(channel, charged instanceof Tenant.Client);
+      socketBuffers.assign(channel, charged);
     }
 
     private boolean hasOtherCredentials(HttpRequest request) {

@@ -332,8 +332,8 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   @Override
-  public Refusal.@Nullable Overloaded overloaded() {
-    return appendQueue.refusalIfFull();
+  public Refusal.@Nullable Overloaded overloaded(@Nullable String token) {
+    return appendQueue.refusalIfFull(token);
   }
 
   @Override

@@ -199,7 +199,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
 
   /** Always null, since a secondary accepts no appends. */
   @Override
-  public Refusal.@Nullable Overloaded overloaded() {
+  public Refusal.@Nullable Overloaded overloaded(@Nullable String token) {
     return null;
   }
 

@@ -304,7 +304,7 @@ final class FakeNode implements Node, AutoCloseable {
   }
 
   @Override
-  public Refusal.@Nullable Overloaded overloaded() {
+  public Refusal.@Nullable Overloaded overloaded(@Nullable String token) {
     return overloaded;
   }
 

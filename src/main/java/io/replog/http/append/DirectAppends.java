@@ -104,8 +104,10 @@ public final class DirectAppends implements Exchange.Factory {
       return null;
     }
     long length = HttpUtil.getContentLength(request, 0L);
-    Refusal.Overloaded refusal = node.overloaded();
-    if (refusal != null && !new ClientConnection(channel).isAnonymous()) {
+    ClientConnection client = new ClientConnection(channel);
+    Refusal.Overloaded refusal =
+        node.overloaded(client.tenant() instanceof Tenant.Client(String token) ? token : null);
+    if (refusal != null && !client.isAnonymous()) {
       return length > RequestBody.MAX_BYTES ? null : new Rejection(refusal);
     }
     boolean isDirect =

@@ -2,13 +2,14 @@ package io.replog.http.connection;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
-import java.util.concurrent.Semaphore;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 
 /**
  * Limits the kernel's buffers for the connections of clients, which count toward the memory of a
  * container. Without a size, Linux lets each buffer grow to 4 MiB or more. Large buffers are
- * faster, so the first connections get them. Linux doubles each size, so 2,000 connections can take
- * about 260 MiB.
+ * faster, so the first connections of each tenant get them. Linux doubles each size, so 2,000
+ * connections can take about 260 MiB.
  *
  * <p>{@code ServerPipeline} calls this class from all event loops. Thread-safe.
  */
@@ -17,31 +18,27 @@ public final class SocketBuffers {
   private static final int MEDIUM_BYTES = 64 << 10;
   private static final int SMALL_BYTES = 16 << 10;
 
-  private final Semaphore large = new Semaphore(32);
+  private final Quota large = new Quota(32);
 
   /** Connections without a token can take 250 of these, with the default limit of connections. */
-  private final Semaphore medium = new Semaphore(384);
+  private final Quota medium = new Quota(384);
 
-  /**
-   * Sets the sizes of an open connection's buffers. Call once for each connection.
-   *
-   * @param isAuthenticated whether the client has a token or needs none
-   */
-  public void assign(Channel channel, boolean isAuthenticated) {
+  /** Sets the sizes of an open connection's buffers. Call once for each connection. */
+  public void assign(Channel channel, Tenant tenant) {
     int bytes = SMALL_BYTES;
-    if (isAuthenticated && tryAcquire(large, channel)) {
+    if (tenant instanceof Tenant.Client && tryAcquire(large, tenant, channel)) {
       bytes = LARGE_BYTES;
-    } else if (tryAcquire(medium, channel)) {
+    } else if (tryAcquire(medium, tenant, channel)) {
       bytes = MEDIUM_BYTES;
     }
     channel.config().setOption(ChannelOption.SO_SNDBUF, bytes);
     channel.config().setOption(ChannelOption.SO_RCVBUF, bytes);
   }
 
-  private static boolean tryAcquire(Semaphore permits, Channel channel) {
-    boolean acquired = permits.tryAcquire();
+  private static boolean tryAcquire(Quota permits, Tenant tenant, Channel channel) {
+    boolean acquired = permits.tryAcquire(tenant, 1);
     if (acquired) {
-      channel.closeFuture().addListener(_ -> permits.release());
+      channel.closeFuture().addListener(_ -> permits.release(tenant, 1));
     }
     return acquired;
   }

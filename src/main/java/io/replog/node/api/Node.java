@@ -105,8 +105,11 @@ public interface Node extends MasterApi {
   /**
    * Returns the refusal for any further append while the queue of new appends is full, null
    * otherwise. Cheap enough to call for each append.
+   *
+   * @param token name of the client's token, which may have filled its part of the queue; null for
+   *     none
    */
-  Refusal.@Nullable Overloaded overloaded();
+  Refusal.@Nullable Overloaded overloaded(@Nullable String token);
 
   /**
    * The proofs that other nodes have signed contradicting statements, at most one for each node;

@@ -2,6 +2,8 @@ package io.replog.node.local;
 
 import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,9 @@ public final class AppendQueueLimit {
   /** Maximum appends in the queue: 64 clients with 16 appends in flight each. */
   static final int MAX_APPENDS = 1024;
 
+  /** A token gets three quarters of the places that others leave, so it cannot lock them out. */
+  private static final int TOKEN_PLACES_PER_FREE_PLACE = 3;
+
   /**
    * Appends up to this size count by number only, since {@link #MAX_APPENDS} of them take little
    * memory.
@@ -34,6 +39,7 @@ public final class AppendQueueLimit {
   private static final Refusal.Overloaded TOO_MANY_APPENDS = new Refusal.Overloaded(MAX_APPENDS);
 
   private final AtomicInteger waiting = new AtomicInteger();
+  private final Map<String, AtomicInteger> waitingOfToken = new ConcurrentHashMap<>();
   private final AtomicLong bytes = new AtomicLong();
   private final Refusal.AppendQueueFull tooManyBytes;
   private final long maxBytes;
@@ -57,8 +63,9 @@ public final class AppendQueueLimit {
    * @return why the append is refused, null if it was added
    */
   public @Nullable Refusal enter(AppendRequest request) {
-    if (waiting.incrementAndGet() > MAX_APPENDS) {
+    if (exceedsLimit(waiting.incrementAndGet(), addToToken(request, 1))) {
       waiting.decrementAndGet();
+      addToToken(request, -1);
       return TOO_MANY_APPENDS;
     }
     long weight = weight(request);
@@ -69,18 +76,36 @@ public final class AppendQueueLimit {
     return null;
   }
 
-  /** Returns the refusal for any further append, null while the queue has room. */
-  public Refusal.@Nullable Overloaded refusalIfFull() {
-    return waiting.get() >= MAX_APPENDS ? TOO_MANY_APPENDS : null;
+  /** Returns the refusal for a token's next append, null while the queue has room. */
+  public Refusal.@Nullable Overloaded refusalIfFull(@Nullable String token) {
+    AtomicInteger own = token == null ? null : waitingOfToken.get(token);
+    return exceedsLimit(waiting.get() + 1, own == null ? 0 : own.get() + 1)
+        ? TOO_MANY_APPENDS
+        : null;
   }
 
   /** Removes an append from the queue. */
   public void leave(AppendRequest request) {
     waiting.decrementAndGet();
+    addToToken(request, -1);
     long weight = weight(request);
     if (weight > 0) {
       bytes.addAndGet(-weight);
     }
+  }
+
+  /**
+   * Returns the new number of appends that the request's token has in the queue, 0 without a token.
+   */
+  private int addToToken(AppendRequest request, int change) {
+    String token = request.token();
+    return token == null
+        ? 0
+        : waitingOfToken.computeIfAbsent(token, _ -> new AtomicInteger()).addAndGet(change);
+  }
+
+  private static boolean exceedsLimit(int total, int ofToken) {
+    return ofToken > TOKEN_PLACES_PER_FREE_PLACE * (MAX_APPENDS - total);
   }
 
   private static long weight(AppendRequest request) {

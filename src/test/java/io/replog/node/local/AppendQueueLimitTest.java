@@ -25,17 +25,32 @@ class AppendQueueLimitTest {
   @Test
   void refusesAppendsAboveTheMaximumNumber() {
     for (int i = 0; i < AppendQueueLimit.MAX_APPENDS; i++) {
-      assertThat(appendQueue.refusalIfFull()).isNull();
+      assertThat(appendQueue.refusalIfFull(null)).isNull();
       assertThat(appendQueue.enter(ofSize(100))).isNull();
     }
     Refusal.Overloaded refusal = new Refusal.Overloaded(AppendQueueLimit.MAX_APPENDS);
-    assertThat(appendQueue.refusalIfFull()).isEqualTo(refusal);
+    assertThat(appendQueue.refusalIfFull(null)).isEqualTo(refusal);
     assertThat(appendQueue.enter(ofSize(100))).isEqualTo(refusal);
 
     appendQueue.leave(ofSize(100));
 
-    assertThat(appendQueue.refusalIfFull()).isNull();
+    assertThat(appendQueue.refusalIfFull(null)).isNull();
     assertThat(appendQueue.enter(ofSize(100))).isNull();
+  }
+
+  @Test
+  void aTokenLeavesPlacesForOtherTokens() {
+    AppendRequest greedy = ofSize(100).ofToken("greedy");
+    for (int i = 0; i < AppendQueueLimit.MAX_APPENDS * 3 / 4; i++) {
+      assertThat(appendQueue.enter(greedy)).isNull();
+    }
+    assertThat(appendQueue.enter(greedy)).isInstanceOf(Refusal.Overloaded.class);
+    appendQueue.leave(greedy);
+    assertThat(appendQueue.enter(greedy)).isNull();
+
+    assertThat(appendQueue.refusalIfFull("greedy")).isNotNull();
+    assertThat(appendQueue.refusalIfFull("web")).isNull();
+    assertThat(appendQueue.enter(ofSize(100).ofToken("web"))).isNull();
   }
 
   @Test

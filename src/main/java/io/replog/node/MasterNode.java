@@ -344,7 +344,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
       return () -> {};
     }
     DeferredCancellation handle = new DeferredCancellation();
-    via.execute(() -> loop.execute(() -> begin(request, onResult, handle)));
+    via.execute(() -> loop.executeWithLowPriority(() -> begin(request, onResult, handle)));
     return handle;
   }
 

@@ -24,9 +24,9 @@ import java.util.function.Consumer;
 
 /**
  * Passes the appends of {@link DirectAppends} and {@link AppendController} to the node, fairly
- * among tenants (docs/adr/0022). The node's mailbox is first in, first out, and also carries timers
- * and acknowledgements. So a long batch waits in the queue of its tenant, and a token gets only a
- * {@link Quota} of the node's limits.
+ * among tenants (docs/adr/0022). The node's queue of appends is first in, first out. So a long
+ * batch waits in the queue of its tenant, and a token gets only a {@link Quota} of the node's
+ * limits.
  *
  * <p>An append that needs a majority waits for all entries before it. So a token also has a quota
  * of bytes that are not committed yet, like {@code MaxUncommittedEntriesSize} in etcd's Raft, and a

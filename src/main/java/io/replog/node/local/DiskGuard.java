@@ -39,6 +39,11 @@ public final class DiskGuard implements NodeLoop {
   }
 
   @Override
+  public void executeWithLowPriority(Runnable task) {
+    loop.executeWithLowPriority(() -> run(task));
+  }
+
+  @Override
   public Timer schedule(Duration delay, Runnable task) {
     return loop.schedule(delay, () -> run(task));
   }

@@ -21,6 +21,15 @@ public interface NodeLoop {
    */
   void execute(Runnable task);
 
+  /**
+   * Like {@link #execute}, but timers and other tasks may overtake this task. Tasks of low priority
+   * keep their order among themselves. Appends use this, so that a backlog of batches does not
+   * delay heartbeats until a standby takes over.
+   */
+  default void executeWithLowPriority(Runnable task) {
+    execute(task);
+  }
+
   /** Runs a task on the node's thread after a delay. Call it on the node's thread only. */
   Timer schedule(Duration delay, Runnable task);
 

@@ -30,12 +30,15 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeThread.class);
 
   /**
-   * Maximum tasks in one turn, so that the end of the turn and the thread's other users never wait
-   * for long.
+   * Maximum tasks of each priority in one turn, so that the end of the turn and the thread's other
+   * users never wait for long.
    */
   private static final int MAX_TASKS_PER_TURN = 1024;
 
-  /** A turn starts no further task after this time, since a single append may have megabytes. */
+  /**
+   * A turn starts no further task of a priority after this time, since a single append may have
+   * megabytes.
+   */
   private static final long MAX_TURN_NANOS = 20_000_000;
 
   /**
@@ -71,6 +74,7 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
   }
 
   private final ConcurrentLinkedQueue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Runnable> lowPriority = new ConcurrentLinkedQueue<>();
   private final ArrayDeque<Runnable> endOfTurn = new ArrayDeque<>();
   private final ScheduledExecutorService thread;
   private final LongSupplier nanoClock;
@@ -121,6 +125,12 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
   @Override
   public void execute(Runnable task) {
     mailbox.add(task);
+    scheduleTurn();
+  }
+
+  @Override
+  public void executeWithLowPriority(Runnable task) {
+    lowPriority.add(task);
     scheduleTurn();
   }
 
@@ -190,15 +200,8 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
     turnStartedNanos = nanoTime();
     turnThread = Thread.currentThread();
     try {
-      for (int i = 0;
-          i < MAX_TASKS_PER_TURN && !stopped && nanoTime() - turnStartedNanos < MAX_TURN_NANOS;
-          i++) {
-        Runnable task = mailbox.poll();
-        if (task == null) {
-          break;
-        }
-        task.run();
-      }
+      runTasks(mailbox);
+      runTasks(lowPriority);
       for (int i = 0; i < MAX_GENERATIONS && !endOfTurn.isEmpty(); i++) {
         for (int left = endOfTurn.size(); left > 0; left--) {
           endOfTurn.remove().run();
@@ -216,14 +219,31 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
     scheduleNextTurn();
   }
 
+  private void runTasks(ConcurrentLinkedQueue<Runnable> tasks) {
+    long beganNanos = nanoTime();
+    for (int i = 0;
+        i < MAX_TASKS_PER_TURN && !stopped && nanoTime() - beganNanos < MAX_TURN_NANOS;
+        i++) {
+      Runnable task = tasks.poll();
+      if (task == null) {
+        break;
+      }
+      task.run();
+    }
+  }
+
+  private boolean hasTasks() {
+    return !mailbox.isEmpty() || !lowPriority.isEmpty();
+  }
+
   /**
    * Schedules the next turn if tasks are left. Uses a timer, since an event loop runs submitted
    * tasks until none is left, and neither reads nor checks its timers before that.
    */
   private void scheduleNextTurn() {
-    if (mailbox.isEmpty() && endOfTurn.isEmpty()) {
+    if (!hasTasks() && endOfTurn.isEmpty()) {
       turnScheduled.set(false);
-      if (mailbox.isEmpty() || !turnScheduled.compareAndSet(false, true)) {
+      if (!hasTasks() || !turnScheduled.compareAndSet(false, true)) {
         return;
       }
     }

@@ -64,6 +64,37 @@ class NodeThreadTest {
   }
 
   @Test
+  void aTimerOvertakesABacklogOfLowPriority() {
+    node.execute(() -> node.schedule(Duration.ofMillis(250), () -> ran.add("heartbeat")));
+    for (int i = 0; i < 20; i++) {
+      node.executeWithLowPriority(
+          () -> {
+            pass(Duration.ofMillis(100));
+            ran.add("batch");
+          });
+    }
+    node.start();
+    run();
+    assertThat(ran).hasSize(21);
+    assertThat(ran.indexOf("heartbeat")).isBetween(3, 4);
+  }
+
+  @Test
+  void aTaskOfLowPriorityDoesNotStarve() {
+    for (int i = 0; i < 20; i++) {
+      node.execute(
+          () -> {
+            pass(Duration.ofMillis(100));
+            ran.add("read");
+          });
+    }
+    node.executeWithLowPriority(() -> ran.add("append"));
+    node.start();
+    run();
+    assertThat(ran).startsWith("read", "append");
+  }
+
+  @Test
   void runsEndOfTurnTasksAfterAllWaitingTasks() {
     node.execute(
         () -> {

@@ -233,6 +233,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     return phases.phaseOrNull();
   }
 
+  /** The simulator also checks a master that becomes active and steps down in one turn. */
+  long takeovers() {
+    return phases.takeovers();
+  }
+
   @Override
   public void desired(List<Member> members) {
     loop.execute(

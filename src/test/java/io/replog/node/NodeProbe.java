@@ -14,6 +14,11 @@ public final class NodeProbe {
         : 0;
   }
 
+  /** Returns how often a node has become the active master since its start. */
+  public static long takeovers(Node node) {
+    return node instanceof MasterNode master ? master.takeovers() : 0;
+  }
+
   /** Returns the phase of a master-capable node, or the role of a secondary, for messages. */
   public static String phase(Node node) {
     return node instanceof MasterNode master

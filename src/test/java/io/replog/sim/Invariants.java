@@ -7,6 +7,7 @@ import io.replog.core.LogStart;
 import io.replog.core.Membership;
 import io.replog.core.Seat;
 import io.replog.core.WriteConcern;
+import io.replog.node.NodeProbe;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -26,6 +27,7 @@ class Invariants implements SimNode.Watcher {
     private final long incarnation;
     private long committed;
     private long activeEpoch;
+    long takeovers;
     private long first;
 
     Known(long incarnation) {
@@ -197,6 +199,11 @@ class Invariants implements SimNode.Watcher {
 
   private void commitUpTo(SimNode node, Known before, long committed) {
     long epoch = node.activeEpoch();
+    long takeovers = NodeProbe.takeovers(node.node());
+    if (epoch == 0 && takeovers > before.takeovers) {
+      epoch = node.state().logEpoch(); // the master became active, and stepped down at once
+    }
+    before.takeovers = takeovers;
     // a master may count entries as committed and stop leading in one turn, as when its disk fails
     long led = epoch != 0 ? epoch : before.activeEpoch;
     if (epoch != before.activeEpoch) {

@@ -67,7 +67,7 @@ class SimulatorTest {
     System.out.printf("simulator: profile=%s seeds=%d events=%d%n", profile.name(), run, events);
   }
 
-  /** Each of these seeds has once revealed a bug of the nodes. */
+  /** Each of these seeds has once revealed a bug of the nodes or of the checks. */
   @ParameterizedTest
   @CsvSource({
     "masters,1",
@@ -75,6 +75,7 @@ class SimulatorTest {
     "masters,910",
     "masters,1089",
     "masters,1318",
+    "triggered,180",
     "single,513",
     "single,691",
     "single,699",

@@ -169,6 +169,9 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
       if (!replicators.containsKey(session) && session.hasReported() && status != null) {
         onStatus(session, status);
       }
+      if (phases.phase() != this) {
+        return; // the secondary has promised a higher epoch
+      }
     }
     scheduleEvaluation();
     sendHeartbeats();

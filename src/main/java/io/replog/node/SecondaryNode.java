@@ -21,7 +21,6 @@ import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerTransport;
 import io.replog.storage.DataDirectory;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -215,9 +214,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
 
   @Override
   public List<String> manualEntries() {
-    return manualEntryStore.contiguous().stream()
-        .map(p -> new String(p, StandardCharsets.UTF_8))
-        .toList();
+    return manualEntryStore.messages();
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
+import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
@@ -31,16 +32,19 @@ import org.jspecify.annotations.Nullable;
 final class EntryController {
   private final Node node;
   private final ListResponses lists;
+  private final BufferedResponses buffered;
   private final HashLookups lookups;
   private final ExecutorService readers;
 
   EntryController(
       Node node,
       ListResponses lists,
+      BufferedResponses buffered,
       HashLookups lookups,
       @Named(ReaderThreads.READERS) ExecutorService readers) {
     this.node = node;
     this.lists = lists;
+    this.buffered = buffered;
     this.lookups = lookups;
     this.readers = readers;
   }
@@ -56,7 +60,7 @@ final class EntryController {
     List<String> manualEntries = node.manualEntries();
     if (wanted >= 1 && wanted <= manualEntries.size()) {
       String message = manualEntries.get((int) wanted - 1);
-      return connection.supply(readers, () -> manualEntry(wanted, message, format));
+      return connection.supply(readers, () -> manualEntry(wanted, message, format, connection));
     }
     if (wanted < node.log().firstSequence() || wanted > node.watermarks().lastSequence()) {
       throw notInLog(wanted, 1);
@@ -103,11 +107,12 @@ final class EntryController {
                 share));
   }
 
-  private static HttpResponse<?> manualEntry(long sequence, String message, MessageFormat format) {
+  private HttpResponse<?> manualEntry(
+      long sequence, String message, MessageFormat format, ClientConnection connection) {
     Utf8JsonWriter out = new Utf8JsonWriter(1024);
     new EntryListFormat.Single(false, null, format == MessageFormat.NDJSON)
         .manualEntry(out, sequence, message.getBytes(StandardCharsets.UTF_8), true);
-    return HttpResponse.ok(out.take()).contentType(format.mediaType());
+    return buffered.of(HttpResponse.ok().contentType(format.mediaType()), out.take(), connection);
   }
 
   private HttpResponse<?> hash(long sequence) {

@@ -13,6 +13,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.read.CursorLocator.Location.Found;
 import io.replog.http.read.ReadBarrier.Bounds;
+import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
@@ -29,6 +30,7 @@ final class MessagesController {
   private final Node node;
   private final ReadBarrier barrier;
   private final ListResponses lists;
+  private final BufferedResponses buffered;
   private final TailStreams tails;
   private final CursorLocator cursors;
   private final ExecutorService readers;
@@ -37,12 +39,14 @@ final class MessagesController {
       Node node,
       ReadBarrier barrier,
       ListResponses lists,
+      BufferedResponses buffered,
       TailStreams tails,
       CursorLocator cursors,
       @Named(ReaderThreads.READERS) ExecutorService readers) {
     this.node = node;
     this.barrier = barrier;
     this.lists = lists;
+    this.buffered = buffered;
     this.tails = tails;
     this.cursors = cursors;
     this.readers = readers;
@@ -133,7 +137,11 @@ final class MessagesController {
     if (!bounds.manualEntries().isEmpty()) {
       return connection.supply(
           readers,
-          () -> response.body(manualEntries(bounds.manualEntries(), listFormat, from, end)));
+          () ->
+              buffered.of(
+                  response,
+                  manualEntries(bounds.manualEntries(), listFormat, from, end),
+                  connection));
     }
     int readBytes = from == end ? EntryReader.SINGLE_READ_BYTES : EntryReader.BULK_READ_BYTES;
     EntryReader entries =

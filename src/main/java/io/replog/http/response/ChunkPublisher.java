@@ -40,7 +40,6 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   private static final long POLL_NANOS = 100_000;
 
-  private final ChunkSource source;
   private final Executor executor;
   private final Executor longReaders;
   private final BooleanSupplier anotherTenantWaits;
@@ -62,6 +61,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   /** The chunk to send before those of the source; null once it is sent. */
   private volatile byte @Nullable [] first;
 
+  private volatile ChunkSource source;
   private volatile @Nullable Subscriber<? super ReadBuffer> subscriber;
   private boolean needsLongRead;
   private volatile boolean finished;
@@ -225,8 +225,11 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       if (disconnectListener != null) { // null while the constructor runs
         disconnectListener.close();
       }
-      first = null; // a task in a reader's queue may keep this publisher
-      source.closed();
+      // A task in a reader's queue may keep this publisher, whose memory no limit counts any more.
+      ChunkSource closing = source;
+      source = () -> ChunkSource.NOTHING_YET;
+      first = null;
+      closing.closed();
     }
   }
 }

@@ -80,7 +80,7 @@ public final class MemoryLimit {
      * the limit is reserved for the chunks.
      */
     public synchronized boolean mayCache(long bytes) {
-      return quota.used() - usedByStream + bytes <= maxBytes / 2;
+      return !closed && quota.used() - usedByStream + bytes <= maxBytes / 2;
     }
 
     /** Reserves memory if the limit allows it. Always succeeds if no share uses memory. */

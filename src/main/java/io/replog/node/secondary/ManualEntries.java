@@ -1,6 +1,7 @@
 package io.replog.node.secondary;
 
 import io.replog.node.api.Node;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -16,11 +17,12 @@ import java.util.TreeMap;
 public final class ManualEntries {
   private static final int MAX_ENTRIES = 10_000;
 
-  /** Enough for the longest message. Each read copies all entries. */
+  /** Enough for the longest message. */
   private static final int MAX_BYTES = 1 << 20;
 
   private final TreeMap<Long, byte[]> held = new TreeMap<>();
   private final List<byte[]> contiguous = new ArrayList<>();
+  private List<String> messages = List.of();
   private long bytes;
 
   /**
@@ -39,9 +41,12 @@ public final class ManualEntries {
       held.put(sequence, payload);
       bytes += payload.length;
     }
+    List<String> longer = new ArrayList<>(messages);
     while (!held.isEmpty() && held.firstKey() == contiguous.size() + 1L) {
       contiguous.add(held.pollFirstEntry().getValue());
+      longer.add(new String(contiguous.getLast(), StandardCharsets.UTF_8));
     }
+    messages = List.copyOf(longer);
     return new Node.ManualAppendResult.Taken(contiguous.size());
   }
 
@@ -50,13 +55,15 @@ public final class ManualEntries {
     return contiguous.size();
   }
 
-  public synchronized List<byte[]> contiguous() {
-    return List.copyOf(contiguous);
+  /** Returns the messages before the first gap. All readers share this immutable list. */
+  public synchronized List<String> messages() {
+    return messages;
   }
 
   synchronized void clear() {
     held.clear();
     contiguous.clear();
+    messages = List.of();
     bytes = 0;
   }
 }

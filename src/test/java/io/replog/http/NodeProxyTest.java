@@ -264,15 +264,14 @@ class NodeProxyTest {
     small.onNext(List.of(ByteBuffer.allocate(30_000)));
     small.onComplete();
     assertThat(second.getBody().toCompletableFuture()).isCompletedExceptionally();
-    assertThat(small.getBody().toCompletableFuture().join()).hasSize(30_000);
+    assertThat(small.release()).hasSize(30_000);
     second.release();
-    small.release();
     assertThat(memory.usedBytes()).isEqualTo(2 * (300_000 - (32 << 10)));
     first.onComplete();
-    first.release();
-    first.release();
+    assertThat(first.release()).hasSize(300_000);
+    assertThat(first.release()).as("a pooled connection keeps the subscriber").isEmpty();
     assertThat(memory.usedBytes()).isZero();
-    assertThat(first.getBody().toCompletableFuture().join()).hasSize(300_000);
+    assertThat(first.getBody().toCompletableFuture()).isCompletedWithValue(null);
   }
 
   private static BoundedBodySubscriber body(MemoryLimit memory) {

@@ -31,6 +31,7 @@ import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -132,6 +133,8 @@ final class AppendController {
               .response());
     }
     Runnable release = bodyToForward == null ? () -> {} : bodies.reserve(bodyToForward, connection);
+    // the node keeps the callback below after a disconnect, when no limit counts the body any more
+    AtomicReference<byte @Nullable []> reserved = new AtomicReference<>(bodyToForward);
     AsyncResponse pending = new AsyncResponse(connection);
     AppendTraces.Traced trace = traces.start(headers);
     // the callback below must not keep the messages in memory while the append waits
@@ -141,17 +144,15 @@ final class AppendController {
     Consumer<AppendOutcome> onResult =
         outcome -> {
           long took = System.nanoTime() - began;
+          byte[] body = reserved.get();
           if (pending.isAnswered()) { // the client has disconnected
             metrics.recordResponse(count, size, outcome, true, took);
             traces.finish(trace, outcome);
-          } else if (bodyToForward != null
+          } else if (body != null
               && outcome instanceof Refused(Refusal.NotMaster(String active))
               && active != null) {
             pending.answerAsync(
-                () ->
-                    forwarder
-                        .get()
-                        .forward(active, query, headers, role, bodyToForward, connection));
+                () -> forwarder.get().forward(active, query, headers, role, body, connection));
           } else if (wholeList && outcome instanceof Appended appended) {
             pending.answerAsync(
                 () -> {
@@ -169,7 +170,13 @@ final class AppendController {
           }
         };
     pending.closeWhenDone(scheduler.append(received.append(), onResult, connection));
-    return pending.response().whenComplete((response, failure) -> release.run());
+    return pending
+        .response()
+        .whenComplete(
+            (response, failure) -> {
+              reserved.set(null);
+              release.run();
+            });
   }
 
   /**

@@ -194,7 +194,13 @@ final class Forwarder {
           // a slow reader keeps the connection to the master until the body ends
           CompletableFuture<Void> ended = new CompletableFuture<>();
           Cancellable readerCloseListener =
-              connection.onClose(() -> later(() -> ended.complete(null)));
+              connection.onClose(
+                  () ->
+                      later(
+                          () -> {
+                            cancelIfUnread(received);
+                            ended.complete(null);
+                          }));
           var _ =
               ended.thenRun(
                   () -> {
@@ -243,6 +249,15 @@ final class Forwarder {
       body.next().subscribe();
       later(releasePermit);
     }
+  }
+
+  /**
+   * The framework never subscribes to a body whose client has just left, and the JDK would keep the
+   * connection to the master forever. A second subscriber only gets an error.
+   */
+  private static void cancelIfUnread(
+      java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received) {
+    Flux.from(FlowAdapters.toPublisher(received.body())).onErrorComplete().subscribe().dispose();
   }
 
   private static void later(Runnable task) {

@@ -3,9 +3,10 @@ package io.replog.http.dashboard;
 import io.replog.http.response.MemoryLimit.Share;
 import java.io.IOException;
 import java.net.http.HttpResponse.BodySubscriber;
-import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
@@ -14,15 +15,19 @@ import org.jspecify.annotations.Nullable;
  * Collects another node's response to {@link NodeProxy} in memory, within the memory limit of all
  * responses. The HTTP client's thread calls the subscriber methods; any thread may call {@link
  * #release}.
+ *
+ * <p>A pooled connection of the JDK keeps its first response and that response's subscriber. So the
+ * bytes are not the response's body, and {@link #release} hands them over.
  */
-public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
+public final class BoundedBodySubscriber implements BodySubscriber<Void> {
   /** Bytes of a response that need no part of the limit. {@link NodeProxy} limits their number. */
   private static final int UNCOUNTED_BYTES = 32 << 10;
 
-  /** The JDK keeps the received buffers while it copies them into one array. */
+  /** The subscriber keeps the received buffers while it copies them into one array. */
   private static final int COPIES = 2;
 
-  private final BodySubscriber<byte[]> collected = BodySubscribers.ofByteArray();
+  private final List<ByteBuffer> collected = new ArrayList<>();
+  private final CompletableFuture<Void> completed = new CompletableFuture<>();
   private final Share memory;
   private final int maxBytes;
   private Flow.@Nullable Subscription upstream;
@@ -42,14 +47,14 @@ public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
   }
 
   @Override
-  public CompletionStage<byte[]> getBody() {
-    return collected.getBody();
+  public CompletionStage<Void> getBody() {
+    return completed;
   }
 
   @Override
   public synchronized void onSubscribe(Flow.Subscription subscription) {
     upstream = subscription;
-    collected.onSubscribe(subscription);
+    subscription.request(Long.MAX_VALUE);
   }
 
   @Override
@@ -66,7 +71,7 @@ public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
     } else if (length > counted && !memory.tryReserve((long) COPIES * (length - counted))) {
       reject(new NoMemoryException());
     } else {
-      collected.onNext(bytes);
+      collected.addAll(bytes);
     }
   }
 
@@ -80,26 +85,32 @@ public final class BoundedBodySubscriber implements BodySubscriber<byte[]> {
     if (upstream != null) {
       upstream.cancel();
     }
-    collected.onError(why);
+    completed.completeExceptionally(why);
   }
 
   @Override
   public void onError(Throwable failure) {
     release();
-    collected.onError(failure);
+    completed.completeExceptionally(failure);
   }
 
   @Override
   public void onComplete() {
-    collected.onComplete();
+    completed.complete(null);
   }
 
   /**
    * Releases the memory and ignores all further bytes. {@link NodeProxy} calls this method after
    * the response or its timeout.
+   *
+   * @return the bytes that have arrived; empty after the first call
    */
-  public synchronized void release() {
+  public synchronized byte[] release() {
+    ByteBuffer all = ByteBuffer.allocate(collected.stream().mapToInt(ByteBuffer::remaining).sum());
+    collected.forEach(all::put);
+    collected.clear();
     memory.close();
     ended = true;
+    return all.array();
   }
 }

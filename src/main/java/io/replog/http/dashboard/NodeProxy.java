@@ -163,13 +163,13 @@ public final class NodeProxy {
                 permits.release(tenant, 1);
               }
               stopping.close();
-              body.release();
+              byte[] bytes = body.release();
               if (received == null) {
                 sent.cancel(true);
                 return failed(id, target, failure);
               }
-              return hasAllowedType(received)
-                  ? response(received, connection)
+              return hasAllowedType(received, bytes)
+                  ? response(received, bytes, connection)
                   : unreachable(id, target, " sent a response of an unexpected media type");
             });
   }
@@ -213,12 +213,10 @@ public final class NodeProxy {
   }
 
   private HttpResponse<?> response(
-      java.net.http.HttpResponse<byte[]> received, ClientConnection connection) {
+      java.net.http.HttpResponse<?> received, byte[] body, ClientConnection connection) {
     MutableHttpResponse<?> response =
         bufferedResponses.of(
-            HttpResponse.status(HttpStatus.valueOf(received.statusCode())),
-            received.body(),
-            connection);
+            HttpResponse.status(HttpStatus.valueOf(received.statusCode())), body, connection);
     String type = received.headers().firstValue(HttpHeaders.CONTENT_TYPE).orElse(null);
     if (type != null) {
       response.contentType(type);
@@ -230,10 +228,10 @@ public final class NodeProxy {
    * Returns whether a response has a media type that the API uses. A registered secondary chooses
    * its own URL, so an HTML page from there must not run with this node's origin.
    */
-  private static boolean hasAllowedType(java.net.http.HttpResponse<byte[]> received) {
+  private static boolean hasAllowedType(java.net.http.HttpResponse<?> received, byte[] body) {
     String type = received.headers().firstValue(HttpHeaders.CONTENT_TYPE).orElse(null);
     if (type == null) {
-      return received.body().length == 0;
+      return body.length == 0;
     }
     return !type.contains(",") // a browser would use the last type of a list
         && ALLOWED_TYPES.contains(type.split(";", 2)[0].strip().toLowerCase(Locale.ROOT));

@@ -90,7 +90,7 @@ public final class RequestBody {
   }
 
   /**
-   * Reserves memory for a body that {@code AppendController} keeps after parsing, to forward it.
+   * Reserves memory for a body that a controller keeps after parsing, for example to forward it.
    *
    * @return a task that releases the memory; the controller must run it exactly once
    * @throws ProblemException 503, if long bodies already use all memory allowed for them

@@ -174,6 +174,10 @@ final class MembershipFaults {
                 if (active.up() && noDiskIsLost(active)) {
                   victim.powerFailure();
                   victim.loseDisk();
+                  // an acknowledgement of the new store would replace that of the lost one
+                  victim.slowSyncs(3_000_000_000L);
+                  clock.in(
+                      2_500_000_000L, "triggered", "mends", victim.id(), () -> victim.slowSyncs(0));
                   starter.accept(victim, 1_000_000L);
                 }
               });

@@ -53,7 +53,8 @@ public final class LogLines extends PatternLayoutEncoder {
 
   /**
    * Replaces the exception of a warning from Netty by its name and message: the stack trace of a
-   * failed connection shows only Netty's own code.
+   * failed connection shows only Netty's own code. Cuts the message short, because it can quote a
+   * client's handshake, and so imitate another line of the log.
    */
   private ILoggingEvent withoutFrameworkStack(ILoggingEvent event) {
     IThrowableProxy cause = event.getThrowableProxy();
@@ -62,7 +63,8 @@ public final class LogLines extends PatternLayoutEncoder {
       return event;
     }
     String text =
-        event.getFormattedMessage() + " " + cause.getClassName() + ": " + cause.getMessage();
+        "%s %s: %.100s"
+            .formatted(event.getFormattedMessage(), cause.getClassName(), cause.getMessage());
     LoggerContext context = (LoggerContext) getContext();
     return new LoggingEvent(name, context.getLogger(name), Level.WARN, text, null, null);
   }

@@ -89,6 +89,14 @@ class JsonLinesTest {
 
     assertThat(encoded(encoder, context.getLogger("io.netty.handler.ssl.X"), Level.WARN, cause))
         .isEqualTo("WARN  X failed: java.io.IOException: timed out" + System.lineSeparator());
+    Throwable quoting =
+        new IOException(
+            "javax.net.ssl.SSLProtocolException: Illegal server name, type=host_name(0), name="
+                + "fingerprint "
+                + "f".repeat(64));
+    assertThat(encoded(encoder, context.getLogger("io.netty.X"), Level.WARN, quoting))
+        .contains("Illegal server name")
+        .doesNotContain("f".repeat(16));
     assertThat(encoded(encoder, context.getLogger("io.replog.X"), Level.WARN, cause))
         .contains("at io.replog.");
   }

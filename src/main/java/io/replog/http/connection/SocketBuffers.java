@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.replog.http.tenant.Quota;
 import io.replog.http.tenant.Tenant;
+import java.net.InetSocketAddress;
 
 /**
  * Limits the kernel's buffers for the connections of clients, which count toward the memory of a
@@ -32,7 +33,21 @@ public final class SocketBuffers {
       bytes = MEDIUM_BYTES;
     }
     channel.config().setOption(ChannelOption.SO_SNDBUF, bytes);
-    channel.config().setOption(ChannelOption.SO_RCVBUF, bytes);
+    channel
+        .config()
+        .setOption(
+            ChannelOption.SO_RCVBUF, usesLoopback(channel) ? Math.max(bytes, MEDIUM_BYTES) : bytes);
+  }
+
+  /**
+   * Segments on the loopback interface have 64 KiB. With a smaller receive buffer, a connection
+   * carries only about 150 kB a second.
+   */
+  private static boolean usesLoopback(Channel channel) {
+    return channel.remoteAddress() instanceof InetSocketAddress remote
+        && channel.localAddress() instanceof InetSocketAddress local
+        && (remote.getAddress().isLoopbackAddress()
+            || remote.getAddress().equals(local.getAddress()));
   }
 
   private static boolean tryAcquire(Quota permits, Tenant tenant, Channel channel) {

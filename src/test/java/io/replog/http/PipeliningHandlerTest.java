@@ -129,6 +129,22 @@ class PipeliningHandlerTest {
     assertThat(begunMemory.usedBytes()).isZero();
   }
 
+  /** The framework keeps the body of a rejected request until the earlier ones are answered. */
+  @Test
+  void theBodiesOfPipelinedRequestsCountTowardTheMemoryLimit() {
+    for (int length : new int[] {0, 60_000, 20_000}) {
+      HttpRequest append = head(HttpMethod.POST, "/");
+      append.headers().set(HttpHeaderNames.CONTENT_LENGTH, length);
+      channel.writeInbound(append, LastHttpContent.EMPTY_LAST_CONTENT);
+    }
+    assertThat(passedRequests()).hasSize(3);
+    assertThat(begunMemory.usedBytes()).isGreaterThan(80_000);
+    answer();
+    assertThat(begunMemory.usedBytes()).isBetween(20_000L, 40_000L);
+    answer();
+    assertThat(begunMemory.usedBytes()).isZero();
+  }
+
   @Test
   void onlyOrdinaryHeadsBeginWhenTheMemoryIsUsedUp() {
     begunMemory.newShare(Tenant.Nodes::new).setUsed(1_000_000);

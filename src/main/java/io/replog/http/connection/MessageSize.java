@@ -3,11 +3,13 @@ package io.replog.http.connection;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 
 /** Estimates the memory of the decoded HTTP messages that {@link PipeliningHandler} holds. */
 final class MessageSize {
   private static final int MESSAGE_BYTES = 500;
+  private static final int FRAMEWORK_BYTES = 8 << 10;
   static final int HEADER_BYTES = 200;
 
   private MessageSize() {}
@@ -29,6 +31,12 @@ final class MessageSize {
       bytes += ofHeaders(last.trailingHeaders());
     }
     return bytes;
+  }
+
+  /** Returns the bytes of a request that the framework has begun, with its announced body. */
+  static long inFramework(HttpRequest request) {
+    return FRAMEWORK_BYTES
+        + (request.decoderResult().isSuccess() ? HttpUtil.getContentLength(request, 0L) : 0);
   }
 
   private static long ofHeaders(HttpHeaders headers) {

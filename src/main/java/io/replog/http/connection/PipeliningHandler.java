@@ -80,9 +80,6 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
    */
   private static final int MAX_ANONYMOUS_HELD_BYTES = 4 << 10;
 
-  /** Estimated memory, in bytes, of a request that the framework has begun to answer. */
-  private static final int FRAMEWORK_BYTES = 8 << 10;
-
   private final HttpLimits limits;
   private final Share memory;
 
@@ -90,6 +87,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private final Share begun;
 
   private long excessBytes;
+
+  /** The bytes of {@link #begun} that each request behind the first one has reserved. */
+  private final ArrayDeque<Long> pipelinedBytes = new ArrayDeque<>(0);
 
   private final RequestCheck check;
   private final Exchange.Factory exchanges;
@@ -233,6 +233,8 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
         long excess = HeaderFilter.excessBytes(request);
         excessBytes = begun.tryReserve(excess) ? excess : 0;
         next = excessBytes == excess ? next : Exchange.rejected(LONG_HEADS);
+      } else if (!next.isDirect()) {
+        pipelinedBytes.add(MessageSize.inFramework(request));
       }
       hadTurn |= !next.isDirect();
       begin(context, request, next);
@@ -267,7 +269,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
             || (!newest.isDirect()
                 && !Exchange.mayHaveLongBody(request)
                 && HeaderFilter.excessBytes(request) == 0
-                && begun.tryReserve(FRAMEWORK_BYTES)));
+                && begun.tryReserve(MessageSize.inFramework(request))));
   }
 
   private Exchange exchange(ChannelHandlerContext context, HttpRequest request) {
@@ -352,8 +354,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     var _ = context.write(message, promise);
     if (message instanceof LastHttpContent && !interim) {
       unanswered.poll();
-      boolean hasNext = !unanswered.isEmpty() && !unanswered.getFirst().isDirect();
-      begun.release(excessBytes + (hasNext ? FRAMEWORK_BYTES : 0));
+      begun.release(excessBytes + (pipelinedBytes.isEmpty() ? 0 : pipelinedBytes.remove()));
       excessBytes = 0;
       writeResponses(context);
     }

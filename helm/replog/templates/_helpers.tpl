@@ -79,9 +79,12 @@ default
 {{- end -}}
 {{- if not (or (include "replog.tokens" .) .Values.security.allowAnonymous) -}}
 {{- range concat (.Values.networkPolicy.clients | default list) (.Values.networkPolicy.readers | default list) -}}
-{{- $selects := or (.namespaceSelector).matchLabels (.namespaceSelector).matchExpressions -}}
-{{- if or (hasSuffix "/0" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not $selects)) -}}
-{{- fail "networkPolicy: a peer that matches every address or namespace would let everybody use the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
+{{- $selects := (.namespaceSelector).matchLabels -}}
+{{- range (.namespaceSelector).matchExpressions -}}
+{{- $selects = or $selects (eq .operator "In") (and (eq .operator "Exists") (ne .key "kubernetes.io/metadata.name")) -}}
+{{- end -}}
+{{- if or (regexMatch "/0*[0-7]$" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not $selects)) -}}
+{{- fail "networkPolicy: a peer with a prefix shorter than /8, or with a namespaceSelector that needs no particular label, would let almost everybody use the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.Yaml;
 
 /** The chart rejects an invalid value, and the message names the value. */
@@ -61,6 +62,10 @@ class ChartValuesTest {
           {httpRoute: {parentRefs: [{name: a, port: 80}]}, security: {enabled: true}} | HTTPS
           networkPolicy: {clients: [{ipBlock: {cidr: 0.0.0.0/0}}]} | security.allowAnonymous
           networkPolicy: {readers: [{namespaceSelector: {matchLabels: {}}}]} | security.allowAnonymous
+          networkPolicy: {clients: [{ipBlock: {cidr: 0.0.0.0/1}}, {ipBlock: {cidr: 128.0.0.0/1}}]} | security.allowAnonymous
+          networkPolicy: {clients: [{namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: Exists}]}}]} | security.allowAnonymous
+          networkPolicy: {clients: [{namespaceSelector: {matchExpressions: [{key: a, operator: DoesNotExist}]}}]} | security.allowAnonymous
+          networkPolicy: {clients: [{namespaceSelector: {matchExpressions: [{key: a, operator: NotIn, values: [b]}]}}]} | security.allowAnonymous
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas
           networkPolicy: {clients: [{namespaceSelector: {}, podSelector: {matchLabels: {a: b}}}]} | security.allowAnonymous
@@ -79,6 +84,20 @@ class ChartValuesTest {
       throws IOException {
     Path file = Files.writeString(directory.resolve("values.yaml"), values, UTF_8);
     assertThatThrownBy(() -> Chart.objects(file)).hasMessageContaining(named);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ipBlock: {cidr: 10.0.0.0/8}",
+        "ipBlock: {cidr: 10.1.0.0/20}",
+        "namespaceSelector: {matchExpressions: [{key: team, operator: In, values: [a]}]}",
+        "namespaceSelector: {matchExpressions: [{key: team, operator: Exists}]}"
+      })
+  void aParticularPeerNeedsNoTokens(String peer, @TempDir Path directory) throws IOException {
+    String values = "networkPolicy: {clients: [{%s}]}".formatted(peer);
+    Path file = Files.writeString(directory.resolve("values.yaml"), values, UTF_8);
+    assertThat(Chart.objects(file)).isNotEmpty();
   }
 
   @Test

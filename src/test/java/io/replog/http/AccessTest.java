@@ -381,6 +381,29 @@ class AccessTest {
   }
 
   @Test
+  void theRegistrationsOfATokenAreLimitedButNotThoseOfNodes() throws Exception {
+    try (Api own = Api.guarded(new AccessSettings(AccessTest::tokens, CLUSTER_TLS, false, false))) {
+      String body = "{\"id\":\"s\",\"url\":\"http://127.0.0.1:1\"}";
+      String[] operator = {"Authorization", "Bearer " + TOKENS.get(Role.OPERATE)};
+      for (int i = 0; i < 30; i++) {
+        assertThat(own.post("/secondaries", body, operator).status()).isIn(200, 201);
+      }
+      assertThat(own.post("/secondaries", body, operator).body())
+          .contains("too many registrations in 30 s");
+
+      HttpClient node = client(CLUSTER_TLS);
+      HttpRequest register =
+          HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + own.port() + "/secondaries"))
+              .header("Content-Type", "application/json")
+              .POST(BodyPublishers.ofString(body))
+              .build();
+      for (int i = 0; i < 50; i++) {
+        assertThat(node.send(register, BodyHandlers.discarding()).statusCode()).isIn(200, 201);
+      }
+    }
+  }
+
+  @Test
   void plainHttpIsRejectedIfTlsIsRequired() throws Exception {
     try (Api strict =
         Api.guarded(new AccessSettings(AccessTest::tokens, CLUSTER_TLS, true, false))) {

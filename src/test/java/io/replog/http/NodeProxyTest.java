@@ -15,6 +15,7 @@ import io.replog.http.dashboard.NodeProxy;
 import io.replog.http.response.MemoryLimit;
 import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
+import io.replog.replication.http.StalledDns;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,6 +82,24 @@ class NodeProxyTest {
     assertThat(here.get("/nodes/secondary-0/cluster").json()).containsEntry("role", "MASTER");
     // the proxy returns the other node's errors unchanged
     assertThat(here.get("/nodes/secondary-0/messages/9").problem()).isEqualTo("not-found");
+  }
+
+  @Test
+  void aStalledNameLookupDelaysNoRequestToAnotherNode() throws Exception {
+    var stalled =
+        new ClusterView.Master("master-1", "http://master.stalled", NodeStatus.UNHEALTHY, null);
+    here.node.view = here.node.view.with(null, List.of(stalled));
+    CompletableFuture<Api.Answer> waiting;
+    try (var outage = StalledDns.begin()) {
+      waiting =
+          CompletableFuture.supplyAsync(
+              () -> here.get("/nodes/master-1/cluster"), Thread::startVirtualThread);
+      while (outage.lookups() == 0) {
+        Thread.sleep(10);
+      }
+      assertThat(here.get("/nodes/secondary-0/cluster").status()).isEqualTo(200);
+    }
+    assertThat(waiting.get().body()).contains("its name does not resolve");
   }
 
   @Test

@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,7 @@ final class NodeMetrics {
   private final Map<MultiGauge, ToDoubleFunction<Secondary>> secondaryGauges = new HashMap<>();
 
   private final MultiGauge statusGauge;
+  private final AtomicBoolean updateScheduled = new AtomicBoolean();
   private List<String> known = List.of();
 
   NodeMetrics(Node node, MeterRegistry registry) {
@@ -148,7 +150,12 @@ final class NodeMetrics {
   void onStartup(ServerStartupEvent event) {
     update();
     // on another thread, because the node's thread must not wait for the registry's locks
-    node.onClusterChange(() -> Thread.ofVirtual().name("meters").start(this::update));
+    node.onClusterChange(
+        () -> {
+          if (updateScheduled.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("meters").start(this::update);
+          }
+        });
   }
 
   private void scrubCounter(String name, String description, ToDoubleFunction<Statistics> value) {
@@ -163,6 +170,7 @@ final class NodeMetrics {
    * gauges stay: a concurrent scrape could see a replaced gauge twice, and would then fail.
    */
   private synchronized void update() {
+    updateScheduled.set(false);
     List<String> names = node.cluster().nodes().stream().map(Secondary::node).toList();
     if (names.equals(known)) {
       return;

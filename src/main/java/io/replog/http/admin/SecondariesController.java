@@ -24,11 +24,14 @@ import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.tenant.Quota;
+import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.RegistrationResult;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +41,14 @@ import org.jspecify.annotations.Nullable;
 @Controller("/secondaries")
 @Produces(MediaType.APPLICATION_JSON)
 final class SecondariesController {
+  private static final int WINDOW_SECONDS = 30;
+
+  /**
+   * The registrations of tokens in the last {@link #WINDOW_SECONDS}. Each can start a name lookup
+   * that outlasts the secondary's removal, and the lookups of real secondaries need free places.
+   */
+  private final Quota recentRegistrations = new Quota(Quota.limitFor(30));
+
   private final Node node;
   private final RequestBody bodies;
   private final @Nullable AccessSettings access;
@@ -85,6 +96,15 @@ final class SecondariesController {
     if (access != null && access.tlsRequired() && !body.url().startsWith("https:")) {
       throw ProblemException.invalid(
           "\"url\" must begin with https: the nodes of this cluster require TLS");
+    }
+    Tenant tenant = connection.tenant();
+    if (tenant.hasToken()) {
+      if (!recentRegistrations.tryAcquire(tenant, 1)) {
+        throw new ProblemException(
+            recentRegistrations.exceeded(tenant, "registrations in " + WINDOW_SECONDS + " s"));
+      }
+      CompletableFuture.delayedExecutor(WINDOW_SECONDS, TimeUnit.SECONDS)
+          .execute(() -> recentRegistrations.release(tenant, 1));
     }
     AsyncResponse pending = new AsyncResponse(connection);
     node.register(

@@ -21,6 +21,7 @@ import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.replication.http.HostResolver;
 import io.replog.replication.http.PeerHttp;
 import jakarta.inject.Singleton;
 import java.net.ConnectException;
@@ -141,10 +142,34 @@ public final class NodeProxy {
     if (json.length > 0) {
       builder.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
     }
+    // The client would resolve the name on its only thread, and so block the requests to all nodes.
+    // After this lookup, the client finds the address in the JDK's cache.
+    return HostResolver.resolve(target.getHost())
+        .orTimeout(timeouts.answer().toMillis(), TimeUnit.MILLISECONDS)
+        .handle((_, failure) -> failure == null)
+        .thenCompose(
+            resolved -> {
+              if (resolved) {
+                return exchange(id, builder.build(), timeout, connection, tenant);
+              }
+              permits.release(tenant, 1);
+              return CompletableFuture.completedFuture(
+                  unreachable(id, target, " cannot be reached: its name does not resolve"));
+            });
+  }
+
+  /** Sends a request for which the tenant has a permit, and releases the permit. */
+  private CompletableFuture<HttpResponse<?>> exchange(
+      String id,
+      java.net.http.HttpRequest request,
+      Duration timeout,
+      ClientConnection connection,
+      Tenant tenant) {
+    URI target = request.uri();
     BoundedBodySubscriber body =
         new BoundedBodySubscriber(
             bufferedResponses.memory().newShare(() -> tenant), MAX_RESPONSE_BYTES);
-    var sent = client.get().sendAsync(builder.build(), head -> body);
+    var sent = client.get().sendAsync(request, head -> body);
 
     Cancellable stopping = openResponses.add(() -> sent.cancel(true));
     // the timeout completes a copy: "sent" stays incomplete, so that cancelling it ends the

@@ -31,7 +31,6 @@ import io.replog.replication.PeerLink;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import java.io.ByteArrayOutputStream;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -87,24 +86,20 @@ final class ClientLink extends HttpLink {
     this.whenEnded = whenEnded;
   }
 
-  /**
-   * Starts to connect. Must run on the event loop. The host name is resolved on another thread,
-   * because that can block for seconds.
-   */
+  /** Starts to connect. Must run on the event loop. */
   void start() {
     deadline(openTimeout, () -> end("no response within " + openTimeout.toMillis() + " ms"));
-    Thread.ofVirtual().name("replog-resolve-" + target.host()).start(this::resolve);
-  }
-
-  private void resolve() {
-    try {
-      InetAddress address = InetAddress.getByName(target.host());
-      loop.execute(() -> connect(new InetSocketAddress(address, target.port())));
-    } catch (UnknownHostException e) {
-      end("unknown host " + target.host());
-    } catch (RuntimeException e) {
-      end("cannot connect: " + e);
-    }
+    var _ =
+        HostResolver.resolve(target.host())
+            .thenAcceptAsync(host -> connect(new InetSocketAddress(host, target.port())), loop)
+            .exceptionally(
+                failure -> {
+                  end(
+                      failure.getCause() instanceof UnknownHostException unknown
+                          ? String.valueOf(unknown.getMessage())
+                          : "cannot connect: " + failure.getCause());
+                  return null;
+                });
   }
 
   private void connect(InetSocketAddress address) {

@@ -41,19 +41,44 @@ class HttpPeerTransportTest extends PeerTransportContract {
     server.close();
   }
 
+  private static PeerLinkHandler recording(List<String> reasons) {
+    return new PeerLinkHandler() {
+      @Override
+      public void received(PeerMessage message) {}
+
+      @Override
+      public void closed(String why) {
+        reasons.add(why);
+      }
+    };
+  }
+
+  @Test
+  void stalledNameLookupsAreSharedAndLimited() {
+    List<String> reasons = new CopyOnWriteArrayList<>();
+    try (var outage = StalledDns.begin()) {
+      for (int i = 0; i < HostResolver.MAX_LOOKUPS; i++) {
+        transport.open("http://node-" + i + ".stalled", _ -> {}, recording(reasons));
+      }
+      transport.open("http://node-0.stalled", _ -> {}, recording(reasons));
+      transport.open("http://extra.stalled", _ -> {}, recording(reasons));
+      await(() -> !reasons.isEmpty() && outage.lookups() >= HostResolver.MAX_LOOKUPS);
+      assertThat(reasons)
+          .containsExactly("cannot resolve extra.stalled: 200 other lookups wait for the DNS");
+
+      String byAddress = listen(_ -> recording(reasons)).replace("localhost", "127.0.0.1");
+      transport.open(byAddress, opener::opened, opener);
+      await(opener::isOpen);
+      opener.link().close();
+      await(() -> !opener.isOpen());
+    }
+    assertThat(HostResolver.resolve("localhost").join().isLoopbackAddress()).isTrue();
+  }
+
   @Test
   void onlyALimitedNumberOfLinksWaitForSilentPeers() throws IOException {
     List<String> reasons = new CopyOnWriteArrayList<>();
-    PeerLinkHandler handler =
-        new PeerLinkHandler() {
-          @Override
-          public void received(PeerMessage message) {}
-
-          @Override
-          public void closed(String why) {
-            reasons.add(why);
-          }
-        };
+    PeerLinkHandler handler = recording(reasons);
     try (ServerSocket silent = new ServerSocket(0, 300, InetAddress.getLoopbackAddress())) {
       for (int i = 0; i < 257; i++) {
         transport.open("http://127.0.0.1:" + silent.getLocalPort(), _ -> {}, handler);

@@ -133,7 +133,7 @@ public final class ServerPipeline
     @Override
     public NettyServerCustomizer specializeForChannel(Channel of, ChannelRole role) {
       if (role == ChannelRole.LISTENER) {
-        of.pipeline().addFirst(new AcceptThrottle());
+        of.pipeline().addFirst(AcceptThrottle.of(limits, connections::sourceOf));
       }
       return new Customizer(of);
     }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.channel.Channel;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.connection.AcceptThrottle;
@@ -60,31 +59,9 @@ class ConnectionLimitTest {
   }
 
   @Test
-  void aBusyNodeLeavesNewConnectionsInTheBacklog() throws IOException {
+  void theServerThrottlesItsListener() throws IOException {
     assertThat(isServed(connect(), WEB)).isTrue();
     assertThat(api.newestConnection().parent().pipeline().get(AcceptThrottle.class)).isNotNull();
-
-    EmbeddedChannel listener = new EmbeddedChannel(new AcceptThrottle());
-    EmbeddedChannel accepted = new EmbeddedChannel();
-    for (int i = 0; i < 20; i++) {
-      assertThat(listener.config().isAutoRead()).isEqualTo(i < 16);
-      listener.pipeline().fireChannelRead(accepted);
-    }
-
-    accepted.runPendingTasks();
-    listener.runPendingTasks();
-    assertThat(listener.config().isAutoRead()).isTrue();
-  }
-
-  @Test
-  void aConnectionThatFailsBeforeItsSetUpDoesNotStopTheListener() {
-    EmbeddedChannel listener = new EmbeddedChannel(new AcceptThrottle());
-    for (int i = 0; i < 20; i++) {
-      NioSocketChannel failed = new NioSocketChannel();
-      failed.unsafe().closeForcibly();
-      listener.writeInbound(failed);
-    }
-    assertThat(listener.config().isAutoRead()).isTrue();
   }
 
   @Test

@@ -103,6 +103,29 @@ class NodeProxyTest {
   }
 
   @Test
+  void aSecondaryThatHasNeverRespondedGetsRequestsOnlyIfFaultsAreEnabled() {
+    var silent =
+        new ClusterView.Secondary(
+            "secondary-0",
+            url(there),
+            NodeStatus.UNHEALTHY,
+            false,
+            ReplicationState.STREAMING,
+            0,
+            0,
+            null);
+    here.node.view = FakeNode.view(NodeRole.MASTER, List.of(silent));
+    assertThat(here.get("/nodes/secondary-0/cluster").status()).isEqualTo(200);
+
+    try (Api strict = Api.withoutFaults()) {
+      strict.node.view = here.node.view;
+      assertThat(strict.get("/nodes/secondary-0/cluster").body()).contains("has not responded at");
+      strict.node.view = knowing(url(there));
+      assertThat(strict.get("/nodes/secondary-0/cluster").status()).isEqualTo(200);
+    }
+  }
+
+  @Test
   void onlyKnownNodesAndPathsAreProxied() {
     for (String id :
         List.of("nobody", "master-0", "127.0.0.1:" + there.port(), "%2e%2e", "a%2fb")) {

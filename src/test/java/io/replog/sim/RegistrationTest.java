@@ -69,6 +69,7 @@ class RegistrationTest {
 
     assertThat(master.node().cluster().nodes())
         .filteredOn(node -> node.url().equals("http://impostor:8080"))
+        .allMatch(node -> node.lastContactMs() == null)
         .extracting(ClusterView.Secondary::status)
         .containsExactly(NodeStatus.SUSPECTED);
   }

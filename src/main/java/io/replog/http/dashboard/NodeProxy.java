@@ -75,6 +75,7 @@ public final class NodeProxy {
   private final OpenResponses openResponses;
   private final BufferedResponses bufferedResponses;
   private final ProxyTimeouts timeouts;
+  private final boolean faultsEnabled;
   private final PeerHttp peers;
   private final Quota permits = new Quota(MAX_REQUESTS);
   private final Supplier<HttpClient> client;
@@ -86,6 +87,7 @@ public final class NodeProxy {
       HttpSettings settings,
       PeerHttp peers) {
     this.timeouts = settings.proxy();
+    this.faultsEnabled = settings.faultsEnabled();
     this.peers = peers;
     this.client = peers.currentClient(timeouts.connect());
     this.bufferedResponses = bufferedResponses;
@@ -143,7 +145,7 @@ public final class NodeProxy {
       builder.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
     }
     // The client would resolve the name on its only thread, and so block the requests to all nodes.
-    // After this lookup, the client finds the address in the JDK's cache.
+    // After this lookup, the client usually finds the address in the JDK's cache.
     return HostResolver.resolve(target.getHost())
         .orTimeout(timeouts.answer().toMillis(), TimeUnit.MILLISECONDS)
         .handle((_, failure) -> failure == null)
@@ -217,6 +219,16 @@ public final class NodeProxy {
     }
     for (ClusterView.Secondary secondary : view.nodes()) {
       if (secondary.node().equals(id)) {
+        // An operator can register a name whose lookups stall only now and then. With injected
+        // faults, the operator can stop the cluster anyway, and users must reach a partitioned
+        // node.
+        if (secondary.lastContactMs() == null && !faultsEnabled) {
+          throw new ProblemException(
+              new Problem(
+                      Kind.NODE_UNREACHABLE,
+                      id + " has not responded at " + secondary.url() + " yet")
+                  .with("node", id));
+        }
         return URI.create(secondary.url() + path);
       }
     }

@@ -149,8 +149,9 @@ public final class PeerSession {
     return isUrlUnproven && status == NodeStatus.HEALTHY ? NodeStatus.SUSPECTED : status;
   }
 
+  /** Returns the time since the last response at the current URL; negative if there was none. */
   public long lastContactMillis() {
-    return detector.lastContactMillis(loop.nanoTime());
+    return isUrlUnproven ? -1 : detector.lastContactMillis(loop.nanoTime());
   }
 
   /** Bytes that wait in this process to be sent. */

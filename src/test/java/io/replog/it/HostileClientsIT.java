@@ -2,7 +2,9 @@ package io.replog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.netty.util.NetUtil;
 import io.replog.trust.Impostor;
 import java.io.File;
 import java.io.IOException;
@@ -39,6 +41,9 @@ class HostileClientsIT {
   private static final String GREEDY = "token-of-a-greedy-client";
   private static final String KEPT_LINE =
       "web append " + TOKEN + "\ngreedy append " + GREEDY + "\n";
+
+  /** A node that sheds load can reset any connection from the address of a flood. */
+  private static final InetSocketAddress FLOOD_SOURCE = new InetSocketAddress("127.0.0.2", 0);
 
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
 
@@ -91,7 +96,7 @@ class HostileClientsIT {
       SocketChannel channel = SocketChannel.open();
       held.add(channel.socket());
       channel.setOption(StandardSocketOptions.SO_LINGER, 0).configureBlocking(false);
-      channel.connect(address);
+      channel.bind(FLOOD_SOURCE).connect(address);
       if (held.size() > 64) {
         held.removeFirst().close();
       }
@@ -100,6 +105,30 @@ class HostileClientsIT {
 
     assertThat(most).isLessThan(500);
     append("after a flood");
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aNodeEmptiesALongBacklog() throws IOException {
+    assumeTrue(NetUtil.SOMAXCONN >= 4096, "needs Linux's default backlog");
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), node.port());
+    node.process().pause();
+    try {
+      for (int i = 0; i < 4000; i++) {
+        try (SocketChannel channel = SocketChannel.open()) {
+          channel.setOption(StandardSocketOptions.SO_LINGER, 0).configureBlocking(false);
+          channel.bind(FLOOD_SOURCE).connect(address);
+        }
+      }
+    } finally {
+      node.process().resume();
+    }
+
+    Wait.until(
+        "the node sheds load",
+        TestNode.TO_START,
+        () -> node.process().output().contains("resetting new connections"));
+    append("after a long backlog");
   }
 
   @AfterEach

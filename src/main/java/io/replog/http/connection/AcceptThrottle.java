@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stops accepting connections while too many wait for their event loop. Netty accepts on a thread
@@ -22,11 +24,15 @@ import java.util.function.ToIntFunction;
  * wait in the operating system's backlog.
  *
  * <p>A full backlog would lock out probes and nodes too. So if the backlog gets long, the handler
- * sheds load: it accepts all connections, and closes those of addresses that already wait.
+ * sheds load: it accepts all connections, and resets those that find no place. Addresses that do
+ * not wait yet get further places, and known addresses get the last ones.
  *
  * <p>{@code ServerPipeline} adds the handler to the listening channel. On that channel's loop only.
  */
 public final class AcceptThrottle extends ChannelInboundHandlerAdapter {
+  private static final Logger LOG = LoggerFactory.getLogger(AcceptThrottle.class);
+  private static final long WARNING_INTERVAL_NANOS = 10_000_000_000L;
+
   /** Setting up this many connections takes about as long as the time slice of a tenant. */
   private static final int MAX_WAITING = 64;
 
@@ -51,6 +57,7 @@ public final class AcceptThrottle extends ChannelInboundHandlerAdapter {
   private int waiting;
   private boolean checkScheduled;
   private boolean shedding;
+  private long nextWarningNanos = System.nanoTime();
 
   AcceptThrottle(
       int maxWaiting, Function<Channel, Source> sources, ToIntFunction<Channel> backlog) {
@@ -133,6 +140,10 @@ public final class AcceptThrottle extends ChannelInboundHandlerAdapter {
   private void checkBacklog(ChannelHandlerContext context) {
     checkScheduled = false;
     shedding = backlog.applyAsInt(context.channel()) > LONG_BACKLOG;
+    if (shedding && System.nanoTime() - nextWarningNanos >= 0) {
+      nextWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
+      LOG.warn("resetting new connections: more than {} wait in the backlog", LONG_BACKLOG);
+    }
     throttle(context);
   }
 }

@@ -26,7 +26,8 @@ final class ListenBacklog {
   }
 
   static int length(int port) {
-    return Math.max(length("/proc/net/tcp6", port), length("/proc/net/tcp", port));
+    int length = length("/proc/net/tcp6", port);
+    return length > 0 ? length : length("/proc/net/tcp", port);
   }
 
   private static int length(String table, int port) {
@@ -37,7 +38,7 @@ final class ListenBacklog {
           .takeWhile(row -> row[STATE_COLUMN].equals(LISTENING)) // Linux lists these rows first
           .filter(row -> afterColon(row[ADDRESS_COLUMN]) == port)
           .mapToInt(row -> afterColon(row[QUEUES_COLUMN]))
-          .findFirst()
+          .max() // of all addresses that listen on this port
           .orElse(0);
     } catch (IOException | UncheckedIOException noSuchTable) {
       return 0;

@@ -157,6 +157,7 @@ public final class ServerPipeline
       String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
       HeaderLimit headers = new HeaderLimit();
       pipeline.replace(codec, codec, httpCodec(headers));
+      TenantClassifier requests = new TenantClassifier(queue);
       int maxLineBytes = Math.max(server.getMaxInitialLineLength(), server.getMaxHeaderSize());
       pipeline.addBefore(codec, "replog-compactor", new InputCompactor(maxLineBytes));
       pipeline.addBefore(codec, "replog-head-input", headers.inputCounter());
@@ -179,10 +180,12 @@ public final class ServerPipeline
               "replog-pipelining",
               "replog-coalescer",
               new BodyCoalescer(() -> queue.tenant() instanceof Tenant.Nodes))
-          .addAfter(codec, "replog-tenant", new TenantClassifier(queue))
+          .addAfter(codec, "replog-tenant", requests)
           .addAfter(codec, "replog-headers", headers);
       if (channel instanceof SocketChannel socket) {
-        pipeline.addFirst(new LingeringClose(socket, limits.slowReaderTimeout()));
+        pipeline.addFirst(
+            new LingeringClose(
+                socket, limits.slowReaderTimeout(), queue, () -> requests.isUnfinished));
       }
       connections.admit(channel);
     }
@@ -216,6 +219,9 @@ public final class ServerPipeline
     private long markedNanos = System.nanoTime();
     private int unanswered;
     private boolean hasChosenBuffers;
+
+    /** True while a client's body arrives, and after a malformed request, whose end is unknown. */
+    private boolean isUnfinished;
 
     /**
      * The last valid {@code Authorization}. A proxy sends several clients' tokens over one
@@ -253,6 +259,9 @@ public final class ServerPipeline
       if (message instanceof HttpRequest && !hasChosenBuffers) {
         chooseSocketBuffers(context.channel());
       }
+      isUnfinished =
+          !(tenant instanceof Tenant.Nodes)
+              && !(message instanceof LastHttpContent last && last.decoderResult().isSuccess());
       unanswered += message instanceof HttpRequest ? 1 : 0;
       context.fireChannelRead(message);
     }

@@ -14,6 +14,8 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The kernel has taken the whole response, and the client has not read it, when the node closes.
@@ -42,6 +44,29 @@ class LingeringCloseTest {
       await().until(() -> !api.newestConnection().isOpen());
 
       assertThatThrownBy(client.getInputStream()::readAllBytes).isInstanceOf(SocketException.class);
+    }
+  }
+
+  /** nginx disables a server that resets a connection while nginx still sends the request. */
+  @ParameterizedTest
+  @ValueSource(ints = {10, 20_000})
+  void aClientCanFinishItsBodyAfterAnEarlyRejection(int pathLength) throws IOException {
+    try (Api api = start(NEVER);
+        Socket client = new Socket(InetAddress.getLoopbackAddress(), api.port())) {
+      client.setSoTimeout(30_000);
+      String head =
+          "POST /%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: %d\r\n\r\n"
+              .formatted("a".repeat(pathLength), 8 << 20);
+      client.getOutputStream().write(head.getBytes(US_ASCII));
+      assertThat(client.getInputStream().readAllBytes())
+          .asString(US_ASCII)
+          .startsWith("HTTP/1.1 4");
+
+      client.getOutputStream().write(new byte[8 << 20]);
+
+      assertThatThrownBy(() -> client.getOutputStream().write(new byte[64 << 20]))
+          .as("the node discards a limited number of bytes")
+          .isInstanceOf(SocketException.class);
     }
   }
 

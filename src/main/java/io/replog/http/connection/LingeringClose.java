@@ -7,8 +7,11 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.SocketChannel;
+import io.replog.http.request.RequestBody;
+import io.replog.http.tenant.FairQueueHandler;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Keeps unsent output from outliving its connection. After an ordinary close, the kernel keeps the
@@ -20,6 +23,9 @@ import java.util.concurrent.TimeUnit;
  * client closes too (RFC 9112, 9.6). Meanwhile the connection counts toward all limits. {@code
  * ConnectionLimit.abort} bypasses this wait.
  *
+ * <p>The handler also waits while the client still sends a request that the node has rejected. A
+ * close with unread input causes a reset, which a proxy takes for a failure of the node.
+ *
  * <p>{@code ServerPipeline} adds the handler next to the socket. On the event loop only.
  */
 public final class LingeringClose extends ChannelDuplexHandler {
@@ -29,6 +35,14 @@ public final class LingeringClose extends ChannelDuplexHandler {
   /** A client that sends more than this after the end of the output is not waiting for output. */
   private static final int MAX_DISCARDED_BYTES = 16 << 10;
 
+  /** The limit for the rest of a request: the longest body, its chunk heads and TLS records. */
+  private static final int MAX_DISCARDED_REQUEST_BYTES = 2 * RequestBody.MAX_BYTES;
+
+  /** Estimated time of the event loop for a discarded byte. */
+  private static final long NANOS_PER_BYTE = 1;
+
+  private final FairQueueHandler queue;
+  private final BooleanSupplier isRequestUnfinished;
   private final SocketChannel channel;
   private final Duration timeout;
   private long writtenBytes;
@@ -37,8 +51,16 @@ public final class LingeringClose extends ChannelDuplexHandler {
 
   /**
    * @param timeout how long the client has to read the rest of the output
+   * @param queue charges the discarded input to the connection's tenant
+   * @param isRequestUnfinished whether the client may still be sending a request
    */
-  public LingeringClose(SocketChannel channel, Duration timeout) {
+  public LingeringClose(
+      SocketChannel channel,
+      Duration timeout,
+      FairQueueHandler queue,
+      BooleanSupplier isRequestUnfinished) {
+    this.queue = queue;
+    this.isRequestUnfinished = isRequestUnfinished;
     this.channel = channel;
     this.timeout = timeout;
   }
@@ -56,7 +78,7 @@ public final class LingeringClose extends ChannelDuplexHandler {
 
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
-    if (writtenBytes <= HARMLESS_BYTES) {
+    if (writtenBytes <= HARMLESS_BYTES && !isRequestUnfinished.getAsBoolean()) {
       var _ = context.close(promise);
       return;
     }
@@ -93,8 +115,12 @@ public final class LingeringClose extends ChannelDuplexHandler {
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (isLingering && message instanceof ByteBuf bytes) {
       discardedBytes += bytes.readableBytes();
+      queue.charge(bytes.readableBytes() * NANOS_PER_BYTE);
       bytes.release();
-      if (discardedBytes > MAX_DISCARDED_BYTES) {
+      if (discardedBytes
+          > (isRequestUnfinished.getAsBoolean()
+              ? MAX_DISCARDED_REQUEST_BYTES
+              : MAX_DISCARDED_BYTES)) {
         var _ = context.close();
       }
     } else {
@@ -104,9 +130,10 @@ public final class LingeringClose extends ChannelDuplexHandler {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext context) {
-    context.fireChannelReadComplete();
     if (isLingering) {
-      context.read();
+      queue.execute(context::read);
+    } else {
+      context.fireChannelReadComplete();
     }
   }
 }

@@ -27,6 +27,7 @@ public final class ServerSentEvents implements ChunkSource {
   private volatile boolean heartbeatDue;
 
   /**
+   * @param events must return {@link #NOTHING_YET} only between two events
    * @param onClosed called once, at the end of the stream or when the client has disconnected
    */
   public ServerSentEvents(
@@ -59,6 +60,7 @@ public final class ServerSentEvents implements ChunkSource {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // LONG_READ is compared by identity
   public byte @Nullable [] next() throws IOException {
     if (!firstCommentSent) {
       firstCommentSent = true;
@@ -67,10 +69,9 @@ public final class ServerSentEvents implements ChunkSource {
     boolean due = heartbeatDue;
     heartbeatDue = false;
     byte[] chunk = events.next();
-    if (chunk != null && chunk.length == 0 && due) {
-      chunk = HEARTBEAT;
-    }
-    return chunk;
+    // LONG_READ can occur inside an event, which the heartbeat's empty line would end
+    boolean isIdle = chunk != null && chunk.length == 0 && chunk != LONG_READ;
+    return isIdle && due ? HEARTBEAT : chunk;
   }
 
   @Override

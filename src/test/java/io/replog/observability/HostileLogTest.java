@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.spi.FilterReply;
+import io.micronaut.http.server.netty.handler.PipeliningServerHandler;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a client can neither fill the log nor control the terminal of its reader. */
@@ -39,6 +40,8 @@ class HostileLogTest {
 
     assertThat(limit.decide(warning(PIPELINE, "a", 1000))).isEqualTo(FilterReply.NEUTRAL);
     assertThat(limit.decide(warning(PIPELINE, "b", 1999))).isEqualTo(FilterReply.DENY);
+    assertThat(limit.decide(warning(PipeliningServerHandler.class.getName(), "b", 1999)))
+        .isEqualTo(FilterReply.DENY);
     assertThat(limit.decide(warning("io.replog.A", "c", 1999))).isEqualTo(FilterReply.NEUTRAL);
     assertThat(limit.decide(warning(PIPELINE, "d", 2000))).isEqualTo(FilterReply.NEUTRAL);
   }

@@ -83,7 +83,7 @@ default
 {{- range (.namespaceSelector).matchExpressions -}}
 {{- $selects = or $selects (eq .operator "In") (and (eq .operator "Exists") (ne .key "kubernetes.io/metadata.name")) -}}
 {{- end -}}
-{{- if or (regexMatch "/0*[0-7]$" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not $selects)) -}}
+{{- if or (regexMatch "(?i)/0*[0-7]$|^[0:]+ffff:.*/(9[6-9]|10[0-3])$" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not $selects)) -}}
 {{- fail "networkPolicy: a peer with a prefix shorter than /8, or with a namespaceSelector that needs no particular label, would let almost everybody use the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
 {{- end -}}
 {{- end -}}
@@ -100,7 +100,7 @@ default
 {{- fail "ingress.annotations: proxy-ssl-secret would give the proxy a node's key. Name a Secret that has only ca.crt" -}}
 {{- end -}}
 {{- $protocol := get $nginx "nginx.ingress.kubernetes.io/backend-protocol" | toString -}}
-{{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (eq ((.Values.ingress).className | default (get $nginx "kubernetes.io/ingress.class")) "nginx") -}}
+{{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (contains "nginx" ((.Values.ingress).className | default (get $nginx "kubernetes.io/ingress.class"))) -}}
 {{- $usesTls := or (eq (upper $protocol) "HTTPS") (eq (get $nginx "nginx.ingress.kubernetes.io/ssl-passthrough" | toString) "true") -}}
 {{- if and (.Values.ingress).enabled (include "replog.tokens" .) $isNginx (not $usesTls) -}}
 {{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/kubernetes.md shows" -}}

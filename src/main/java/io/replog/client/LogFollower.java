@@ -147,33 +147,33 @@ final class LogFollower {
 
   /**
    * Returns how many of the cursors are in the log, by binary search: a log that contains one of
-   * them also contains all earlier ones.
+   * them also contains all earlier ones, or has trimmed them. Returns 0 unless the node confirms
+   * the hash of a cursor.
    */
   private int countInLog() throws ClientException {
+    int confirmed = 0;
     int low = 0;
     int high = cursors.size();
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (isInLog(cursors.get(middle))) {
-        low = middle + 1;
-      } else {
-        high = middle;
+      String candidate = cursors.get(middle);
+      String hashPrefix = candidate.substring(candidate.indexOf('-') + 1);
+      try {
+        if (client.hashAt(sequence(candidate)).startsWith(hashPrefix)) {
+          low = middle + 1;
+          confirmed = low;
+        } else {
+          high = middle;
+        }
+      } catch (ProblemException e) {
+        switch (e.problem().status()) {
+          case 404 -> high = middle; // the log is shorter
+          case 410 -> low = middle + 1; // the node has trimmed the entry
+          default -> throw e;
+        }
       }
     }
-    return low;
-  }
-
-  private boolean isInLog(String candidate) throws ClientException {
-    try {
-      return client
-          .hashAt(sequence(candidate))
-          .startsWith(candidate.substring(candidate.indexOf('-') + 1));
-    } catch (ProblemException e) {
-      if (e.problem().status() == 404) {
-        return false; // the log is shorter
-      }
-      throw e;
-    }
+    return confirmed;
   }
 
   private static long sequence(String cursor) {

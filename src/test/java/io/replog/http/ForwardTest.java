@@ -140,6 +140,30 @@ class ForwardTest {
     await().until(() -> master.node.waiting() == 0);
   }
 
+  @Test
+  void takeoverAbortsAResponseThatTheOldMasterDoesNotFinish() throws IOException {
+    try (var paused = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      active("http://127.0.0.1:" + paused.getLocalPort());
+      paused.setSoTimeout(20_000);
+      try (Socket client = sendAppends(1);
+          Socket forwarded = paused.accept()) {
+        client.setSoTimeout(20_000);
+        forwarded.setSoTimeout(20_000);
+        while (forwarded.getInputStream().readNBytes(1)[0] != '}') {
+          // the request continues
+        }
+        String begun = "HTTP/1.1 201 Created\r\nContent-Length: 9\r\n\r\n{";
+        forwarded.getOutputStream().write(begun.getBytes(StandardCharsets.US_ASCII));
+        assertThat(client.getInputStream().read()).isEqualTo('H');
+
+        standby.node.changeCluster(FakeNode.view(NodeRole.MASTER, List.of()));
+
+        assertThat(client.getInputStream().readAllBytes()).asString().endsWith("{\r\n");
+        assertThat(forwarded.getInputStream().read()).isEqualTo(-1);
+      }
+    }
+  }
+
   private Socket sendAppends(int count) throws IOException {
     String body = "{\"message\":\"a\"}";
     String append =

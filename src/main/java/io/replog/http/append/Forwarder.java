@@ -24,6 +24,7 @@ import io.replog.node.api.Node.Cancellable;
 import io.replog.replication.http.PeerHttp;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Singleton;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -51,6 +52,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /**
  * Forwards the appends that {@link AppendController} gets on a standby to the active master. A
@@ -165,11 +167,20 @@ final class Forwarder {
     Cancellable clientCloseListener = connection.onClose(() -> later(() -> sent.cancel(true)));
     // a master that is paused (SIGSTOP) or partitioned would never respond: cancel when another
     // master takes over
+    CompletableFuture<Void> takeover = new CompletableFuture<>();
     Cancellable masterChangeListener =
         node.onClusterChange(
             () -> {
               ClusterView.Active now = node.cluster().active();
               if (now != null && !now.url().equals(active)) {
+                takeover.complete(null);
+              }
+            });
+    // Cancelling after the head would close the connection, also that of a master that still sends.
+    var _ =
+        takeover.thenRun(
+            () -> {
+              if (!sent.isDone()) {
                 sent.cancel(true);
               }
             });
@@ -179,8 +190,11 @@ final class Forwarder {
           unsent.set(null); // no memory limit counts the body from here on
           clientCloseListener.close();
           shutdownListener.close();
-          masterChangeListener.close();
-          Runnable releaseNow = () -> permits.release(tenant, 1);
+          Runnable releaseNow =
+              () -> {
+                masterChangeListener.close();
+                permits.release(tenant, 1);
+              };
           Runnable release =
               PeerHttp.lostConnection(received, failure) ? () -> later(releaseNow) : releaseNow;
           if (received == null) {
@@ -207,7 +221,7 @@ final class Forwarder {
                     release.run();
                     readerCloseListener.close();
                   });
-          return response(received, ended);
+          return response(received, ended, takeover);
         });
   }
 
@@ -267,7 +281,17 @@ final class Forwarder {
 
   private HttpResponse<?> response(
       java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received,
-      CompletableFuture<Void> ended) {
+      CompletableFuture<Void> ended,
+      CompletableFuture<Void> takeover) {
+    CompletableFuture<Boolean> abort = new CompletableFuture<>();
+    var _ = takeover.thenRun(() -> later(() -> abort.complete(true)));
+    // a body that ends without an error looks complete
+    Mono<List<ByteBuffer>> errorIfAborted =
+        Mono.defer(
+            () ->
+                abort.isDone()
+                    ? Mono.error(new IOException("another master has taken over"))
+                    : Mono.empty());
     MutableHttpResponse<Object> response =
         HttpResponse.status(HttpStatus.valueOf(received.statusCode()));
     for (String name : RESPONSE_HEADERS) {
@@ -279,6 +303,8 @@ final class Forwarder {
         .body(
             new StreamBody(
                 Flux.from(FlowAdapters.toPublisher(received.body()))
+                    .takeUntilOther(Mono.fromFuture(abort, true))
+                    .concatWith(errorIfAborted)
                     .map(Forwarder::joined)
                     .doOnCancel(() -> later(() -> ended.complete(null)))
                     .doOnError(_ -> later(() -> ended.complete(null)))

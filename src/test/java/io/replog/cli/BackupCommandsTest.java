@@ -98,6 +98,14 @@ class BackupCommandsTest {
   }
 
   @Test
+  void aNodeWithoutALogGivesNoEmptyBackup() {
+    node.answers(200, JSON, "{\"node\":\"s\",\"role\":\"SECONDARY\"}");
+
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("s has not joined a cluster");
+  }
+
+  @Test
   void anExportFollowsNoPlantedLinkAndContinuesNoReplaceableFile(@TempDir Path shared)
       throws IOException {
     Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));

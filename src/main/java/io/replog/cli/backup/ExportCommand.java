@@ -194,6 +194,9 @@ public final class ExportCommand extends ReplogCommand {
     if (first > end) {
       if (last != null) {
         checkSameLog(client, last);
+      } else if (view.clusterId() == null) {
+        throw new CommandFailedException(
+            view.node() + " has not joined a cluster and has no log; export from another node");
       }
       return first - 1;
     }

@@ -48,6 +48,9 @@ async function follow(id) {
     try {
       const { body } = await ask(id, `messages?${at}limit=${ROWS}&wait=${crowd || log.last === null ? 0 : WAIT}`);
       const before = log.last;
+      for (const [entry, time] of seenAt) {
+        if (performance.now() - time > NEW) seenAt.delete(entry);
+      }
       body.messages.forEach((text, i) => {
         log.entries.set(body.from + i, text);
         if (before !== null) seenAt.set(`${id} ${body.from + i}`, performance.now());

@@ -2,6 +2,8 @@
 import { admitted, authorization, refused, taken } from './token.js';
 
 const LONGEST_EVENT = 1 << 20;
+/** Time in ms of three heartbeats. TCP does not report a paused node. */
+const LONGEST_SILENCE = 30_000;
 
 let self = null;
 
@@ -76,10 +78,11 @@ export async function* events(path, signal) {
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (;;) {
+    const timer = setTimeout(() => reader.cancel(), LONGEST_SILENCE);
     const { value, done } = await reader.read().catch((failure) => {
       if (failure.name === 'AbortError') throw failure;
       throw new Refused(0, { detail: 'the connection ended' });
-    });
+    }).finally(() => clearTimeout(timer));
     if (done) return;
     const whole = (rest + value).split('\n\n');
     rest = whole.pop();

@@ -23,7 +23,7 @@ final class RecordStream implements AutoCloseable {
   RecordStream(Transport transport, HttpResponse<InputStream> response) {
     this.transport = transport;
     this.response = response;
-    this.lines = new LineReader(response.body(), MAX_LINE);
+    this.lines = new LineReader(transport.stream(response), MAX_LINE);
   }
 
   /** A server-sent event. The name is empty if the server sent none. */

@@ -180,7 +180,7 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void copyTo(Read read, PrintWriter out) throws ClientException {
     HttpResponse<InputStream> response = get(read.pathAndQuery(), JSON);
-    try (Reader body = new InputStreamReader(response.body(), StandardCharsets.UTF_8)) {
+    try (Reader body = new InputStreamReader(transport.stream(response), StandardCharsets.UTF_8)) {
       char[] part = new char[COPIED_AT_ONCE];
       for (int n = body.read(part); n >= 0 && !out.checkError(); n = body.read(part)) {
         out.write(part, 0, n);

@@ -1,6 +1,8 @@
 package io.replog.client;
 
 import io.replog.tls.StrictSslContext;
+import java.io.BufferedInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -31,6 +33,9 @@ final class Transport implements AutoCloseable {
 
   /** With these, a proxy answers for a node that is away or has not answered in time. */
   private static final Set<Integer> PROXY_ERRORS = Set.of(502, 503, 504);
+
+  /** A node sends a comment at this interval on a live stream without events. */
+  private static final long HEARTBEAT_MILLIS = 10_000;
 
   private final URI url;
   private final Duration connectTimeout;
@@ -100,24 +105,57 @@ final class Transport implements AutoCloseable {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  /** Reads the beginning of a body and closes the body. The JDK's timeout covers only the head. */
+  /** Reads the beginning of a body and closes the body. */
   private byte[] read(HttpResponse<InputStream> response, int maxBytes) throws LostAnswerException {
-    CompletableFuture<Boolean> end =
-        new CompletableFuture<Boolean>()
-            .completeOnTimeout(false, bodyTimeout.toMillis(), TimeUnit.MILLISECONDS);
-    CompletableFuture<Void> closed = end.thenRun(() -> close(response));
+    try (InputStream body = response.body()) {
+      return within(bodyTimeout.toMillis(), response, () -> body.readNBytes(maxBytes));
+    } catch (IOException e) {
+      throw lostAnswer(e);
+    }
+  }
+
+  private interface BlockingRead<T> {
+    T run() throws IOException;
+  }
+
+  /** Closes the body if a read takes too long. The JDK's timeout covers only the head. */
+  private static <T> T within(long millis, HttpResponse<InputStream> response, BlockingRead<T> read)
+      throws IOException {
+    var timer = new CompletableFuture<Boolean>().orTimeout(millis, TimeUnit.MILLISECONDS);
+    var _ =
+        timer.exceptionally(
+            timeout -> {
+              close(response);
+              return false;
+            });
     try {
-      byte[] bytes = response.body().readNBytes(maxBytes);
-      if (end.complete(true)) {
-        return bytes;
+      T result = read.run();
+      if (timer.complete(true)) {
+        return result;
       }
     } catch (IOException e) {
-      if (end.complete(true)) {
-        throw lostAnswer(e);
+      if (timer.complete(true)) {
+        throw e;
       }
     }
-    closed.join();
-    throw new LostAnswerException(url, "no complete response before the timeout", null);
+    throw new HttpTimeoutException("no complete response before the timeout");
+  }
+
+  /**
+   * Returns a body of any length. A read fails if the node stays silent for three times {@link
+   * Limits#answer}, because TCP does not report a paused process or a host that has lost power.
+   */
+  InputStream stream(HttpResponse<InputStream> response) {
+    boolean isLive =
+        response.headers().firstValue("Content-Type").orElse("").startsWith("text/event-stream");
+    long millis = 3 * Math.max(bodyTimeout.toMillis(), isLive ? HEARTBEAT_MILLIS : 0);
+    return new BufferedInputStream( // reads only arrays
+        new FilterInputStream(response.body()) {
+          @Override
+          public int read(byte[] bytes, int offset, int length) throws IOException {
+            return within(millis, response, () -> in.read(bytes, offset, length));
+          }
+        });
   }
 
   /** Closes the body of a response, which ends a read of another thread. */
@@ -173,6 +211,9 @@ final class Transport implements AutoCloseable {
 
   LostAnswerException lostAnswer(IOException e) {
     String why = e.getMessage();
+    if (e instanceof HttpTimeoutException && why != null) {
+      return new LostAnswerException(url, why, e);
+    }
     return new LostAnswerException(
         url, "the connection was closed" + (why == null ? "" : " (" + why + ")"), e);
   }

@@ -12,11 +12,21 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 
 @Timeout(60)
 class HostileServerTest {
   @Test
   void aBodyThatNeverEndsTimesOut() throws IOException {
+    assertTimesOut(ReplogClient::cluster);
+  }
+
+  @Test
+  void aListThatStallsTimesOut() throws IOException {
+    assertTimesOut(client -> client.read(new Read(1, null, null), entry -> {}));
+  }
+
+  private static void assertTimesOut(ThrowingConsumer<ReplogClient> request) throws IOException {
     var limits = new Limits(Duration.ofSeconds(20), Duration.ofSeconds(3), Duration.ZERO, 1);
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var client =
@@ -27,13 +37,16 @@ class HostileServerTest {
       var asked =
           CompletableFuture.runAsync(
               () ->
-                  assertThatThrownBy(client::cluster).hasMessageContaining("no complete response"),
+                  assertThatThrownBy(() -> request.accept(client))
+                      .hasMessageContaining("no complete response"),
               Thread.ofVirtual()::start);
       try (Socket socket = server.accept()) {
         var _ = socket.getInputStream().read();
         socket
             .getOutputStream()
-            .write("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{".getBytes(US_ASCII));
+            .write(
+                "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nContent-Length: 9\r\n\r\n{"
+                    .getBytes(US_ASCII));
         asked.join();
       }
     }

@@ -37,7 +37,8 @@ public final class ListResponses {
 
   /**
    * Returns the response with the list as its body. The first chunk is read before the headers are
-   * sent, so that a log that was truncated or trimmed still becomes an error status.
+   * sent, so that a log that was truncated or trimmed still becomes an error status. A frame above
+   * 128 KiB is read later, so its errors close the connection.
    */
   public CompletableFuture<MutableHttpResponse<?>> of(
       MutableHttpResponse<?> response,

@@ -342,6 +342,12 @@ class CrossSiteTest {
         .startsWith("HTTP/1.1 403 ");
   }
 
+  @Test
+  void aPathThatIsNotAsciiIsRejected() throws IOException {
+    assertThat(send("GET /pages/é", "Host: localhost")).startsWith("HTTP/1.1 400 ");
+    assertThat(send("GET /pages/%C3%A9", "Host: localhost")).startsWith("HTTP/1.1 404 ");
+  }
+
   /** The checks of a request and its route must agree on the method. */
   @Test
   void aMethodInLowerCaseIsRejected() throws IOException {

@@ -42,6 +42,8 @@ final class RequestCheck {
       Problem.invalid("Sec-WebSocket-Key1 is not allowed: this server has no WebSockets");
   private static final Problem BAD_METHOD =
       Problem.invalid("a method must be in upper case, such as GET (RFC 9110, 9.1)");
+  private static final Problem BAD_PATH =
+      Problem.invalid("a path must be ASCII; percent-encode other bytes (RFC 3986, 2.1)");
   private static final Problem BAD_HOST =
       Problem.invalid("an HTTP/1.1 request must have exactly one Host header (RFC 9112, 3.2)");
   private static final Problem BAD_BODY =
@@ -85,6 +87,9 @@ final class RequestCheck {
       if (!method.equals(method.toUpperCase(Locale.ROOT))) {
         return BAD_METHOD; // the framework would take "get" for GET, and Netty would not
       }
+      if (!hasAsciiPath(request.uri())) {
+        return BAD_PATH; // the framework's String.toUpperCase takes quadratic time for U+00DF
+      }
       if (headers.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY1)) {
         return WEBSOCKET_DRAFT; // Netty reads a body of 8 bytes, which a proxy does not expect
       }
@@ -99,6 +104,15 @@ final class RequestCheck {
     return message instanceof HttpContent body && body.decoderResult().isFailure()
         ? BAD_BODY
         : null;
+  }
+
+  private static boolean hasAsciiPath(String target) {
+    for (int i = 0; i < target.length() && target.charAt(i) != '?'; i++) {
+      if (target.charAt(i) > 0x7f) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Returns why a well-formed request is rejected, or null. */

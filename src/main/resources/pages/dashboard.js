@@ -8,6 +8,9 @@ import * as plots from './plots.js';
 import * as timeline from './timeline.js';
 import * as token from './token.js';
 
+// A link of another site could focus a control, which a key that the user holds would then press.
+if (location.hash) location.replace('#main');
+
 const dark = matchMedia('(prefers-color-scheme: dark)');
 
 function theme(chosen) {

@@ -51,6 +51,10 @@ class RebindingIT {
       assertThat(run(chromium, URI.create("http://localhost:" + port)))
           .as("the same page under the node's own host name")
           .isEqualTo(Map.of("read", 200, "page", 200, "append", 201, "faults", 200, "trim", 200));
+
+      Page linked = chromium.open(master.url().resolve("/#example"), 800, ColorScheme.LIGHT);
+      linked.waitForCondition(() -> "main".equals(linked.evaluate("document.activeElement.id")));
+      linked.keyboard().press("Enter");
     }
     assertThat(master.api().messages()).isEqualTo(List.of("by a web page"));
   }

@@ -100,7 +100,7 @@ default
 {{- fail "ingress.annotations: proxy-ssl-secret would give the proxy a node's key. Name a Secret that has only ca.crt" -}}
 {{- end -}}
 {{- $protocol := get $nginx "nginx.ingress.kubernetes.io/backend-protocol" | toString -}}
-{{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (contains "nginx" ((.Values.ingress).className | default (get $nginx "kubernetes.io/ingress.class"))) -}}
+{{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (regexMatch "^(ingress-)?nginx" ((.Values.ingress).className | default (get $nginx "kubernetes.io/ingress.class"))) -}}
 {{- $usesTls := or (eq (upper $protocol) "HTTPS") (eq (get $nginx "nginx.ingress.kubernetes.io/ssl-passthrough" | toString) "true") -}}
 {{- if and (.Values.ingress).enabled (include "replog.tokens" .) $isNginx (not $usesTls) -}}
 {{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/kubernetes.md shows" -}}

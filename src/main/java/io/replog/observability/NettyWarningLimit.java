@@ -6,9 +6,8 @@ import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 
 /**
- * Passes one warning of Netty's channels and of Micronaut's handlers for them in each second.
- * Anybody can cause such a warning with each connection, and could fill the disk with them.
- * Thread-safe.
+ * Passes one warning of Netty and of Micronaut's Netty handlers in each second. Anybody can cause
+ * such a warning with each connection, and could fill the disk with them. Thread-safe.
  */
 public final class NettyWarningLimit extends Filter<ILoggingEvent> {
   private long lastSecond = -1;
@@ -17,7 +16,7 @@ public final class NettyWarningLimit extends Filter<ILoggingEvent> {
   public FilterReply decide(ILoggingEvent event) {
     boolean isLimited =
         event.getLevel() == Level.WARN
-            && (event.getLoggerName().startsWith("io.netty.channel.")
+            && (event.getLoggerName().startsWith("io.netty.")
                 || event.getLoggerName().startsWith("io.micronaut.http.server.netty.handler."));
     return !isLimited || isFirstIn(event.getTimeStamp() / 1000)
         ? FilterReply.NEUTRAL

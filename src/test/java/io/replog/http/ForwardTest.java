@@ -254,6 +254,33 @@ class ForwardTest {
     assertLastPermitIsKeptAfter(() -> abandonAStreamedResponse(255));
   }
 
+  @Test
+  void thePlacesOfAbandonedStreamsBecomeFreeOneAfterTheOther() throws IOException {
+    master.node.answers = false;
+    long began = System.nanoTime();
+    for (int i = 0; i < 40; i++) {
+      abandonAStreamedResponse(0);
+    }
+    active("http://127.0.0.1:" + master.port());
+
+    await()
+        .atMost(Duration.ofSeconds(40))
+        .pollInterval(Duration.ofMillis(2))
+        .until(
+            () -> {
+              int waiting = master.node.waiting();
+              var answer = standby.later(standby.append("{\"message\":\"a\"}"));
+              await()
+                  .pollInterval(Duration.ofMillis(1))
+                  .until(() -> answer.isDone() || master.node.waiting() > waiting);
+              return master.node.waiting() == 256;
+            });
+
+    assertThat(Duration.ofNanos(System.nanoTime() - began))
+        .isGreaterThan(Duration.ofMillis(3000 + 39 * 125));
+    standby.node.changeCluster(FakeNode.view(NodeRole.MASTER, List.of()));
+  }
+
   @ParameterizedTest
   @CsvSource({"true, 400", "false, 504"})
   void aConnectionThatTheMasterClosesCountsTowardTheLimitForAWhile(boolean responds, int status)
@@ -308,7 +335,9 @@ class ForwardTest {
           Socket forwarded = listening.accept()) {
         client.shutdownOutput();
         var connections = standby.bean(ServerPipeline.class).connections();
-        await().until(() -> connections.open() == otherConnections);
+        await()
+            .pollInterval(Duration.ofMillis(5))
+            .until(() -> connections.open() == otherConnections);
         var out = forwarded.getOutputStream();
         out.write(
             "HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n"

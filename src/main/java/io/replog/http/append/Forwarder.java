@@ -44,6 +44,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Flow;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +64,8 @@ import reactor.core.publisher.Mono;
  * nodes some milliseconds. So the forwarder limits the appends that it forwards at the same time,
  * and gives an append of a client that has left some time to complete, which keeps the connection.
  * If the forwarder or the master closes the connection, the append counts toward the limit for the
- * same time, which bounds the rate of new connections.
+ * same time. If a client has caused the loss, at most eight such places become free in a second,
+ * which bounds the rate of new connections.
  */
 @Singleton
 final class Forwarder {
@@ -75,6 +77,7 @@ final class Forwarder {
   private static final int MAX_HEAD_LENGTH = 2048;
   private static final int PART_BYTES = 16 << 10;
   private static final Duration TIME_AFTER_DISCONNECT = Duration.ofSeconds(3);
+  private static final long RECONNECT_INTERVAL_NANOS = 125_000_000;
   private static final List<String> REQUEST_HEADERS =
       List.of(
           HttpHeaders.CONTENT_TYPE,
@@ -95,6 +98,8 @@ final class Forwarder {
   private final PeerHttp peers;
   private final Supplier<HttpClient> client;
   private final Quota permits = new Quota(MAX_APPENDS);
+
+  private final AtomicLong lastPacedNanos = new AtomicLong(System.nanoTime());
 
   /** URL of the master to which the last forwarded append failed; empty if it was answered. */
   private volatile String unreachable = "";
@@ -176,7 +181,7 @@ final class Forwarder {
                 takeover.complete(null);
               }
             });
-    // Cancelling after the head would close the connection, also that of a master that still sends.
+    // a response that has begun gets some time to end
     var _ =
         takeover.thenRun(
             () -> {
@@ -195,30 +200,35 @@ final class Forwarder {
                 masterChangeListener.close();
                 permits.release(tenant, 1);
               };
+          Runnable releasePaced = () -> paced(releaseNow);
+          boolean isMastersFault = received == null && connection.channel().isActive();
           Runnable release =
-              PeerHttp.lostConnection(received, failure) ? () -> later(releaseNow) : releaseNow;
+              PeerHttp.lostConnection(received, failure)
+                  ? () -> later(isMastersFault ? releaseNow : releasePaced)
+                  : releaseNow;
           if (received == null) {
-            release.run();
+            // without tokens, clients that give up on a slow copy would take everybody's places
+            (tenant.hasToken() && !isMastersFault ? releasePaced : release).run();
             return failed(failure, active);
           }
           if (!connection.channel().isActive()) {
-            discard(received, release);
+            discard(received, release, releasePaced);
             return HttpResponse.status(HttpStatus.valueOf(received.statusCode()));
           }
           // a slow reader keeps the connection to the master until the body ends
-          CompletableFuture<Void> ended = new CompletableFuture<>();
+          CompletableFuture<Boolean> ended = new CompletableFuture<>();
           Cancellable readerCloseListener =
               connection.onClose(
                   () ->
                       later(
                           () -> {
                             cancelIfUnread(received);
-                            ended.complete(null);
+                            ended.complete(true);
                           }));
           var _ =
-              ended.thenRun(
-                  () -> {
-                    release.run();
+              ended.thenAccept(
+                  isAbandoned -> {
+                    (isAbandoned ? releasePaced : release).run();
                     readerCloseListener.close();
                   });
           return response(received, ended, takeover);
@@ -252,7 +262,8 @@ final class Forwarder {
    */
   private static void discard(
       java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received,
-      Runnable releasePermit) {
+      Runnable releasePermit,
+      Runnable releasePaced) {
     var body =
         Flux.from(FlowAdapters.toPublisher(received.body()))
             .timeout(TIME_AFTER_DISCONNECT)
@@ -261,7 +272,7 @@ final class Forwarder {
       body.doOnTerminate(releasePermit).subscribe();
     } else {
       body.next().subscribe();
-      later(releasePermit);
+      later(releasePaced);
     }
   }
 
@@ -274,6 +285,15 @@ final class Forwarder {
     Flux.from(FlowAdapters.toPublisher(received.body())).onErrorComplete().subscribe().dispose();
   }
 
+  /** Runs the tasks at intervals. Each task holds a permit, so a task waits at most 32 s. */
+  private void paced(Runnable task) {
+    long now = System.nanoTime();
+    long due =
+        lastPacedNanos.updateAndGet(
+            last -> now + Math.max(0, last - now + RECONNECT_INTERVAL_NANOS));
+    CompletableFuture.delayedExecutor(due - now, TimeUnit.NANOSECONDS).execute(task);
+  }
+
   private static void later(Runnable task) {
     CompletableFuture.delayedExecutor(TIME_AFTER_DISCONNECT.toMillis(), TimeUnit.MILLISECONDS)
         .execute(task);
@@ -281,7 +301,7 @@ final class Forwarder {
 
   private HttpResponse<?> response(
       java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received,
-      CompletableFuture<Void> ended,
+      CompletableFuture<Boolean> ended,
       CompletableFuture<Void> takeover) {
     CompletableFuture<Boolean> abort = new CompletableFuture<>();
     var _ = takeover.thenRun(() -> later(() -> abort.complete(true)));
@@ -306,9 +326,9 @@ final class Forwarder {
                     .takeUntilOther(Mono.fromFuture(abort, true))
                     .concatWith(errorIfAborted)
                     .map(Forwarder::joined)
-                    .doOnCancel(() -> later(() -> ended.complete(null)))
-                    .doOnError(_ -> later(() -> ended.complete(null)))
-                    .doOnComplete(() -> ended.complete(null))));
+                    .doOnCancel(() -> later(() -> ended.complete(true)))
+                    .doOnError(_ -> later(() -> ended.complete(false)))
+                    .doOnComplete(() -> ended.complete(false))));
   }
 
   private static ReadBuffer joined(List<ByteBuffer> buffers) {

@@ -122,7 +122,8 @@ final class Transport implements AutoCloseable {
   private static <T> T within(long millis, HttpResponse<InputStream> response, BlockingRead<T> read)
       throws IOException {
     var timer = new CompletableFuture<Boolean>().orTimeout(millis, TimeUnit.MILLISECONDS);
-    var _ =
+    @SuppressWarnings("UnnamedVariable") // the client also compiles for Java 21
+    var unused =
         timer.exceptionally(
             timeout -> {
               close(response);

@@ -150,7 +150,8 @@ final class Transport implements AutoCloseable {
     boolean isLive =
         response.headers().firstValue("Content-Type").orElse("").startsWith("text/event-stream");
     long millis = 3 * Math.max(bodyTimeout.toMillis(), isLive ? HEARTBEAT_MILLIS : 0);
-    return new BufferedInputStream( // reads only arrays
+    // BufferedInputStream calls only the overridden read method
+    return new BufferedInputStream(
         new FilterInputStream(response.body()) {
           @Override
           public int read(byte[] bytes, int offset, int length) throws IOException {

@@ -246,8 +246,8 @@ class ReplogClientTest {
   }
 
   /** Records the calls of a tail, in order. */
-  private static final class RecordingListener implements TailListener {
-    private final List<String> events = new ArrayList<>();
+  static final class RecordingListener implements TailListener {
+    final List<String> events = new ArrayList<>();
     private final long last;
 
     RecordingListener(long last) {

@@ -147,14 +147,7 @@ class ForwardTest {
       paused.setSoTimeout(20_000);
       try (Socket client = sendAppends(1);
           Socket forwarded = paused.accept()) {
-        client.setSoTimeout(20_000);
-        forwarded.setSoTimeout(20_000);
-        while (forwarded.getInputStream().readNBytes(1)[0] != '}') {
-          // the request continues
-        }
-        String begun = "HTTP/1.1 201 Created\r\nContent-Length: 9\r\n\r\n{";
-        forwarded.getOutputStream().write(begun.getBytes(StandardCharsets.US_ASCII));
-        assertThat(client.getInputStream().read()).isEqualTo('H');
+        beginResponse(forwarded, client);
 
         standby.node.changeCluster(FakeNode.view(NodeRole.MASTER, List.of()));
 
@@ -162,6 +155,18 @@ class ForwardTest {
         assertThat(forwarded.getInputStream().read()).isEqualTo(-1);
       }
     }
+  }
+
+  /** Sends a part of a response as the master, and waits until the client receives it. */
+  private static void beginResponse(Socket forwarded, Socket client) throws IOException {
+    client.setSoTimeout(20_000);
+    forwarded.setSoTimeout(20_000);
+    while (forwarded.getInputStream().readNBytes(1)[0] != '}') {
+      // the request continues
+    }
+    String begun = "HTTP/1.1 201 Created\r\nContent-Length: 9\r\n\r\n{";
+    forwarded.getOutputStream().write(begun.getBytes(StandardCharsets.US_ASCII));
+    assertThat(client.getInputStream().read()).isEqualTo('H');
   }
 
   private Socket sendAppends(int count) throws IOException {
@@ -255,11 +260,26 @@ class ForwardTest {
   }
 
   @Test
-  void thePlacesOfAbandonedStreamsBecomeFreeOneAfterTheOther() throws IOException {
+  void thePermitsOfAbandonedStreamsBecomeFreeOneAfterTheOther() throws IOException {
     master.node.answers = false;
+    List<Socket> open = new ArrayList<>();
+    for (int i = 0; i < 216; i++) {
+      open.add(sendAppends(1));
+    }
+    await().until(() -> master.node.waiting() == 216);
+    List<Socket> readers = new ArrayList<>();
+    try (var streaming = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      active("http://127.0.0.1:" + streaming.getLocalPort());
+      streaming.setSoTimeout(20_000);
+      for (int i = 0; i < 40; i++) {
+        readers.add(sendAppends(1));
+        open.add(streaming.accept());
+        beginResponse(open.getLast(), readers.getLast());
+      }
+    }
     long began = System.nanoTime();
-    for (int i = 0; i < 40; i++) {
-      abandonAStreamedResponse(0);
+    for (Socket reader : readers) {
+      reader.close();
     }
     active("http://127.0.0.1:" + master.port());
 
@@ -278,6 +298,9 @@ class ForwardTest {
 
     assertThat(Duration.ofNanos(System.nanoTime() - began))
         .isGreaterThan(Duration.ofMillis(3000 + 39 * 125));
+    for (Socket socket : open) {
+      socket.close();
+    }
     standby.node.changeCluster(FakeNode.view(NodeRole.MASTER, List.of()));
   }
 
@@ -335,9 +358,7 @@ class ForwardTest {
           Socket forwarded = listening.accept()) {
         client.shutdownOutput();
         var connections = standby.bean(ServerPipeline.class).connections();
-        await()
-            .pollInterval(Duration.ofMillis(5))
-            .until(() -> connections.open() == otherConnections);
+        await().until(() -> connections.open() == otherConnections);
         var out = forwarded.getOutputStream();
         out.write(
             "HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n"

@@ -64,7 +64,7 @@ import reactor.core.publisher.Mono;
  * nodes some milliseconds. So the forwarder limits the appends that it forwards at the same time,
  * and gives an append of a client that has left some time to complete, which keeps the connection.
  * If the forwarder or the master closes the connection, the append counts toward the limit for the
- * same time. If a client has caused the loss, at most eight such places become free in a second,
+ * same time. If a client has caused the loss, at most eight such permits become free in a second,
  * which bounds the rate of new connections.
  */
 @Singleton
@@ -181,7 +181,7 @@ final class Forwarder {
                 takeover.complete(null);
               }
             });
-    // a response that has begun gets some time to end
+    // once the head has arrived, response() aborts the body after a delay instead
     var _ =
         takeover.thenRun(
             () -> {
@@ -207,7 +207,8 @@ final class Forwarder {
                   ? () -> later(isMastersFault ? releaseNow : releasePaced)
                   : releaseNow;
           if (received == null) {
-            // without tokens, clients that give up on a slow copy would take everybody's places
+            // Clients without tokens share one quota, which paced releases would exhaust when
+            // these clients time out on a slow secondary.
             (tenant.hasToken() && !isMastersFault ? releasePaced : release).run();
             return failed(failure, active);
           }
@@ -299,6 +300,13 @@ final class Forwarder {
         .execute(task);
   }
 
+  /**
+   * Relays the master's response.
+   *
+   * @param ended completes when the body ends: with true if the client has abandoned the body
+   * @param takeover completes when another master takes over; the forwarder aborts the body 3 s
+   *     later
+   */
   private HttpResponse<?> response(
       java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received,
       CompletableFuture<Boolean> ended,

@@ -5,6 +5,7 @@ SwaggerUIBundle({
   validatorUrl: null,
   docExpansion: 'list',
   defaultModelsExpandDepth: 0,
-  deepLinking: true,
-  tryItOutEnabled: true,
+  // A link of another site could otherwise put Execute under the next click of the user.
+  deepLinking: false,
+  tryItOutEnabled: false,
 });

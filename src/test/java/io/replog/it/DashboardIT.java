@@ -492,9 +492,9 @@ class DashboardIT {
     assertThat(api.locator(".opblock").first()).isVisible();
     assertThat(api.locator("#operations-log-append")).isVisible();
     api.locator("#operations-cluster-cluster .opblock-summary-control").click();
+    api.locator("#operations-cluster-cluster .try-out__btn").click();
     api.locator("#operations-cluster-cluster .execute").click();
-    assertThat(api.locator("#operations-cluster-cluster .live-responses-table"))
-        .containsText("READ_WRITE");
+    assertThat(api.locator(".live-responses-table")).containsText("READ_WRITE");
     api.context().close();
   }
 }

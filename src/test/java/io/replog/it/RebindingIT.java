@@ -55,6 +55,13 @@ class RebindingIT {
       Page linked = chromium.open(master.url().resolve("/#example"), 800, ColorScheme.LIGHT);
       linked.waitForCondition(() -> "main".equals(linked.evaluate("document.activeElement.id")));
       linked.keyboard().press("Enter");
+
+      Page api =
+          chromium.open(master.url().resolve("/api#/operating/trim"), 800, ColorScheme.LIGHT);
+      api.locator("#operations-cluster-cluster .opblock-summary-control").click();
+      api.locator("#operations-cluster-cluster .try-out__btn").waitFor();
+      assertThat(api.locator(".opblock.is-open").count()).as("open operations").isEqualTo(1);
+      assertThat(api.locator(".execute").count()).as("Execute buttons").isZero();
     }
     assertThat(master.api().messages()).isEqualTo(List.of("by a web page"));
   }

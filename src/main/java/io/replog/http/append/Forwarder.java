@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -232,7 +233,7 @@ final class Forwarder {
                     (isAbandoned ? releasePaced : release).run();
                     readerCloseListener.close();
                   });
-          return response(received, ended, takeover);
+          return response(received, connection, ended, takeover);
         });
   }
 
@@ -269,7 +270,7 @@ final class Forwarder {
         Flux.from(FlowAdapters.toPublisher(received.body()))
             .timeout(TIME_AFTER_DISCONNECT)
             .onErrorComplete();
-    if (received.headers().firstValue(HttpHeaders.CONTENT_LENGTH).isPresent()) {
+    if (!isStreamed(received)) {
       body.doOnTerminate(releasePermit).subscribe();
     } else {
       body.next().subscribe();
@@ -301,7 +302,8 @@ final class Forwarder {
   }
 
   /**
-   * Relays the master's response.
+   * Relays the master's response. A streamed response can contain the whole log, so each of its
+   * parts waits for the time slice of the client's tenant.
    *
    * @param ended completes when the body ends: with true if the client has abandoned the body
    * @param takeover completes when another master takes over; the forwarder aborts the body 3 s
@@ -309,6 +311,7 @@ final class Forwarder {
    */
   private HttpResponse<?> response(
       java.net.http.HttpResponse<Flow.Publisher<List<ByteBuffer>>> received,
+      ClientConnection connection,
       CompletableFuture<Boolean> ended,
       CompletableFuture<Void> takeover) {
     CompletableFuture<Boolean> abort = new CompletableFuture<>();
@@ -326,6 +329,8 @@ final class Forwarder {
       received.headers().firstValue(name).ifPresent(value -> response.header(name, value));
     }
     unreachable = "";
+    Executor turns =
+        isStreamed(received) ? connection.whileOpen(connection::executeInTurn) : Runnable::run;
     return response
         .header(FORWARDED_BY, node.id())
         .body(
@@ -333,10 +338,17 @@ final class Forwarder {
                 Flux.from(FlowAdapters.toPublisher(received.body()))
                     .takeUntilOther(Mono.fromFuture(abort, true))
                     .concatWith(errorIfAborted)
-                    .map(Forwarder::joined)
+                    .concatMap(
+                        part ->
+                            Mono.<ReadBuffer>create(
+                                sink -> turns.execute(() -> sink.success(joined(part)))))
                     .doOnCancel(() -> later(() -> ended.complete(true)))
                     .doOnError(_ -> later(() -> ended.complete(false)))
                     .doOnComplete(() -> ended.complete(false))));
+  }
+
+  private static boolean isStreamed(java.net.http.HttpResponse<?> received) {
+    return received.headers().firstValue(HttpHeaders.CONTENT_LENGTH).isEmpty();
   }
 
   private static ReadBuffer joined(List<ByteBuffer> buffers) {

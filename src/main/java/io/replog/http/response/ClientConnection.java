@@ -151,7 +151,7 @@ public final class ClientConnection {
    * Wraps an executor so that it charges tasks to the connection's tenant, and skips tasks that
    * start after the connection has closed.
    */
-  Executor whileOpen(Executor executor) {
+  public Executor whileOpen(Executor executor) {
     return task -> executor.execute(new RoundRobinExecutor.Task(tenant(), channel::isActive, task));
   }
 

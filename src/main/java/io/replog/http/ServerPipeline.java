@@ -316,6 +316,7 @@ public final class ServerPipeline
         holder = access.holder(credentials);
       } else {
         credentials = holder == null ? null : given;
+        revocation.get().trackClient(channel, credentials);
       }
       return holder == null ? Tenant.Unauthenticated.ANONYMOUS : new Tenant.Client(holder.name());
     }

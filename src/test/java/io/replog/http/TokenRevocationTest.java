@@ -156,6 +156,26 @@ class TokenRevocationTest {
     assertThat(api.get("/messages", "Authorization", "Bearer " + REVOKED).status()).isEqualTo(401);
   }
 
+  @Test
+  void anAppendOfARemovedTokenDoesNotWaitForever() throws IOException {
+    api.node.answers = false;
+    String append =
+        "POST /messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+            + "Content-Length: 15\r\nAuthorization: Bearer TOKEN\r\n\r\n{\"message\":\"m\"}";
+    try (Socket revoked = api.connect();
+        Socket kept = api.connect()) {
+      revoked.getOutputStream().write(append.replace("TOKEN", REVOKED).getBytes(UTF_8));
+      kept.getOutputStream().write(append.replace("TOKEN", KEPT).getBytes(UTF_8));
+      await().until(() -> api.node.waiting() == 2);
+
+      removeToken();
+
+      await().atMost(Duration.ofSeconds(30)).until(() -> api.node.waiting() == 1);
+      assertThat(isClosed(revoked)).isTrue();
+      assertThat(isClosed(kept)).isFalse();
+    }
+  }
+
   /** The server of this test keeps the old secret, as a node in the hands of an attacker would. */
   @Test
   void aNodeSendsNoRequestOverAnOpenConnectionToANodeWhoseSecretWasRemoved() throws Exception {

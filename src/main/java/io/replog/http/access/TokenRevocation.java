@@ -14,6 +14,7 @@ import io.replog.trust.MutualTls;
 import io.replog.trust.Role;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -21,20 +22,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the connections of revoked tokens and node certificates. For a token that was removed or
- * may no longer read, it closes only connections with a pending response that may be long: live
- * streams, long lists and long polls. The clients can resume where they were with a valid token.
- * For a node certificate, it closes all connections of the node.
+ * Closes the connections of revoked tokens and node certificates. If a token may no longer read,
+ * connections with a pending response that may be long close at once: live streams, long lists and
+ * long polls. The clients can resume with a valid token. All connections of a revoked node close at
+ * once.
  *
- * <p>A waiting append keeps its connection, because its client would not learn whether the append
- * is in the log. An append that asks for all messages in the response ({@code Prefer}) is an
- * exception.
+ * <p>The other connections of a removed token close after 10 s, so that the client of a waiting
+ * append can still learn whether the append is in the log.
  */
 @Singleton
 @Requires(beans = AccessSettings.class)
 public final class TokenRevocation {
   private static final Logger LOG = LoggerFactory.getLogger(TokenRevocation.class);
   private static final AttributeKey<String> TOKEN = AttributeKey.valueOf("replog-token");
+  private static final AttributeKey<@Nullable String> VALID_AUTHORIZATION =
+      AttributeKey.valueOf("replog-valid-authorization");
+  private static final long GRACE_SECONDS = 10;
 
   private final AccessSettings access;
 
@@ -54,6 +57,19 @@ public final class TokenRevocation {
     Channel channel = ClientConnection.of(request).channel();
     channel.attr(TOKEN).set(token);
     connections.add(channel);
+  }
+
+  /**
+   * Records to which token the node charges a connection, also for appends that bypass {@link
+   * RequestAuthenticator}.
+   *
+   * @param authorization a valid {@code Authorization} header; null for an anonymous client
+   */
+  public void trackClient(Channel channel, @Nullable String authorization) {
+    channel.attr(VALID_AUTHORIZATION).set(authorization);
+    if (authorization != null) {
+      connections.add(channel);
+    }
   }
 
   /**
@@ -94,15 +110,34 @@ public final class TokenRevocation {
     }
     Supplier<Tokens> tokens = access.tokens();
     PipeliningHandler requests = channel.pipeline().get(PipeliningHandler.class);
+    String token = channel.attr(TOKEN).get();
     if (tokens != null
+        && token != null
         && requests != null
         && requests.isLongResponsePending()
-        && !mayRead(tokens.get().holder(channel.attr(TOKEN).get()))) {
+        && !mayRead(tokens.get().holder(token))) {
       LOG.info(
           "closing the connection of a client whose token may no longer read from={}",
           channel.remoteAddress());
       var _ = channel.close();
+    } else if (hasRemovedToken(channel)) {
+      var _ =
+          channel
+              .eventLoop()
+              .schedule(() -> closeIfRemoved(channel), GRACE_SECONDS, TimeUnit.SECONDS);
     }
+  }
+
+  /** Checks again, because a proxy may have reused the connection for another token. */
+  private void closeIfRemoved(Channel channel) {
+    if (hasRemovedToken(channel)) {
+      ConnectionLimit.abort(channel); // a normal close waits for the responses to appends
+    }
+  }
+
+  private boolean hasRemovedToken(Channel channel) {
+    String authorization = channel.attr(VALID_AUTHORIZATION).get();
+    return authorization != null && access.holder(authorization) == null;
   }
 
   private static boolean mayRead(Tokens.@Nullable Holder holder) {

@@ -127,6 +127,18 @@ class BackupCommandsTest {
   }
 
   @Test
+  void anExportWarnsOfAFileThatEverybodyCanRead(@TempDir Path open) throws IOException {
+    Path readable = Files.createFile(open.resolve("export"));
+    Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Files.setPosixFilePermissions(readable, PosixFilePermissions.fromString("rw-r--r--"));
+    assumeTrue(FileAccess.isReadableByEverybody(readable), "the temporary directory is private");
+
+    replog("export", "--file", readable.toString());
+
+    assertThat(err.toString()).contains("every user of this machine can read " + readable);
+  }
+
+  @Test
   void anExportReportsAMalformedHashWithoutAStackTrace() {
     exported("a", null);
     allIsCommitted();

@@ -156,6 +156,12 @@ public final class ExportCommand extends ReplogCommand {
                   + " write to it. Choose a new file, or a directory of your own")
               .formatted(output, replaceable.get()));
     }
+    if (FileAccess.isReadableByEverybody(file)) {
+      err()
+          .println(
+              "Warning: every user of this machine can read %1$s; run chmod 600 %1$s"
+                  .formatted(output));
+    }
     return FileChannel.open(file, READ, WRITE);
   }
 

@@ -407,7 +407,7 @@ paths:
                 before: {type: integer, format: int64, minimum: 1}
               additionalProperties: false
             examples:
-              some: {value: {before: 1000}}
+              nothing: {value: {before: 1}}
       responses:
         "200":
           description: Where the master's log begins now, and why not where it was asked to

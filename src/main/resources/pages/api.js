@@ -1,4 +1,6 @@
 /* global SwaggerUIBundle */
+import { confirmChange } from './confirm.js';
+
 SwaggerUIBundle({
   url: 'openapi.yml',
   domNode: document.getElementById('main'),
@@ -8,4 +10,8 @@ SwaggerUIBundle({
   // A link of another site could otherwise put Execute under the next click of the user.
   deepLinking: false,
   tryItOutEnabled: false,
+  requestInterceptor: (request) => {
+    confirmChange(request.method);
+    return request;
+  },
 });

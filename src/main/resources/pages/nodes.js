@@ -1,4 +1,5 @@
 // HTTP requests to the nodes. The node that served this page forwards requests to the other nodes.
+import { confirmChange } from './confirm.js';
 import { admitted, authorization, refused, taken } from './token.js';
 
 const LONGEST_EVENT = 1 << 20;
@@ -34,6 +35,7 @@ function place(id, path) {
  * shows that the token is valid.
  */
 async function answerOf(id, path, options) {
+  confirmChange(options.method);
   let answer;
   try {
     answer = await fetch(place(id, path), {

@@ -6,6 +6,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.ColorScheme;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -46,9 +47,9 @@ class RebindingIT {
             // unlike Chromium, other browsers let a page of the Internet use a loopback address
             // without asking
             "--ip-address-space-overrides=127.0.0.1:" + port + "=public")) {
-      assertThat(run(chromium, URI.create("http://evil.test:" + port)))
+      assertThat(pageOf(chromium, URI.create("http://evil.test:" + port)).evaluate(SCRIPT))
           .isEqualTo(Map.of("read", 421, "page", 421, "append", 421, "faults", 421, "trim", 421));
-      assertThat(run(chromium, URI.create("http://localhost:" + port)))
+      assertThat(pageOf(chromium, URI.create("http://localhost:" + port)).evaluate(SCRIPT))
           .as("the same page under the node's own host name")
           .isEqualTo(Map.of("read", 200, "page", 200, "append", 201, "faults", 200, "trim", 200));
 
@@ -66,8 +67,48 @@ class RebindingIT {
     assertThat(master.api().messages()).isEqualTo(List.of("by a web page"));
   }
 
-  /** Runs the script in a page of this origin. The browser, not a node, serves the page. */
-  private static Object run(Chromium chromium, URI origin) {
+  @Test
+  void aPageThatAnotherSiteHasOpenedChangesNothingUntilTheUserConfirms() {
+    TestNode master = TestCluster.with(processes).secondaries(0).make().start().master();
+    URI evil = URI.create("http://evil.test");
+    try (Chromium chromium = Chromium.start()) {
+      Page page = pageOf(chromium, evil);
+      page.evaluate("url => { location = url; }", master.url() + "/?theme=dark&a;linked=1");
+      assertAsks(chromium, page, "#example");
+      assertThat(page.url()).contains("theme=dark");
+
+      page.locator("nav a").click();
+      page.locator("#operations-log-append .opblock-summary-control").click();
+      page.locator(".try-out__btn").click();
+      assertAsks(chromium, page, ".execute");
+
+      page.navigate(master.url().toString());
+      page.navigate(evil + "/evil.html");
+      page.evaluate("history.back()");
+      assertAsks(chromium, page, "#example");
+      assertThat(master.api().messages()).isEmpty();
+
+      page.evaluate("() => { window.prompt = () => 'yes'; }");
+      page.locator("#example").click();
+      page.waitForCondition(() -> master.api().messages().size() == 1);
+      assertThat(page.url()).doesNotContain("linked");
+    }
+  }
+
+  /** Presses a button, and waits for the question, which {@link Chromium} dismisses. */
+  private static void assertAsks(Chromium chromium, Page page, String button) {
+    page.waitForURL(url -> url.contains("?linked=1"));
+    page.locator(button).click();
+    List<String> seen = new ArrayList<>();
+    page.waitForCondition(
+        () -> {
+          seen.addAll(chromium.newErrors());
+          return seen.toString().contains("dialog: Another site may have opened this page");
+        });
+  }
+
+  /** Opens a page of this origin. The browser, not a node, serves the page. */
+  private static Page pageOf(Chromium chromium, URI origin) {
     Page page = chromium.open(URI.create("about:blank"), 800, ColorScheme.LIGHT);
     String url = origin + "/evil.html";
     page.route(
@@ -76,6 +117,6 @@ class RebindingIT {
             route.fulfill(
                 new Route.FulfillOptions().setContentType("text/html").setBody("<p>evil</p>")));
     page.navigate(url);
-    return page.evaluate(SCRIPT);
+    return page;
   }
 }

@@ -48,6 +48,7 @@ final class HeaderFilter {
           "if-none-match",
           "last-event-id",
           "prefer",
+          "sec-fetch-site",
           "sec-websocket-key1",
           "traceparent",
           "transfer-encoding");

@@ -48,6 +48,7 @@ final class PageFiles {
           "append.js",
           "chart.umd.min.js",
           "cluster.js",
+          "confirm.js",
           "dashboard.js",
           "dom.js",
           "faults.js",

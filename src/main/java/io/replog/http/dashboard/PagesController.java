@@ -3,6 +3,7 @@ package io.replog.http.dashboard;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
@@ -24,6 +25,9 @@ import java.util.concurrent.ExecutorService;
 @Controller
 @Produces(MediaType.ALL)
 final class PagesController {
+  /** The query parameter with which {@code confirm.js} asks the user before the first change. */
+  private static final String LINKED = "linked";
+
   private final Node node;
   private final BufferedResponses responses;
   private final ExecutorService readers;
@@ -48,7 +52,7 @@ final class PagesController {
             .anyMatch(
                 type -> type.matches(MediaType.TEXT_HTML_TYPE) && !type.getType().equals("*"));
     if (browser) {
-      return page(request, PageFiles.DASHBOARD);
+      return document(request, PageFiles.DASHBOARD);
     }
     return CompletableFuture.completedFuture(
         HttpResponse.ok(text(ClientConnection.of(request).isAnonymous()))
@@ -74,8 +78,8 @@ final class PagesController {
 
   @Get("/api")
   CompletableFuture<HttpResponse<?>> api(HttpRequest<?> request) {
-    QueryParameters.of(request, List.of());
-    return page(request, PageFiles.API);
+    QueryParameters.of(request, List.of(LINKED));
+    return document(request, PageFiles.API);
   }
 
   /** Returns the OpenAPI description of this API. */
@@ -94,6 +98,19 @@ final class PagesController {
   CompletableFuture<HttpResponse<?>> file(HttpRequest<?> request, @PathVariable String file) {
     QueryParameters.of(request, List.of());
     return page(request, file);
+  }
+
+  /** Marks the URL of a page that another site has opened, because no script can find this out. */
+  private CompletableFuture<HttpResponse<?>> document(HttpRequest<?> request, String name) {
+    String query = request.getUri().getRawQuery();
+    String mark = LINKED + "=1";
+    if (!"cross-site".equals(request.getHeaders().get("Sec-Fetch-Site"))
+        || (query != null && query.startsWith(mark))) {
+      return page(request, name);
+    }
+    return CompletableFuture.completedFuture(
+        HttpResponse.status(HttpStatus.SEE_OTHER)
+            .header(HttpHeaders.LOCATION, "?" + mark + (query == null ? "" : "&" + query)));
   }
 
   private CompletableFuture<HttpResponse<?>> page(HttpRequest<?> request, String name) {

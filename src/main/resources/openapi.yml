@@ -31,10 +31,13 @@ paths:
       tags: [operating]
       operationId: api
       summary: This document for people, to read and to try
+      parameters:
+        - {name: linked, in: query, description: The page asks before its first change, schema: {type: string}}
       responses:
         "200":
           description: A page
           content: {text/html: {schema: {type: string}, example: <!doctype html>}}
+        "303": {description: "Another site has opened the page: the same URL with `linked=1`"}
         "400": {$ref: "#/components/responses/InvalidRequest"}
   /pages/{file}:
     get:
@@ -260,6 +263,8 @@ paths:
       tags: [operating]
       operationId: root
       summary: The dashboard for a browser, else where to go from here
+      parameters:
+        - {name: linked, in: query, description: The page asks before its first change, schema: {type: string}}
       responses:
         "200":
           description: A page where text/html is accepted by name, else text
@@ -268,6 +273,7 @@ paths:
               schema: {type: string}
               example: "replog: master-0 (MASTER)"
             text/html: {schema: {type: string}, example: <!doctype html>}
+        "303": {description: "Another site has opened the page: the same URL with `linked=1`"}
     post:
       tags: [log]
       operationId: appendToRoot

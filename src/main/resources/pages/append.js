@@ -1,7 +1,8 @@
 // The form that appends messages, and the list of the latest appends with their results.
 import { byId, h, ms, option, say, setOption, short, show } from './dom.js';
 import { cluster, leader, onCluster } from './cluster.js';
-import { ask, json, pageOf, pause } from './nodes.js';
+import { mayChange } from './confirm.js';
+import { ask, json, linkTo, pause } from './nodes.js';
 import { open, refresh } from './timeline.js';
 
 const KEPT = 6;
@@ -145,7 +146,7 @@ function availability() {
   hint.hidden = mayAppend || !cluster.own;
   if (hint.hidden) return;
   const active = cluster.own.active;
-  show(hint, 'This node copies and does not take appends. ', active ? h('a', { href: pageOf(active) }, `Open ${active.node}`) : 'No master is known now.');
+  show(hint, 'This node copies and does not take appends. ', active ? h('a', linkTo(active), `Open ${active.node}`) : 'No master is known now.');
 }
 
 let accepts = false;
@@ -162,6 +163,7 @@ function markPast({ own, lead, connected }) {
 export function start() {
   byId('append').addEventListener('submit', (event) => {
     event.preventDefault();
+    if (!mayChange()) return;
     send(byId('message').value);
     byId('message').value = '';
     byId('key').value = '';
@@ -176,7 +178,7 @@ export function start() {
     chosen = event.target.value;
     setOption('w', chosen);
   });
-  byId('example').addEventListener('click', () => send(example()));
+  byId('example').addEventListener('click', () => mayChange() && send(example()));
   byId('answers').addEventListener('click', (event) => {
     const of = (name) => attempts.find((attempt) => String(attempt.number) === event.target.dataset[name]);
     if (event.target.dataset.stop) of('stop')?.stop.abort();

@@ -2,24 +2,50 @@
 // (clickjacking without a frame). So the user must type a word before such a page changes anything.
 import { option, setOption } from './dom.js';
 
-/** The node adds this option to a link of another site. Links to the node's pages pass it on. */
+/** The node adds this option to a link of another origin. Links to the node's pages pass it on. */
 const LINKED = 'linked';
+const WAS_OPEN = 'replog-was-open';
 const QUESTION = 'Another site may have opened this page. Type "yes" to let the page change the cluster.';
 
-function setLinked(isLinked) {
-  setOption(LINKED, isLinked ? '1' : null);
-  document.querySelector('nav a').search = isLinked ? `${LINKED}=1` : '';
+const isLinked = () => option(LINKED) !== null;
+
+function setLinked(linked) {
+  if (linked !== isLinked()) setOption(LINKED, linked ? '1' : null);
+  // the link has the option in the HTML, because a click can come before this script
+  document.querySelector('nav a').search = linked ? `${LINKED}=1` : '';
 }
 
-// The node cannot see that a site went back in the history. Nor does a browser send Sec-Fetch-Site
-// to an address that is neither https nor loopback.
-const isFromHistory = performance.getEntriesByType('navigation')[0]?.type === 'back_forward';
-if (option(LINKED) !== null || isFromHistory || !isSecureContext) setLinked(true);
-addEventListener('pageshow', (event) => event.persisted && setLinked(true));
+// A link of another site could focus a control, which a key that the user holds would then press.
+if (location.hash) location.replace('#main');
 
-/** Returns if the page may send a request with this method. Throws if the user does not confirm. */
+// The node cannot see that a site went back in the history, or has redirected its own reload. Nor does
+// a browser send Sec-Fetch-Site to an address that is neither https nor loopback.
+const navigation = performance.getEntriesByType('navigation')[0]?.type;
+const isOwnReload = navigation === 'reload' && sessionStorage.getItem(WAS_OPEN) !== null;
+let referrer = navigation === 'navigate' ? document.referrer : '';
+sessionStorage.setItem(WAS_OPEN, '');
+setLinked(isLinked() || !isSecureContext || !(navigation === 'navigate' || isOwnReload));
+addEventListener('pageshow', (event) => {
+  if (!event.persisted) return;
+  referrer = '';
+  setLinked(true);
+});
+
+/** The referrer policy of a link to another node: only a page that needs no confirmation names itself. */
+export const referrerPolicy = () => (isLinked() ? 'no-referrer' : 'origin');
+
+/** Skips the confirmation if the dashboard of one of these nodes has opened this page. */
+export function trustLinksOf(nodes) {
+  if (nodes.some((node) => referrer === `${node.url}/`)) setLinked(false);
+}
+
+/** Returns whether the page may change the cluster. Asks the user if necessary. */
+export function mayChange() {
+  if (isLinked() && prompt(QUESTION)?.trim().toLowerCase() === 'yes') setLinked(false);
+  return !isLinked();
+}
+
+/** Throws unless the page may send a request with this method. */
 export function confirmChange(method = 'GET') {
-  if (method === 'GET' || option(LINKED) === null) return;
-  if (prompt(QUESTION)?.trim().toLowerCase() !== 'yes') throw new Error('you did not confirm the change');
-  setLinked(false);
+  if (method !== 'GET' && !mayChange()) throw new Error('you did not confirm the change');
 }

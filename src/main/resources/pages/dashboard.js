@@ -1,4 +1,5 @@
 import { byId, option, setOption } from './dom.js';
+import { trustLinksOf } from './confirm.js';
 import * as append from './append.js';
 import * as clusterState from './cluster.js';
 import * as faults from './faults.js';
@@ -7,9 +8,6 @@ import * as picture from './picture.js';
 import * as plots from './plots.js';
 import * as timeline from './timeline.js';
 import * as token from './token.js';
-
-// A link of another site could focus a control, which a key that the user holds would then press.
-if (location.hash) location.replace('#main');
 
 const dark = matchMedia('(prefers-color-scheme: dark)');
 
@@ -47,6 +45,7 @@ byId('present').addEventListener('click', () => {
 present(option('present') !== null);
 
 token.start();
+clusterState.onCluster(() => trustLinksOf(clusterState.nodes()));
 clusterState.onCluster(picture.draw);
 timeline.start();
 append.start();

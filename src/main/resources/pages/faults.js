@@ -1,6 +1,7 @@
 // Fault injection for every node. The panel is shown only if the node of this page enables faults.
 import { byId, h, say, show } from './dom.js';
 import { leader, nodes, onCluster } from './cluster.js';
+import { mayChange } from './confirm.js';
 import { ask, isSelf, json, pause, seen } from './nodes.js';
 
 const SHARES = [0, 0.1, 0.3, 0.5, 1];
@@ -161,7 +162,7 @@ function drawQuick() {
         onclick: () => put(id, { ...inForce.get(id), ...change(!on, ids.filter((other) => other !== id)) }),
       }, name);
     }),
-    h('button', { type: 'button', class: 'second', id: 'quick-end', disabled: faulty.length === 0, onclick: () => ids.forEach(reset) }, 'End faults'));
+    h('button', { type: 'button', class: 'second', id: 'quick-end', disabled: faulty.length === 0, onclick: () => mayChange() && ids.forEach(reset) }, 'End faults'));
 }
 
 async function follow() {

@@ -1,5 +1,5 @@
 // HTTP requests to the nodes. The node that served this page forwards requests to the other nodes.
-import { confirmChange } from './confirm.js';
+import { confirmChange, referrerPolicy } from './confirm.js';
 import { admitted, authorization, refused, taken } from './token.js';
 
 const LONGEST_EVENT = 1 << 20;
@@ -95,8 +95,8 @@ export async function* events(path, signal) {
   }
 }
 
-/** The address of a node's dashboard, in the same mode as this page. */
-export const pageOf = (node) => `${node.url}/${location.search}`;
+/** The attributes of a link to a node's dashboard, in the same mode as this page. */
+export const linkTo = (node) => ({ href: `${node.url}/${location.search}`, referrerpolicy: referrerPolicy() });
 
 export const json = (method, body) => ({
   method,

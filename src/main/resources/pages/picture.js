@@ -2,7 +2,7 @@
 import { byId, calm, h, say, show } from './dom.js';
 import { cluster, nodes } from './cluster.js';
 import { activeFaults } from './faults.js';
-import { pageOf } from './nodes.js';
+import { linkTo } from './nodes.js';
 import { authorization } from './token.js';
 
 const WORDS = {
@@ -93,7 +93,7 @@ function card(node) {
   return h('li', { class: `node ${role} ${tone}`, 'data-node': node.id },
     h('div', { class: 'node-head' },
       node.url && !node.self && isTrusted
-        ? h('a', { class: 'node-name', href: pageOf(node), title: `The dashboard of ${node.id}` }, node.id)
+        ? h('a', { class: 'node-name', ...linkTo(node), title: `The dashboard of ${node.id}` }, node.id)
         : h('span', { class: 'node-name' }, node.id),
       h('span', { class: 'role' }, node.voting === false ? 'learner' : isUnknown ? 'role unknown' : node.deposed ? 'old master' : role)),
     node.role === 'STANDBY' && !isUnknown && h('p', { class: 'role' }, 'no copy for w'),

@@ -342,6 +342,24 @@ class CrossSiteTest {
         .startsWith("HTTP/1.1 403 ");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"/", "/api", "/messages/1"})
+  void aPrefetchIsRejected(String path) throws IOException {
+    assertThat(
+            send("GET " + path, "Host: localhost", "Sec-Fetch-Site: none", "Sec-Purpose: prefetch"))
+        .startsWith("HTTP/1.1 403 ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"cross-site, 303", "same-site, 303", "same-origin, 200", "none, 200"})
+  void aLinkOfAnotherOriginIsRedirectedOnce(String site, int status) {
+    for (String path : List.of("/", "/api")) {
+      String[] headers = {"Accept", "text/html", "Sec-Fetch-Site", site};
+      assertThat(api.get(path, headers).status()).isEqualTo(status);
+      assertThat(api.get(path + "?linked=1", headers).status()).isEqualTo(200);
+    }
+  }
+
   @Test
   void aPathThatIsNotAsciiIsRejected() throws IOException {
     assertThat(send("GET /pages/é", "Host: localhost")).startsWith("HTTP/1.1 400 ");

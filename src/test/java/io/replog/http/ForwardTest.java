@@ -164,7 +164,7 @@ class ForwardTest {
     while (forwarded.getInputStream().readNBytes(1)[0] != '}') {
       // the request continues
     }
-    String begun = "HTTP/1.1 201 Created\r\nContent-Length: 9\r\n\r\n{";
+    String begun = "HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n{\r\n";
     forwarded.getOutputStream().write(begun.getBytes(StandardCharsets.US_ASCII));
     assertThat(client.getInputStream().read()).isEqualTo('H');
   }

@@ -73,7 +73,9 @@ class RebindingIT {
     URI evil = URI.create("http://evil.test");
     try (Chromium chromium = Chromium.start()) {
       Page page = pageOf(chromium, evil);
-      page.evaluate("url => { location = url; }", master.url() + "/?theme=dark&a;linked=1");
+      page.evaluate("url => { location = url; }", master.url() + "/?theme=dark&a;linked=1#example");
+      page.waitForURL(url -> url.endsWith("#main"));
+      assertThat(page.evaluate("document.activeElement.id")).isNotEqualTo("example");
       assertAsks(chromium, page, "#example");
       assertThat(page.url()).contains("theme=dark");
 

@@ -131,6 +131,9 @@ public final class TokenRevocation {
   /** Checks again, because a proxy may have reused the connection for another token. */
   private void closeIfRemoved(Channel channel) {
     if (hasRemovedToken(channel)) {
+      LOG.info(
+          "closing the connection of a client whose token was removed from={}",
+          channel.remoteAddress());
       ConnectionLimit.abort(channel); // a normal close waits for the responses to appends
     }
   }

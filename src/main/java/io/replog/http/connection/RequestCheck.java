@@ -29,6 +29,7 @@ final class RequestCheck {
   private static final String CROSS_SITE = "cross-site";
   private static final String SAME_SITE = "same-site"; // such as another port of localhost
   private static final AsciiString FETCH_DESTINATION = AsciiString.cached("Sec-Fetch-Dest");
+  private static final AsciiString PURPOSE = AsciiString.cached("Sec-Purpose");
   private static final AsciiString FORWARDED = AsciiString.cached("Forwarded");
   private static final AsciiString FORWARDED_FOR = AsciiString.cached("X-Forwarded-For");
   private static final String DOCUMENT = "document";
@@ -49,6 +50,13 @@ final class RequestCheck {
   private static final Problem BAD_BODY =
       Problem.invalid(
           "the body is not valid: each chunk needs its length, at most 100 trailers follow");
+
+  /**
+   * Chromium sends the prefetch of any site with {@code Sec-Fetch-Site: none}. After a rejection,
+   * it repeats the request when the user follows the link.
+   */
+  private static final Problem PREFETCH =
+      new Problem(Kind.CROSS_SITE, "a browser may not prefetch responses of this node");
 
   private static final Problem PROXY_AS_NODE =
       new Problem(
@@ -169,6 +177,9 @@ final class RequestCheck {
         origin != null && !hosts.allowsOrigin(origin, headers.get(HttpHeaderNames.HOST));
     boolean isCrossSite = CROSS_SITE.equalsIgnoreCase(headers.get(FETCH_SITE));
     if (HttpMethod.GET.equals(request.method()) || HttpMethod.HEAD.equals(request.method())) {
+      if (headers.contains(PURPOSE)) {
+        return PREFETCH;
+      }
       // a page that embeds or fetches a response learns its success or its duration
       boolean isLink = DOCUMENT.equals(headers.get(FETCH_DESTINATION, DOCUMENT));
       boolean isOtherOrigin = isCrossSite || SAME_SITE.equalsIgnoreCase(headers.get(FETCH_SITE));

@@ -104,7 +104,8 @@ final class PagesController {
   private CompletableFuture<HttpResponse<?>> document(HttpRequest<?> request, String name) {
     String query = request.getUri().getRawQuery();
     String mark = LINKED + "=1";
-    if (!"cross-site".equals(request.getHeaders().get("Sec-Fetch-Site"))
+    String site = request.getHeaders().get("Sec-Fetch-Site");
+    if (!("cross-site".equals(site) || "same-site".equals(site))
         || (query != null && query.startsWith(mark))) {
       return page(request, name);
     }

@@ -83,7 +83,8 @@ public class Exchange {
         || request.headers().contains(AppendHeaders.PREFER)) {
       return LONG_RESPONSE;
     }
-    return mayHaveLongBody(request) && !isReplicationStream(request) ? LONG_REQUEST : FRAMEWORK;
+    boolean isStream = request.uri().equals("/replicate") && isReplicationStream(request);
+    return mayHaveLongBody(request) && !isStream ? LONG_REQUEST : FRAMEWORK;
   }
 
   /** Returns whether a request's body is chunked, or long enough for a reader thread. */

@@ -54,6 +54,12 @@ micronaut:
       # Used only for short calls between nodes, such as registrations. Replication has its own client.
       connect-timeout: 1s
       read-timeout: 2s
+      # A pooled connection would outlive the secret with which its peer has authenticated.
+      connect-ttl: 1s
+      # A response is a short JSON document. Parsing a long one could exhaust the heap.
+      max-content-length: 65536
+      decompression-enabled: false
+      follow-redirects: false
 
 endpoints:
   all:

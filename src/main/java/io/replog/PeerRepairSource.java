@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /**
  * Reads frames from another node with {@code GET /frames}, to repair this node's log. For use by
@@ -26,19 +27,19 @@ final class PeerRepairSource implements RepairSource, AutoCloseable {
 
   private final URI url;
   private final PeerHttp peers;
-  private final HttpClient client;
+  private final Supplier<HttpClient> client;
 
   PeerRepairSource(URI url, PeerHttp peers) {
     this.url = url;
     this.peers = peers;
-    this.client = peers.client(CONNECT_TIMEOUT);
+    this.client = peers.currentClient(CONNECT_TIMEOUT);
   }
 
   @Override
   public ByteBuffer frames(long from, long upTo) throws IOException {
     URI target = url.resolve("/frames?from=" + from + "&upTo=" + upTo);
     var body = BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES);
-    var sent = client.sendAsync(peers.request(target).build(), body);
+    var sent = client.get().sendAsync(peers.request(target).build(), body);
     try {
       // the timeout of the JDK's request would cover only the head of the response
       HttpResponse<byte[]> response = sent.get(RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -61,6 +62,6 @@ final class PeerRepairSource implements RepairSource, AutoCloseable {
 
   @Override
   public void close() {
-    client.shutdownNow();
+    client.get().shutdownNow();
   }
 }

@@ -21,9 +21,9 @@ if (location.hash) location.replace('#main');
 // The node cannot see that a site went back in the history, or has redirected its own reload. Nor does
 // a browser send Sec-Fetch-Site to an address that is neither https nor loopback.
 const navigation = performance.getEntriesByType('navigation')[0]?.type;
-const isOwnReload = navigation === 'reload' && sessionStorage.getItem(WAS_OPEN) !== null;
+const isOwnReload = navigation === 'reload' && history.state === WAS_OPEN; // a redirect clears the state
 let referrer = navigation === 'navigate' ? document.referrer : '';
-sessionStorage.setItem(WAS_OPEN, '');
+history.replaceState(WAS_OPEN, '');
 setLinked(isLinked() || !isSecureContext || !(navigation === 'navigate' || isOwnReload));
 addEventListener('pageshow', (event) => {
   if (!event.persisted) return;

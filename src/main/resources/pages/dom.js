@@ -22,7 +22,7 @@ export function setOption(name, value) {
   const options = new URLSearchParams(location.search);
   if (value === null) options.delete(name);
   else options.set(name, value);
-  history.replaceState(null, '', options.size === 0 ? location.pathname : `?${options}`);
+  history.replaceState(history.state, '', options.size === 0 ? location.pathname : `?${options}`);
 }
 
 export const byId = (id) => document.getElementById(id);

@@ -94,6 +94,20 @@ class RebindingIT {
       page.locator("#example").click();
       page.waitForCondition(() -> master.api().messages().size() == 1);
       assertThat(page.url()).doesNotContain("linked");
+
+      page.navigate(master.url().toString());
+      page.reload();
+      assertThat(page.url()).as("after the user's reload").doesNotContain("linked");
+
+      page.navigate(evil + "/evil.html");
+      page.evaluate("history.replaceState('replog-was-open', '')");
+      var redirect =
+          new Route.FulfillOptions()
+              .setStatus(302)
+              .setHeaders(Map.of("Location", master.url() + "/"));
+      page.route(evil + "/evil.html", route -> route.fulfill(redirect));
+      page.reload();
+      assertAsks(chromium, page, "#example");
     }
   }
 

@@ -101,8 +101,8 @@ default
 {{- end -}}
 {{- $protocol := get $nginx "nginx.ingress.kubernetes.io/backend-protocol" | toString -}}
 {{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (regexMatch "^(ingress-)?nginx" ((.Values.ingress).className | default (get $nginx "kubernetes.io/ingress.class"))) -}}
-{{- $usesTls := or (eq (upper $protocol) "HTTPS") (eq (get $nginx "nginx.ingress.kubernetes.io/ssl-passthrough" | toString) "true") -}}
-{{- if and (.Values.ingress).enabled (include "replog.tokens" .) $isNginx (not $usesTls) -}}
+{{- /* ssl-passthrough is not enough: by default the controller ignores this annotation */ -}}
+{{- if and (.Values.ingress).enabled (include "replog.tokens" .) $isNginx (ne (upper $protocol) "HTTPS") -}}
 {{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/kubernetes.md shows" -}}
 {{- end -}}
 {{- range (.Values.httpRoute).parentRefs -}}

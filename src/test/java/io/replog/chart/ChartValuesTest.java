@@ -56,6 +56,7 @@ class ChartValuesTest {
           {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/backend-protocol: HTTPS, nginx.ingress.kubernetes.io/proxy-ssl-verify: 'on'}}, security: {enabled: true}} | proxy-ssl-secret
           {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/proxy-ssl-secret: replog/node}}, tls: {existingSecret: node}, security: {enabled: true}} | only ca.crt
           {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/proxy-ssl-secret: replog/replog-ca}}, tls: {certManager: true}, security: {enabled: true}} | only ca.crt
+          {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/ssl-passthrough: 'true'}}, security: {enabled: true}} | in clear text
           {ingress: {enabled: true, className: nginx-internal}, security: {enabled: true}} | in clear text
           networkPolicy: {clients: [{ipBlock: {cidr: "::ffff:0:0/96"}}]} | security.allowAnonymous
           tls: {caSecret: a}                        | needs tls.existingSecret

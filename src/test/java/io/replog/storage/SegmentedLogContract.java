@@ -107,6 +107,16 @@ public abstract class SegmentedLogContract {
   }
 
   @Test
+  void theLimitForFramesAlsoHoldsForTheCheckOfThePreviousHash() {
+    log.append(source.next("long".repeat(2000)));
+    log.append(source.next("short"));
+    LogCursor cursor = log.cursor(2).expectPreviousHash(source.hashAt(1));
+
+    assertThat(cursor.next(1000, 1000, 2)).isInstanceOf(LogRead.TooLong.class);
+    assertThat(framesOf(cursor.next(1000, 10_000, 2))).containsExactly(source.frames().getLast());
+  }
+
+  @Test
   void everySequenceCanBeLookedUp() {
     append(1000, 2);
     for (Frame frame : source.frames()) {

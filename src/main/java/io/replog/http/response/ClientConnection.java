@@ -133,7 +133,8 @@ public final class ClientConnection {
         onClose(
             () -> {
               if (!isDecided.getAndSet(true)) {
-                result.completeExceptionally(new ClosedChannelException());
+                // in turn: a client can close thousands of connections at once
+                executeInTurn(() -> result.completeExceptionally(new ClosedChannelException()));
               }
             });
     whileOpen(executor)

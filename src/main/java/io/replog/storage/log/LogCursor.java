@@ -65,7 +65,8 @@ public final class LogCursor {
 
   /**
    * Like {@link #next(int, long)}, but returns {@link LogRead.TooLong} if the first frame is longer
-   * than both {@code maxBytes} and {@code maxFrameBytes}.
+   * than both {@code maxBytes} and {@code maxFrameBytes}, or if the check of the previous hash
+   * would read a frame above {@code maxFrameBytes}.
    */
   public LogRead next(int maxBytes, int maxFrameBytes, long upTo) {
     LogRead read = reader.read(view -> read(view, maxBytes, maxFrameBytes, upTo));
@@ -83,6 +84,9 @@ public final class LogCursor {
       return new LogRead.Trimmed(view.first());
     }
     if (view.generation() != generation) {
+      if (lastReadHash != null && isPreviousFrameTooLong(view, maxFrameBytes)) {
+        return new LogRead.TooLong();
+      }
       if (lastReadHash != null
           && !Optional.of(lastReadHash).equals(reader.hashAt(nextSequence - 1))) {
         return new LogRead.Truncated();
@@ -103,6 +107,15 @@ public final class LogCursor {
       }
       return frames(segment, Math.max(maxBytes, LENGTH_BYTES), maxFrameBytes, upTo);
     }
+  }
+
+  /** The check of the previous hash reads that entry's whole frame, except for the last entry. */
+  private boolean isPreviousFrameTooLong(LogView view, int maxFrameBytes) {
+    long previous = nextSequence - 1;
+    return maxFrameBytes < Integer.MAX_VALUE
+        && previous < view.last()
+        && new LogCursor(reader, previous).next(1, maxFrameBytes, Long.MAX_VALUE)
+            instanceof LogRead.TooLong;
   }
 
   private int startIn(OpenSegment segment) throws IOException {

@@ -83,7 +83,7 @@ default
 {{- range (.namespaceSelector).matchExpressions -}}
 {{- $selects = or $selects (eq .operator "In") (and (eq .operator "Exists") (ne .key "kubernetes.io/metadata.name")) -}}
 {{- end -}}
-{{- if or (regexMatch "(?i)/0*[0-7]$|^[0:]+ffff:.*/(9[6-9]|10[0-3])$" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not $selects)) -}}
+{{- if or (regexMatch "(?i)/0*[0-7]$|^[0:]+ffff:.*/0*(9[6-9]|10[0-3])$" ((.ipBlock).cidr | default "")) (and (hasKey . "namespaceSelector") (not $selects)) -}}
 {{- fail "networkPolicy: a peer with a prefix shorter than /8, or with a namespaceSelector that needs no particular label, would let almost everybody use the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
 {{- end -}}
 {{- end -}}

@@ -59,6 +59,7 @@ class ChartValuesTest {
           {ingress: {enabled: true, annotations: {nginx.ingress.kubernetes.io/ssl-passthrough: 'true'}}, security: {enabled: true}} | in clear text
           {ingress: {enabled: true, className: nginx-internal}, security: {enabled: true}} | in clear text
           networkPolicy: {clients: [{ipBlock: {cidr: "::ffff:0:0/96"}}]} | security.allowAnonymous
+          networkPolicy: {clients: [{ipBlock: {cidr: "::ffff:0:0/096"}}]} | security.allowAnonymous
           tls: {caSecret: a}                        | needs tls.existingSecret
           httpRoute: {parentRefs: [{name: a}]}      | security.allowAnonymous
           {httpRoute: {parentRefs: [{name: a}]}, security: {enabled: true}} | sectionName

@@ -31,7 +31,7 @@ addEventListener('pageshow', (event) => {
   setLinked(true);
 });
 
-/** The referrer policy of a link to another node: only a page that needs no confirmation names itself. */
+/** The referrer policy of a link to another node: an unconfirmed page sends no referrer. */
 export const referrerPolicy = () => (isLinked() ? 'no-referrer' : 'origin');
 
 /** Skips the confirmation if the dashboard of one of these nodes has opened this page. */

@@ -299,7 +299,7 @@ public final class ServerPipeline
       // nodes without certificates differ from clients only by their replication stream
       boolean isNode =
           access == null
-              ? request.uri().equals("/replicate") && Exchange.isReplicationStream(request)
+              ? Exchange.opensReplicationStream(request)
               : new ClientConnection(channel).isNode();
       if (isNode) { // tracked here, because a rejected request never reaches the authentication
         return access == null || revocation.get().trackNode(channel)

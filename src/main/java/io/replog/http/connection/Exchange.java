@@ -77,14 +77,18 @@ public class Exchange {
     return head.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith(STREAM);
   }
 
+  /** Returns whether a request has both the path and the media type of replication. */
+  public static boolean opensReplicationStream(HttpRequest request) {
+    return request.uri().equals("/replicate") && isReplicationStream(request);
+  }
+
   /** Returns the exchange that stands for a request that the framework answers. */
   static Exchange ofFramework(HttpRequest request) {
     if (!HttpMethod.POST.equals(request.method())
         || request.headers().contains(AppendHeaders.PREFER)) {
       return LONG_RESPONSE;
     }
-    boolean isStream = request.uri().equals("/replicate") && isReplicationStream(request);
-    return mayHaveLongBody(request) && !isStream ? LONG_REQUEST : FRAMEWORK;
+    return mayHaveLongBody(request) && !opensReplicationStream(request) ? LONG_REQUEST : FRAMEWORK;
   }
 
   /** Returns whether a request's body is chunked, or long enough for a reader thread. */

@@ -100,7 +100,10 @@ final class PagesController {
     return page(request, file);
   }
 
-  /** Marks the URL of a page that another site has opened, because no script can find this out. */
+  /**
+   * Returns an HTML page, or redirects a link of another origin to {@code ?linked=1}. The page
+   * needs this parameter, because a script cannot read {@code Sec-Fetch-Site}.
+   */
   private CompletableFuture<HttpResponse<?>> document(HttpRequest<?> request, String name) {
     String query = request.getUri().getRawQuery();
     String mark = LINKED + "=1";

@@ -109,7 +109,10 @@ public final class LogCursor {
     }
   }
 
-  /** The check of the previous hash reads that entry's whole frame, except for the last entry. */
+  /**
+   * To check the previous entry's hash, the cursor reads that entry's whole frame. The log has the
+   * hash of its last entry in memory.
+   */
   private boolean isPreviousFrameTooLong(LogView view, int maxFrameBytes) {
     long previous = nextSequence - 1;
     return maxFrameBytes < Integer.MAX_VALUE

@@ -8,6 +8,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.DecoderResult;
@@ -453,6 +454,25 @@ class PipeliningHandlerTest {
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, true);
     channel.runPendingTasks();
     assertThat(channel.inboundMessages()).hasSize(1);
+  }
+
+  @Test
+  void aMalformedCrossSiteRequestGetsOneResponse() {
+    List<Object> written = new ArrayList<>();
+    var slowSocket =
+        new ChannelOutboundHandlerAdapter() {
+          @Override
+          public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            written.add(message);
+          }
+        };
+    channel.pipeline().addFirst(slowSocket);
+    HttpRequest request = head(HttpMethod.valueOf("post"), "1");
+    request.headers().set("Sec-Fetch-Site", "cross-site");
+    channel.writeInbound(request);
+    channel.pipeline().fireChannelWritabilityChanged();
+
+    assertThat(written).hasSize(1);
   }
 
   @Test

@@ -372,7 +372,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** Writes the responses that are next in order. Then continues with held requests or input. */
   private void writeResponses(ChannelHandlerContext context) {
     Exchange next = unanswered.peek();
-    while (next != null && next.response() != null) {
+    while (!discardOutput && next != null && next.response() != null) {
       unanswered.remove().release(memory);
       var _ = context.writeAndFlush(next.response());
       next = unanswered.peek();

@@ -103,6 +103,7 @@ class BackupCommandsTest {
 
     assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
     assertThat(err.toString()).contains("s has not joined a cluster");
+    assertThat(file).doesNotExist();
   }
 
   @Test

@@ -111,7 +111,9 @@ public final class ExportCommand extends ReplogCommand {
 
   private void exportTo(ReplogClient client, Path file, PrintWriter err)
       throws ClientException, IOException {
-    try (FileChannel channel = open(file)) {
+    boolean isNew = !Files.exists(file, LinkOption.NOFOLLOW_LINKS);
+    FileChannel channel = isNew ? create(file) : open(file);
+    try (channel) {
       ExportedLines existing = new ExportedLines(Channels.newInputStream(channel), output);
       while (existing.next() != null) {
         // next() verifies the entry
@@ -137,7 +139,17 @@ public final class ExportCommand extends ReplogCommand {
           before != null && before.sequence() == last
               ? "%s already has all entries up to %d".formatted(output, last)
               : "Exported the log up to entry %d to %s".formatted(last, output));
+    } catch (ClientException | CommandFailedException e) {
+      if (isNew && Files.size(file) == 0) {
+        Files.delete(file); // an empty file looks like the export of an empty log
+      }
+      throw e;
     }
+  }
+
+  private static FileChannel create(Path file) throws IOException {
+    KeyFiles.refuseRedirection(file);
+    return FileChannel.open(file, Set.of(CREATE_NEW, READ, WRITE), KeyFiles.OWNER_ONLY);
   }
 
   /**
@@ -145,10 +157,6 @@ public final class ExportCommand extends ReplogCommand {
    * another user must not be able to replace the file between the check and the opening.
    */
   private FileChannel open(Path file) throws IOException {
-    if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      KeyFiles.refuseRedirection(file);
-      return FileChannel.open(file, Set.of(CREATE_NEW, READ, WRITE), KeyFiles.OWNER_ONLY);
-    }
     Optional<Path> replaceable = FileAccess.replaceableAt(file);
     if (replaceable.isPresent()) {
       throw new CommandFailedException(

@@ -77,6 +77,11 @@ final class CursorLocator {
                     : CompletableFuture.completedFuture(location));
   }
 
+  /** Looks up, on a reader thread, the cursor of an entry that this node has sent to the client. */
+  CompletableFuture<Location> locateSent(Cursor cursor, ClientConnection client) {
+    return lookups.run(cursor.sequence(), client, () -> locate(cursor, true));
+  }
+
   private CompletableFuture<Location> locateAsMaster(Cursor cursor, ClientConnection client) {
     CompletableFuture<ReadPermit> pending = new CompletableFuture<>();
     barrier.readIndex(client, pending::complete);
@@ -94,7 +99,7 @@ final class CursorLocator {
    * @param isComplete true if this log is known to have had the entry or to have every committed
    *     entry, so that an entry that it lacks has been truncated
    */
-  Location locate(Cursor cursor, boolean isComplete) {
+  private Location locate(Cursor cursor, boolean isComplete) {
     SegmentedLog log = node.log();
     long sequence = cursor.sequence();
     // read before the hash: an uncommitted entry may be replaced by a committed one in between

@@ -1,5 +1,7 @@
 package io.replog.http.read;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.core.Cursor;
 import io.replog.core.EntryCursor;
 import io.replog.http.problem.Problem;
@@ -16,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,7 +142,7 @@ final class TailSource implements ChunkSource {
       }
       lastRead = last;
       entries = null;
-      location = CompletableFuture.completedFuture(cursors.locate(last, true));
+      lookUp(() -> cursors.locateSent(last, client));
       return out.size() > 0 ? out.take() : resume();
     }
     return chunker.endChunk(out);
@@ -189,19 +192,21 @@ final class TailSource implements ChunkSource {
         .take();
   }
 
-  /** Looks up the client's cursor again. The next wake-up of the stream checks the result. */
   private void locateAgain() {
-    Cursor cursor = lastRead;
-    ChunkPublisher publisher = stream;
-    if (cursor == null || publisher == null) {
-      throw new IllegalStateException("the stream has no cursor to look up");
-    }
+    Cursor cursor = requireNonNull(lastRead);
+    lookUp(
+        () ->
+            cursor.sequence() <= node.watermarks().lastSequence()
+                ? cursors.locate(cursor, client)
+                : CompletableFuture.runAsync(() -> {}, afterPause())
+                    .thenCompose(_ -> cursors.locate(cursor, client)));
+  }
+
+  /** Starts a lookup of the client's cursor. The next wake-up of the stream checks the result. */
+  private void lookUp(Supplier<CompletableFuture<Location>> lookup) {
+    ChunkPublisher publisher = requireNonNull(stream);
     Watermarks before = node.watermarks();
-    location =
-        cursor.sequence() <= before.lastSequence()
-            ? cursors.locate(cursor, client)
-            : CompletableFuture.runAsync(() -> {}, afterPause())
-                .thenCompose(_ -> cursors.locate(cursor, client));
+    location = lookup.get();
     var _ =
         location.whenComplete(
             (found, failure) -> {

@@ -155,7 +155,7 @@ public final class ServerPipeline
         pipeline.addFirst(new TlsDetector(tls, access.tls(), access.tlsRequired(), source));
       }
       String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
-      HeaderLimit headers = new HeaderLimit();
+      HeaderLimit headers = new HeaderLimit(source);
       pipeline.replace(codec, codec, httpCodec(headers));
       TenantClassifier requests = new TenantClassifier(queue);
       int maxLineBytes = Math.max(server.getMaxInitialLineLength(), server.getMaxHeaderSize());

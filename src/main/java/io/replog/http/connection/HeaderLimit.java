@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.tenant.RoundRobinExecutor.Source;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,8 @@ public final class HeaderLimit extends ChannelInboundHandlerAdapter implements H
   /** The request line and all headers; the codec rejects a longer head. */
   private static final int MAX_HEAD_BYTES = 12 << 10;
 
+  private final Source source;
+
   /** The headers or trailers that the codec has begun and not passed on. */
   private @Nullable HttpHeaders unfinished;
 
@@ -49,6 +52,11 @@ public final class HeaderLimit extends ChannelInboundHandlerAdapter implements H
 
   /** An upper bound of the input that the codec has received for the unfinished head. */
   private int headBytes;
+
+  /** Creates the limit of one connection, whose client has the given address. */
+  public HeaderLimit(Source source) {
+    this.source = source;
+  }
 
   /** Returns the response to a head that the codec has rejected for this cause. */
   static Problem problemOf(Throwable cause) {
@@ -94,7 +102,7 @@ public final class HeaderLimit extends ChannelInboundHandlerAdapter implements H
   public void channelReadComplete(ChannelHandlerContext context) {
     int bytes = unfinished == null ? 0 : headBytes + MessageSize.HEADER_BYTES * unfinished.size();
     if (bytes > chargedBytes) {
-      UNFINISHED.charge(context.channel(), bytes - chargedBytes);
+      UNFINISHED.charge(context.channel(), source, bytes - chargedBytes);
       chargedBytes = bytes;
     }
     context.fireChannelReadComplete();

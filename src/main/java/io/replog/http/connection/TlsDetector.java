@@ -104,7 +104,7 @@ public final class TlsDetector extends OptionalSslHandler {
             task ->
                 HANDSHAKES.execute(new RoundRobinExecutor.Task(source, channel::isActive, task)),
             new ClientConnection(channel)::executeInTurn,
-            bytes -> UNFINISHED.charge(channel, bytes));
+            bytes -> UNFINISHED.charge(channel, source, bytes));
     handler.handshakeFuture().addListener(_ -> UNFINISHED.release(channel));
     return handler;
   }

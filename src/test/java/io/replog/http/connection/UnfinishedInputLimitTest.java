@@ -3,6 +3,7 @@ package io.replog.http.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.replog.http.tenant.RoundRobinExecutor.Source;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -11,8 +12,12 @@ class UnfinishedInputLimitTest {
   private final UnfinishedInputLimit limit = new UnfinishedInputLimit(16_000);
 
   private EmbeddedChannel begin(int bytes) {
+    return begin(new Source("shared", false), bytes);
+  }
+
+  private EmbeddedChannel begin(Source source, int bytes) {
     EmbeddedChannel channel = new EmbeddedChannel();
-    limit.charge(channel, bytes);
+    limit.charge(channel, source, bytes);
     return channel;
   }
 
@@ -25,6 +30,28 @@ class UnfinishedInputLimitTest {
     all.forEach(EmbeddedChannel::runPendingTasks);
 
     assertThat(all).extracting(EmbeddedChannel::isOpen).containsExactly(true, true, false, true);
+  }
+
+  @Test
+  void aFloodFromManyAddressesDoesNotDisplaceAKnownAddress() {
+    EmbeddedChannel probe = begin(new Source("kubelet", true), 150);
+    for (int i = 0; i < 1000; i++) {
+      begin(new Source("flood " + i, i < 31), 130);
+    }
+
+    probe.runPendingTasks();
+    assertThat(probe.isOpen()).isTrue();
+  }
+
+  @Test
+  void aFloodFromAKnownAddressDisplacesOnlyItself() {
+    EmbeddedChannel client = begin(new Source("client", false), 150);
+    var flood = Stream.generate(() -> begin(new Source("flood", true), 130)).limit(1000).toList();
+    var observed = List.of(client, flood.getFirst());
+
+    observed.forEach(EmbeddedChannel::runPendingTasks);
+
+    assertThat(observed).extracting(EmbeddedChannel::isOpen).containsExactly(true, false);
   }
 
   @Test

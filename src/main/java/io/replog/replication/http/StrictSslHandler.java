@@ -159,13 +159,14 @@ public final class StrictSslHandler extends SslHandler {
 
   /**
    * Keeps the failure of a late write from the HTTP server, which would get the failure while it
-   * reads the next request, and would then log an error.
+   * reads the next request, and would then log an error. A computation that outlasts its connection
+   * fails too, and Netty would log a warning for each one.
    */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
     if (cause instanceof SslClosedEngineException) {
       var _ = context.close();
-    } else {
+    } else if (!context.isRemoved()) {
       super.exceptionCaught(context, cause);
     }
   }

@@ -1,6 +1,7 @@
 package io.replog.replication.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -66,6 +67,22 @@ class StrictSslHandlerTest {
     }
 
     assertThat(handler.handshakeFuture().isSuccess()).isTrue();
+  }
+
+  /** Netty logs a warning for each exception that no handler takes. */
+  @Test
+  void aComputationThatEndsAfterItsConnectionLeavesNoException() {
+    var closed =
+        new EmbeddedChannel(
+            new StrictSslHandler(engine(false), computations::add, turns::add, _ -> {}));
+    send(new EmbeddedChannel(new SslHandler(engine(true))), closed);
+    var _ = closed.pipeline().firstContext().close();
+    closed.runPendingTasks();
+
+    computations.remove().run();
+    closed.runPendingTasks();
+
+    assertThatCode(closed::checkException).doesNotThrowAnyException();
   }
 
   @Test

@@ -139,9 +139,13 @@ public final class ExportCommand extends ReplogCommand {
           before != null && before.sequence() == last
               ? "%s already has all entries up to %d".formatted(output, last)
               : "Exported the log up to entry %d to %s".formatted(last, output));
-    } catch (ClientException | CommandFailedException e) {
-      if (isNew && Files.size(file) == 0) {
-        Files.delete(file); // an empty file looks like the export of an empty log
+    } catch (ClientException | IOException | RuntimeException e) {
+      try {
+        if (isNew && Files.size(file) == 0) {
+          Files.delete(file); // an empty file looks like the export of an empty log
+        }
+      } catch (IOException notDeleted) {
+        e.addSuppressed(notDeleted);
       }
       throw e;
     }

@@ -23,6 +23,9 @@ final class UnfinishedInputLimit {
   /** The 32 known addresses of a tenant can reserve a third of the limit. */
   private static final int RESERVED_PARTS = 96;
 
+  /** Spares a known address that has several inputs at a time, such as a proxy. */
+  private static final int UNKNOWN_WEIGHT = 8;
+
   /** The unfinished inputs of one address. */
   private static final class Usage {
     private int inputs;
@@ -74,13 +77,15 @@ final class UnfinishedInputLimit {
     return evicted;
   }
 
+  /** Returns the oldest input if the reserved parts together exceed the limit. */
   private Channel mostCostly() {
     Channel found = received.firstEntry().getKey();
     long highest = 0;
     long age = received.size(); // in inputs that began since
     for (var entry : received.entrySet()) {
       Input input = entry.getValue();
-      long cost = age-- * input.bytes() * input.ofSource().inputs;
+      int weight = input.source().isKnown() ? 1 : UNKNOWN_WEIGHT;
+      long cost = age-- * weight * input.bytes() * input.ofSource().inputs;
       if (cost > highest && !isReserved(input)) {
         highest = cost;
         found = entry.getKey();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.http.tenant.RoundRobinExecutor.Source;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -36,7 +37,7 @@ class UnfinishedInputLimitTest {
   void aFloodFromManyAddressesDoesNotDisplaceAKnownAddress() {
     EmbeddedChannel probe = begin(new Source("kubelet", true), 150);
     for (int i = 0; i < 1000; i++) {
-      begin(new Source("flood " + i, i < 31), 130);
+      begin(new Source("flood " + i, i < 31), 17);
     }
 
     probe.runPendingTasks();
@@ -52,6 +53,25 @@ class UnfinishedInputLimitTest {
     observed.forEach(EmbeddedChannel::runPendingTasks);
 
     assertThat(observed).extracting(EmbeddedChannel::isOpen).containsExactly(true, false);
+  }
+
+  @Test
+  void aKnownProxyOutlastsAFloodWithOneHandshakePerAddress() {
+    var proxy = Stream.generate(() -> begin(new Source("proxy", true), 130)).limit(4).toList();
+    for (int i = 0; i < 1000; i++) {
+      begin(new Source("flood " + i, false), 130);
+    }
+
+    proxy.forEach(EmbeddedChannel::runPendingTasks);
+    assertThat(proxy).allMatch(EmbeddedChannel::isOpen);
+  }
+
+  @Test
+  void reservedPartsDoNotExceedTheLimit() {
+    var all = IntStream.range(0, 200).mapToObj(i -> begin(new Source("" + i, true), 160)).toList();
+
+    all.forEach(EmbeddedChannel::runPendingTasks);
+    assertThat(all).filteredOn(EmbeddedChannel::isOpen).isEqualTo(all.subList(100, 200));
   }
 
   @Test

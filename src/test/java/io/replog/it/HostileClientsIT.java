@@ -214,13 +214,17 @@ class HostileClientsIT {
 
   @Test
   void theStreamOfARemovedTokenEnds() throws IOException {
-    try (Socket stream = send("GET /cluster/events", LEAKED, "Accept: text/event-stream", "")) {
-      assertThat(status(stream)).isEqualTo("HTTP/1.1 200");
+    String accept = "Accept: text/event-stream";
+    try (Socket messages = send("GET /messages?from=1000000", LEAKED, accept, "");
+        Socket events = send("GET /cluster/events", LEAKED, accept, "")) {
+      assertThat(List.of(status(messages), status(events))).containsOnly("HTTP/1.1 200");
       TestCertificates.write(tokens, KEPT_LINE);
-      Wait.until(
-          "the node closes the stream",
-          TestNode.TO_START,
-          () -> stream.getInputStream().read(new byte[1 << 16]) < 0);
+      for (Socket stream : List.of(messages, events)) {
+        Wait.until(
+            "the node closes the stream",
+            TestNode.TO_START,
+            () -> stream.getInputStream().read(new byte[1 << 16]) < 0);
+      }
     }
   }
 

@@ -33,6 +33,9 @@ final class HeapWatch {
   private final ConnectionLimit connections;
   private long restEndNanos;
 
+  /** The connections that the last check has left open; the maximum if the heap was not short. */
+  private int lastKept = Integer.MAX_VALUE;
+
   /**
    * @param oldBytes returns the used bytes of the old generation, including garbage
    */
@@ -71,9 +74,12 @@ final class HeapWatch {
 
   void check() {
     long began = nanoClock.getAsLong();
-    if (began - restEndNanos < 0
-        || connections.ofClients() <= KEPT_CONNECTIONS
-        || oldBytes.getAsLong() < heapBytes * 5 / 8) {
+    if (began - restEndNanos < 0) {
+      return;
+    }
+    int keptBefore = lastKept;
+    lastKept = Integer.MAX_VALUE;
+    if (connections.ofClients() <= KEPT_CONNECTIONS || oldBytes.getAsLong() < heapBytes * 5 / 8) {
       return;
     }
     // only a full collection tells garbage from live objects; the JVM would start it too late
@@ -82,7 +88,12 @@ final class HeapWatch {
     restEndNanos = ended + REST_FACTOR * (ended - began);
     long liveBytes = oldBytes.getAsLong();
     if (liveBytes > heapBytes / 2) {
-      int closed = connections.shedTo(Math.max(KEPT_CONNECTIONS, connections.ofClients() / 2));
+      // Connections without a token, and replacements of closed ones, do not raise the target.
+      // A client could offer such cheap connections in place of the connections that fill the heap.
+      lastKept =
+          Math.max(
+              KEPT_CONNECTIONS, Math.min(keptBefore, connections.ofAuthenticatedClients()) / 2);
+      int closed = connections.shedTo(lastKept);
       LOG.warn(
           "little free heap: closed {} connections; live objects have {} of {} MiB",
           closed,

@@ -5,10 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.http.tenant.ConnectionLimit;
+import io.replog.http.tenant.Tenant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HeapWatchTest {
+  private static final Tenant CLIENT = new Tenant.Client("web");
+
+  private final ConnectionLimit connections = new ConnectionLimit(2000);
   private long usedBytes;
   private int collections;
 
@@ -22,10 +29,7 @@ class HeapWatchTest {
   })
   void onlyLiveObjectsAndManyConnectionsCauseShedding(
       int open, long used, long live, int expectedCollections, int expectedOpen) {
-    ConnectionLimit connections = new ConnectionLimit(2000);
-    for (int i = 0; i < open; i++) {
-      connections.admit(new EmbeddedChannel(DefaultChannelId.newInstance()));
-    }
+    open(open, CLIENT);
     usedBytes = used;
     Runnable collect =
         () -> {
@@ -39,5 +43,42 @@ class HeapWatchTest {
 
     assertThat(collections).isEqualTo(expectedCollections);
     assertThat(connections.open()).isEqualTo(expectedOpen);
+  }
+
+  @Test
+  void connectionsWithoutARequestDoNotShieldThoseOfAToken() {
+    open(1000, CLIENT);
+    open(1000, Tenant.Unauthenticated.NEW);
+
+    watchOfAFullHeap().check();
+
+    assertThat(connections.ofAuthenticatedClients()).isBetween(400, 500);
+  }
+
+  @Test
+  void replacedConnectionsRaiseTheTargetOnlyAfterTheHeapHadRoom() {
+    HeapWatch watch = watchOfAFullHeap();
+    List<Integer> kept = new ArrayList<>();
+    for (int used : List.of(700, 700, 700, 100, 700)) {
+      open(2000 - connections.open(), CLIENT);
+      usedBytes = used;
+      watch.check();
+      kept.add(connections.open());
+    }
+
+    assertThat(kept).containsExactly(1000, 500, 256, 2000, 1000);
+  }
+
+  private HeapWatch watchOfAFullHeap() {
+    usedBytes = 700;
+    return new HeapWatch(800, () -> usedBytes, () -> {}, connections, () -> 0);
+  }
+
+  private void open(int count, Tenant tenant) {
+    for (int i = 0; i < count; i++) {
+      var channel = new EmbeddedChannel(DefaultChannelId.newInstance());
+      connections.admit(channel);
+      connections.assign(channel, tenant);
+    }
   }
 }

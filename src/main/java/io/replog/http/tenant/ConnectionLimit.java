@@ -117,6 +117,11 @@ public final class ConnectionLimit {
     return tenants.size() - (ofNodes == null ? 0 : ofNodes.size());
   }
 
+  /** Returns the number of open connections that belong to a {@link Tenant.Client}. */
+  public synchronized int ofAuthenticatedClients() {
+    return (int) tenants.values().stream().filter(Tenant.Client.class::isInstance).count();
+  }
+
   /** Returns the number of open connections. */
   public synchronized int open() {
     return tenants.size();

@@ -26,7 +26,7 @@ public final class Tokens {
   public static final int MAX_FILE_BYTES = 1 << 18;
 
   /** Maximum length of a token in characters. Longer ones are rejected without hashing. */
-  static final int MAX_LENGTH = 1024;
+  public static final int MAX_LENGTH = 1024;
 
   private static final int MIN_LENGTH = 16;
   private static final int MAX_TOKENS = 1000;

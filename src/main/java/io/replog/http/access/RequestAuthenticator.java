@@ -93,7 +93,8 @@ public final class RequestAuthenticator implements AuthenticationFetcher<HttpReq
 
   private @Nullable Authentication authenticateToken(
       HttpRequest<?> request, String header, String token) {
-    revocation.trackToken(request, token);
+    // the connection keeps the token, and no memory limit counts the token
+    revocation.trackToken(request, token.length() > Tokens.MAX_LENGTH ? NO_TOKEN : token);
     // the same check as for the tenant: a request with a role must never escape its quotas
     Tokens.Holder holder = access.holder(header);
     if (holder == null) {

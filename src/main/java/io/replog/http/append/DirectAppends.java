@@ -116,6 +116,9 @@ public final class DirectAppends implements Exchange.Factory {
             && length <= RequestBody.MAX_UNCOUNTED_BYTES
             && MediaType.APPLICATION_JSON.equals(headers.get(HttpHeaderNames.CONTENT_TYPE))
             && hasOnlyCommonHeaders(headers)
+            // only the framework's requests count their heads toward a memory limit
+            && headers.get(AppendHeaders.IDEMPOTENCY_KEY, "").length()
+                <= AppendHeaders.MAX_KEY_BYTES
             && node.role() == NodeRole.MASTER;
     Tenant tenant = isDirect ? appendingTenant(headers, channel) : null;
     return tenant == null

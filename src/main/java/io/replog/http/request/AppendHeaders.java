@@ -21,6 +21,9 @@ public final class AppendHeaders {
 
   private static final int MAX_KEY_CHARACTERS = 200;
 
+  /** Most bytes of a valid idempotency key in UTF-8. */
+  public static final int MAX_KEY_BYTES = 4 * MAX_KEY_CHARACTERS;
+
   private AppendHeaders() {}
 
   /**

@@ -156,6 +156,7 @@ class KubernetesMembersIT {
     master.start();
     scaleUp(2);
     awaitVoting(2);
+    master.awaitReady(); // readiness follows /cluster at the node's next tick
     assertThat(discovery()).isEqualTo("UP");
 
     api.up(false);

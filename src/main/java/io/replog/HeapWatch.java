@@ -33,8 +33,8 @@ final class HeapWatch {
   private final ConnectionLimit connections;
   private long restEndNanos;
 
-  /** The connections that the last check has left open; the maximum if the heap was not short. */
-  private int lastKept = Integer.MAX_VALUE;
+  /** How many connections the watch last left open. Unlimited once the heap has room again. */
+  private int target = Integer.MAX_VALUE;
 
   /**
    * @param oldBytes returns the used bytes of the old generation, including garbage
@@ -77,9 +77,11 @@ final class HeapWatch {
     if (began - restEndNanos < 0) {
       return;
     }
-    int keptBefore = lastKept;
-    lastKept = Integer.MAX_VALUE;
-    if (connections.ofClients() <= KEPT_CONNECTIONS || oldBytes.getAsLong() < heapBytes * 5 / 8) {
+    if (oldBytes.getAsLong() < heapBytes * 5 / 8) {
+      target = Integer.MAX_VALUE;
+      return;
+    }
+    if (connections.ofClients() <= KEPT_CONNECTIONS) {
       return;
     }
     // only a full collection tells garbage from live objects; the JVM would start it too late
@@ -90,15 +92,16 @@ final class HeapWatch {
     if (liveBytes > heapBytes / 2) {
       // Connections without a token, and replacements of closed ones, do not raise the target.
       // A client could offer such cheap connections in place of the connections that fill the heap.
-      lastKept =
-          Math.max(
-              KEPT_CONNECTIONS, Math.min(keptBefore, connections.ofAuthenticatedClients()) / 2);
-      int closed = connections.shedTo(lastKept);
+      target =
+          Math.max(KEPT_CONNECTIONS, Math.min(target, connections.ofAuthenticatedClients()) / 2);
+      int closed = connections.shedTo(target);
       LOG.warn(
           "little free heap: closed {} connections; live objects have {} of {} MiB",
           closed,
           liveBytes >> 20,
           heapBytes >> 20);
+    } else {
+      target = Integer.MAX_VALUE;
     }
   }
 }

@@ -69,6 +69,19 @@ class HeapWatchTest {
     assertThat(kept).containsExactly(1000, 500, 256, 2000, 1000);
   }
 
+  @Test
+  void aCheckWithFewConnectionsKeepsTheTargetWhileTheHeapIsShort() {
+    HeapWatch watch = watchOfAFullHeap();
+    open(500, CLIENT);
+    watch.check();
+    watch.check();
+
+    open(1500, CLIENT);
+    watch.check();
+
+    assertThat(connections.open()).isEqualTo(HeapWatch.KEPT_CONNECTIONS);
+  }
+
   private HeapWatch watchOfAFullHeap() {
     usedBytes = 700;
     return new HeapWatch(800, () -> usedBytes, () -> {}, connections, () -> 0);

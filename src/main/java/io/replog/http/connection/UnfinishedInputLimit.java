@@ -23,7 +23,9 @@ final class UnfinishedInputLimit {
   /** The 32 known addresses of a tenant can reserve a third of the limit. */
   private static final int RESERVED_PARTS = 96;
 
-  /** Spares a known address that has several inputs at a time, such as a proxy. */
+  /**
+   * Multiplies the cost of unknown addresses, so that a known proxy keeps several inputs at a time.
+   */
   private static final int UNKNOWN_WEIGHT = 8;
 
   /** The unfinished inputs of one address. */
@@ -77,7 +79,10 @@ final class UnfinishedInputLimit {
     return evicted;
   }
 
-  /** Returns the oldest input if the reserved parts together exceed the limit. */
+  /**
+   * Returns the connection with the highest cost, or the oldest connection if all input is
+   * reserved.
+   */
   private Channel mostCostly() {
     Channel found = received.firstEntry().getKey();
     long highest = 0;

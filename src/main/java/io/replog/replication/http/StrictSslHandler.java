@@ -159,14 +159,15 @@ public final class StrictSslHandler extends SslHandler {
 
   /**
    * Keeps the failure of a late write from the HTTP server, which would get the failure while it
-   * reads the next request, and would then log an error. A computation that outlasts its connection
-   * fails too, and Netty would log a warning for each one.
+   * reads the next request, and would then log an error. Also drops the TLS failure of a handshake
+   * whose connection has closed, because Netty would log a warning for each such handshake.
    */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
-    if (cause instanceof SslClosedEngineException) {
+    if (cause instanceof SslClosedEngineException
+        || (context.isRemoved() && cause.getCause() instanceof SSLException)) {
       var _ = context.close();
-    } else if (!context.isRemoved()) {
+    } else {
       super.exceptionCaught(context, cause);
     }
   }

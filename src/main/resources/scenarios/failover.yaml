@@ -27,8 +27,9 @@ steps:
   - logged: master-1
     text: taking over
   - append: after the takeover
+    to: master-1
     w: majority
-    expect: {status: 201, on: [master-1]}
+    expect: {status: 201}
 
   - say: "Every answered message is in the log, once"
   - written: work

@@ -35,7 +35,7 @@ steps:
   - append: on the right side
     to: master-1
     w: majority
-    expect: {status: 201, on: [master-1]}
+    expect: {status: 201, sequence: 2}
 
   - say: "The old master becomes read-only by itself"
     text: |

@@ -14,14 +14,16 @@ steps:
     expect: {status: 201}
     so: The first message takes longer. The times below are the usual ones.
 
-  - say: "w=1: the master's own copy"
+  - say: "w=1: one copy, usually the master's"
     text: |
-      The master answers at once. If its disk is lost, or another master takes
-      over, before another node has the message, then the message is lost,
+      The master answers when the first disk has the message. If that node is
+      lost before another node has the message, then the message is lost,
       although the append was answered.
   - append: one
     w: 1
-    expect: {status: 201, on: [master]}
+    expect: {status: 201, sequence: 2}
+  - read: master
+    expect: {messages: [zero, one]}
   - read: sub2
     so: The slow secondary usually does not have the message yet.
 

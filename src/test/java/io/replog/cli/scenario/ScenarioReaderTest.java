@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +34,22 @@ class ScenarioReaderTest {
     assertThat(scenario.about()).isNotEmpty();
     assertThat(ScenarioFiles.text(name).lines())
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(101));
+  }
+
+  /** Any copies meet a write concern, and a secondary can fsync before the master does. */
+  @ParameterizedTest
+  @FieldSource("NAMES")
+  void aScenarioNamesCopiesOnlyIfOtherNodesCannotGetTheMessage(String name)
+      throws BadScriptException {
+    Scenario scenario = ScenarioReader.read(name, ScenarioFiles.text(name), 1);
+    Set<String> partitioned = new HashSet<>();
+    for (Step step : scenario.steps()) {
+      if (step instanceof Step.InjectFault(_, Step.Partition _, List<String> nodes)) {
+        partitioned.addAll(nodes);
+      } else if (step instanceof Step.Post post && scenario.cluster().down().isEmpty()) {
+        assertThat(post.expected().on()).as("line %d", post.line()).isSubsetOf(partitioned);
+      }
+    }
   }
 
   @ParameterizedTest

@@ -53,7 +53,7 @@ public final class TlsDetector extends OptionalSslHandler {
       new RoundRobinExecutor(1, Thread.ofPlatform().name("tls-handshakes").daemon(true).factory());
 
   /**
-   * With the default heap, 2,000 ordinary handshakes fit. The JDK keeps a peer's certificates and
+   * With the default heap, 3,000 ordinary handshakes fit. The JDK keeps a peer's certificates and
    * extensions as objects of up to 30 times their size, which take at most an eighth of the heap.
    */
   private static final UnfinishedInputLimit UNFINISHED =

@@ -165,6 +165,8 @@ extraVolumeMounts: []
 service:
   # -- Type of the Service for clients, which routes to the masters
   type: ClusterIP
+  # -- For a NodePort or a LoadBalancer. `Local` keeps the clients' addresses, and only machines with a master accept connections. With `Cluster`, one client's flood can fail other clients and the probes
+  externalTrafficPolicy: Local
   # -- Port of this Service and of the Service for reads
   port: 8080
   # -- Annotations of this Service

@@ -13,6 +13,9 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  {{- if ne .Values.service.type "ClusterIP" }}
+  externalTrafficPolicy: {{ .Values.service.externalTrafficPolicy | default "Local" }}
+  {{- end }}
   {{- if eq (int .Values.master.replicaCount) 1 }}
   # The Service names the pod before it is ready, so that clients reach a new master at once.
   publishNotReadyAddresses: true

@@ -73,6 +73,15 @@ class ChartUpgradeTest {
   }
 
   @Test
+  void anExposedServiceKeepsTheAddressesOfClients() {
+    assertThat(Chart.text(Map.of())).doesNotContain("externalTrafficPolicy");
+    for (String type : List.of("NodePort", "LoadBalancer")) {
+      assertThat(Chart.text(Map.of("security.enabled", true, "service.type", type)))
+          .contains("externalTrafficPolicy: Local");
+    }
+  }
+
+  @Test
   void turningTokensOnDoesNotExposeTheOldMasters() {
     var before = Chart.parsed(Chart.text(Map.of()));
     var after =

@@ -22,9 +22,12 @@ import io.replog.http.tenant.RoundRobinExecutor;
 import io.replog.http.tenant.RoundRobinExecutor.Source;
 import io.replog.replication.http.StrictSslHandler;
 import io.replog.trust.MutualTls;
-import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Detects from the first bytes of a connection whether it uses TLS. {@code ServerPipeline} adds one
@@ -32,6 +35,13 @@ import org.jspecify.annotations.Nullable;
  * may send plain HTTP to the same port; if TLS is required, they get a 400 response that says so.
  */
 public final class TlsDetector extends OptionalSslHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(TlsDetector.class);
+  private static final long WARNING_INTERVAL_NANOS = 10_000_000_000L;
+  private static final AtomicLong NEXT_WARNING_NANOS = new AtomicLong(System.nanoTime());
+
+  /** This many waiting handshakes take a second or more. */
+  private static final int LONG_QUEUE = 512;
+
   private static final String BODY =
       new String(
           Problem.invalid("this port accepts only TLS: use https:// in place of http://").json(),
@@ -49,7 +59,7 @@ public final class TlsDetector extends OptionalSslHandler {
    * the event loop. Serves the clients' addresses in turn, and known ones first, so that a flood
    * does not delay probes and nodes. Each connection has at most one task here.
    */
-  private static final Executor HANDSHAKES =
+  private static final RoundRobinExecutor HANDSHAKES =
       new RoundRobinExecutor(1, Thread.ofPlatform().name("tls-handshakes").daemon(true).factory());
 
   /**
@@ -62,6 +72,7 @@ public final class TlsDetector extends OptionalSslHandler {
   private final MutualTls certificates;
   private final boolean required;
   private final Source source;
+  private final AtomicBoolean hasBegun = new AtomicBoolean();
 
   /**
    * Creates the handler of one connection.
@@ -101,12 +112,26 @@ public final class TlsDetector extends OptionalSslHandler {
     SslHandler handler =
         new StrictSslHandler(
             engine,
-            task ->
-                HANDSHAKES.execute(new RoundRobinExecutor.Task(source, channel::isActive, task)),
+            task -> compute(channel, task),
             new ClientConnection(channel)::executeInTurn,
             bytes -> UNFINISHED.charge(channel, source, bytes));
     handler.handshakeFuture().addListener(_ -> UNFINISHED.release(channel));
     return handler;
+  }
+
+  private void compute(Channel channel, Runnable task) {
+    HANDSHAKES.execute(
+        new RoundRobinExecutor.Task(source, channel::isActive, task, hasBegun.getAndSet(true)));
+    long now = System.nanoTime();
+    long due = NEXT_WARNING_NANOS.get();
+    if (HANDSHAKES.getQueue().size() > LONG_QUEUE
+        && now - due >= 0
+        && NEXT_WARNING_NANOS.compareAndSet(due, now + WARNING_INTERVAL_NANOS)) {
+      LOG.warn(
+          "too many TLS handshakes: more than {} wait, the newest from {}",
+          LONG_QUEUE,
+          channel.remoteAddress());
+    }
   }
 
   @Override

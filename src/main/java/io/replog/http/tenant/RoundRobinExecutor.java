@@ -20,8 +20,15 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
    *
    * @param party the {@link Tenant}; before the first request, the {@link Source}
    * @param isWanted false once the client has left; must not block or take a lock
+   * @param isContinuation whether the pool has already run a task of the same handshake
    */
-  public record Task(Object party, BooleanSupplier isWanted, Runnable work) implements Runnable {
+  public record Task(Object party, BooleanSupplier isWanted, Runnable work, boolean isContinuation)
+      implements Runnable {
+    /** Creates a task that continues no handshake. */
+    public Task(Object party, BooleanSupplier isWanted, Runnable work) {
+      this(party, isWanted, work, false);
+    }
+
     @Override
     public void run() {
       if (isWanted.getAsBoolean()) {
@@ -32,8 +39,9 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
 
   /**
    * The party of a TLS handshake. All unknown addresses together get every second turn. The newest
-   * task of a source runs first: in order of arrival, every handshake of an overloaded node would
-   * time out (Maurer, "Fail at Scale", 2015).
+   * handshake of a source begins first: in order of arrival, every handshake of an overloaded node
+   * would time out (Maurer, "Fail at Scale", 2015). But no new handshake overtakes a begun one,
+   * because a handshake has several tasks, and would rarely be the newest each time.
    *
    * @param network from {@link FairQueueHandler#networkOf}
    * @param isKnown whether {@link KnownNetworks} has the address
@@ -42,6 +50,10 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
 
   private final RoundRobinQueue<Task> tasks = new RoundRobinQueue<>();
   private final RoundRobinQueue<Task> ofUnknown = new RoundRobinQueue<>();
+
+  /** Precedes {@link #ofUnknown}. Has at most one continuation of each address. */
+  private final RoundRobinQueue<Task> begunOfUnknown = new RoundRobinQueue<>();
+
   private boolean isTurnOfUnknown;
   private long submitted;
 
@@ -53,10 +65,14 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   public synchronized void execute(Runnable task) {
     super.execute(() -> next().run()); // first, because a stopped pool rejects the task
     Task queued = task instanceof Task own ? own : new Task(new Tenant.Nodes(), () -> true, task);
-    if (queued.party() instanceof Source source) {
-      (source.isKnown() ? tasks : ofUnknown).addFirst(source, queued, !source.isKnown());
-    } else {
+    if (!(queued.party() instanceof Source source)) {
       tasks.add(queued.party(), queued);
+    } else if (source.isKnown()) {
+      tasks.addFirst(source, queued, false, Task::isContinuation);
+    } else if (queued.isContinuation() && !begunOfUnknown.has(source)) {
+      begunOfUnknown.add(source, queued);
+    } else {
+      ofUnknown.addFirst(source, queued, true, Task::isContinuation);
     }
     if (++submitted % TASKS_BETWEEN_PURGES == 0) {
       purge();
@@ -68,7 +84,7 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
    */
   @Override
   public synchronized void purge() {
-    for (RoundRobinQueue<Task> queue : List.of(tasks, ofUnknown)) {
+    for (RoundRobinQueue<Task> queue : List.of(tasks, ofUnknown, begunOfUnknown)) {
       int before = queue.size();
       queue.removeIf(task -> !task.isWanted().getAsBoolean());
       getQueue().drainTo(new ArrayList<>(), before - queue.size());
@@ -81,8 +97,9 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   }
 
   private synchronized Runnable next() {
-    isTurnOfUnknown = !ofUnknown.isEmpty() && (tasks.isEmpty() || !isTurnOfUnknown);
-    RoundRobinQueue<Task> queue = isTurnOfUnknown ? ofUnknown : tasks;
+    RoundRobinQueue<Task> unknown = begunOfUnknown.isEmpty() ? ofUnknown : begunOfUnknown;
+    isTurnOfUnknown = !unknown.isEmpty() && (tasks.isEmpty() || !isTurnOfUnknown);
+    RoundRobinQueue<Task> queue = isTurnOfUnknown ? unknown : tasks;
     return queue.isEmpty() ? () -> {} : queue.remove(); // empty if the task was purged
   }
 }

@@ -23,18 +23,29 @@ final class RoundRobinQueue<T> {
    * Adds an element in front of the other elements of its party.
    *
    * @param firstTurn whether a party without elements gets the next turn, and not the last one
+   * @param staysAhead matches the leading elements that the new element must not overtake
    */
-  void addFirst(Object party, T element, boolean firstTurn) {
-    if (firstTurn && !queues.containsKey(party)) {
+  void addFirst(Object party, T element, boolean firstTurn, Predicate<T> staysAhead) {
+    if (firstTurn && !has(party)) {
       queues.putFirst(party, new ArrayDeque<>());
     }
-    queues.computeIfAbsent(party, _ -> new ArrayDeque<>()).addFirst(element);
+    Deque<T> ofParty = queues.computeIfAbsent(party, _ -> new ArrayDeque<>());
+    Deque<T> ahead = new ArrayDeque<>();
+    while (!ofParty.isEmpty() && staysAhead.test(ofParty.getFirst())) {
+      ahead.push(ofParty.pop());
+    }
+    ofParty.push(element);
+    ahead.forEach(ofParty::push);
     size++;
+  }
+
+  boolean has(Object party) {
+    return queues.containsKey(party);
   }
 
   /** Returns whether another party has an element. */
   boolean hasOtherThan(Object party) {
-    return queues.size() > (queues.containsKey(party) ? 1 : 0);
+    return queues.size() > (has(party) ? 1 : 0);
   }
 
   /** Removes the next element. The queue must not be empty. */

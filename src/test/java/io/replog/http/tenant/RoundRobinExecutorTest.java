@@ -26,6 +26,26 @@ class RoundRobinExecutorTest {
 
   @Test
   void handshakesOfKnownAddressesAlternateWithTheNewestOfAllOthers() {
+    assertThat(orderOfHandshakes("a1", "a2", "b1", "K1", "K2", "c1", "d1"))
+        .containsExactly("d1", "K2", "c1", "K1", "b1", "a2", "a1");
+  }
+
+  @Test
+  void noNewHandshakeOvertakesABegunOne() {
+    assertThat(orderOfHandshakes("K1", "K2+", "K3", "K4+", "K5"))
+        .containsExactly("K2+", "K4+", "K5", "K3", "K1");
+    assertThat(orderOfHandshakes("a1+", "b1", "c1+", "d1"))
+        .containsExactly("a1+", "c1+", "d1", "b1");
+  }
+
+  @Test
+  void theBegunHandshakesOfOneAddressTakeTurnsWithOtherAddresses() {
+    assertThat(orderOfHandshakes("b1", "a1+", "a2+", "a3+", "a4", "K1"))
+        .containsExactly("a1+", "K1", "a2+", "b1", "a3+", "a4");
+  }
+
+  /** The letter of a task is its address, K is a known address, and + marks a continuation. */
+  private static List<String> orderOfHandshakes(String... tasks) {
     List<String> order = new CopyOnWriteArrayList<>();
     CompletableFuture<Void> running = new CompletableFuture<>();
     CompletableFuture<Void> allQueued = new CompletableFuture<>();
@@ -36,13 +56,15 @@ class RoundRobinExecutorTest {
             allQueued.join();
           });
       running.join();
-      for (String task : List.of("a1", "a2", "b1", "K1", "K2", "c1", "d1")) {
+      for (String task : tasks) {
         var source = new RoundRobinExecutor.Source(task.substring(0, 1), task.startsWith("K"));
-        pool.execute(new RoundRobinExecutor.Task(source, () -> true, () -> order.add(task)));
+        pool.execute(
+            new RoundRobinExecutor.Task(
+                source, () -> true, () -> order.add(task), task.endsWith("+")));
       }
       allQueued.complete(null);
     }
-    assertThat(order).containsExactly("d1", "K2", "c1", "K1", "b1", "a2", "a1");
+    return order;
   }
 
   @Test

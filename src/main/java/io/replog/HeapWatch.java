@@ -77,11 +77,11 @@ final class HeapWatch {
     if (began - restEndNanos < 0) {
       return;
     }
-    if (oldBytes.getAsLong() < heapBytes * 5 / 8) {
+    long usedBytes = oldBytes.getAsLong();
+    if (usedBytes <= heapBytes / 2) {
       target = Integer.MAX_VALUE;
-      return;
     }
-    if (connections.ofClients() <= KEPT_CONNECTIONS) {
+    if (usedBytes < heapBytes * 5 / 8 || connections.ofClients() <= KEPT_CONNECTIONS) {
       return;
     }
     // only a full collection tells garbage from live objects; the JVM would start it too late

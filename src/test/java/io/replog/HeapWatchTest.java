@@ -69,13 +69,16 @@ class HeapWatchTest {
     assertThat(kept).containsExactly(1000, 500, 256, 2000, 1000);
   }
 
-  @Test
-  void aCheckWithFewConnectionsKeepsTheTargetWhileTheHeapIsShort() {
+  @ParameterizedTest
+  @CsvSource({"700", "450"})
+  void aCheckThatShedsNothingKeepsTheTargetWhileTheHeapIsShort(long usedBetween) {
     HeapWatch watch = watchOfAFullHeap();
     open(500, CLIENT);
     watch.check();
+    usedBytes = usedBetween;
     watch.check();
 
+    usedBytes = 700;
     open(1500, CLIENT);
     watch.check();
 

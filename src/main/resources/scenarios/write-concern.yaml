@@ -17,8 +17,8 @@ steps:
   - say: "w=1: one copy, usually the master's"
     text: |
       The master answers when the first disk has the message. If that node is
-      lost before another node has the message, then the message is lost,
-      although the append was answered.
+      lost, or another master takes over, before other nodes have the message,
+      then the message can be lost, although the append was answered.
   - append: one
     w: 1
     expect: {status: 201, sequence: 2}

@@ -79,6 +79,16 @@ class ChartUpgradeTest {
       assertThat(Chart.text(Map.of("security.enabled", true, "service.type", type)))
           .contains("externalTrafficPolicy: Local");
     }
+    assertThat(
+            Chart.text(
+                Map.of(
+                    "security.enabled",
+                    true,
+                    "service.type",
+                    "NodePort",
+                    "service.externalTrafficPolicy",
+                    "Cluster")))
+        .contains("externalTrafficPolicy: Cluster");
   }
 
   @Test

@@ -40,8 +40,8 @@ public final class RoundRobinExecutor extends ThreadPoolExecutor {
   /**
    * The party of a TLS handshake. All unknown addresses together get every second turn. The newest
    * handshake of a source begins first: in order of arrival, every handshake of an overloaded node
-   * would time out (Maurer, "Fail at Scale", 2015). But no new handshake overtakes a begun one,
-   * because a handshake has several tasks, and would rarely be the newest each time.
+   * would time out (Maurer, "Fail at Scale", 2015). But no new handshake overtakes a begun one of
+   * its source, because a handshake has several tasks, and would rarely be the newest each time.
    *
    * @param network from {@link FairQueueHandler#networkOf}
    * @param isKnown whether {@link KnownNetworks} has the address

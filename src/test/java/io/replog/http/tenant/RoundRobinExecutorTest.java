@@ -31,7 +31,7 @@ class RoundRobinExecutorTest {
   }
 
   @Test
-  void noNewHandshakeOvertakesABegunOne() {
+  void begunHandshakesPrecedeNewOnes() {
     assertThat(orderOfHandshakes("K1", "K2+", "K3", "K4+", "K5"))
         .containsExactly("K2+", "K4+", "K5", "K3", "K1");
     assertThat(orderOfHandshakes("a1+", "b1", "c1+", "d1"))

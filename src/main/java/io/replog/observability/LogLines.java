@@ -24,6 +24,9 @@ public final class LogLines extends PatternLayoutEncoder {
   /** A line may quote a client, and a terminal would obey these characters. */
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}&&[^\\t\\r\\n]]");
 
+  /** Netty's exception for input that is not TLS quotes all the input in hexadecimal. */
+  private static final Pattern HEX_DUMP = Pattern.compile("(TLS record: [0-9a-f]{32})[0-9a-f]+");
+
   private final boolean asJson = "json".equals(configuredFormat());
   private final JsonLines json = new JsonLines();
 
@@ -46,7 +49,7 @@ public final class LogLines extends PatternLayoutEncoder {
     ILoggingEvent line = withoutFrameworkStack(event);
     String text = new String(asJson ? json.encode(line) : super.encode(line), UTF_8);
     return CONTROL
-        .matcher(text)
+        .matcher(HEX_DUMP.matcher(text).replaceAll("$1..."))
         .replaceAll(found -> "\\\\u%04x".formatted((int) found.group().charAt(0)))
         .getBytes(UTF_8);
   }

@@ -22,16 +22,24 @@ class HostileLogTest {
     return event;
   }
 
-  @Test
-  void controlCharactersAreEscaped() {
+  private String encode(String text) {
     LogLines lines = new LogLines();
     lines.setContext(context);
     lines.setPattern("%msg%n");
     lines.start();
+    return new String(lines.encode(warning(PIPELINE, text, 0)), UTF_8);
+  }
 
-    byte[] line = lines.encode(warning(PIPELINE, "name=\033[2J\u009b", 0));
+  @Test
+  void aHexDumpOfAPeersInputIsTruncated() {
+    String prefix = "not an SSL/TLS record: ";
+    assertThat(encode(prefix + "a1".repeat(24_000) + "; retrying"))
+        .isEqualTo(prefix + "a1".repeat(16) + "...; retrying\n");
+  }
 
-    assertThat(new String(line, UTF_8)).isEqualTo("name=\\u001b[2J\\u009b\n");
+  @Test
+  void controlCharactersAreEscaped() {
+    assertThat(encode("name=\033[2J\u009b")).isEqualTo("name=\\u001b[2J\\u009b\n");
   }
 
   @Test

@@ -4,7 +4,9 @@ import io.replog.cli.Commands;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.config.NodeKind;
 import io.replog.config.Property;
+import io.replog.config.Release;
 import io.replog.config.Settings;
+import io.replog.server.NodeServer;
 import io.replog.storage.disk.FileDisk;
 import java.util.Locale;
 import java.util.Map;
@@ -61,16 +63,10 @@ public final class Application implements Callable<Integer> {
     }
   }
 
-  /** The version from the jar's manifest. Classes that do not come from a jar have none. */
   static final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() {
-      return new String[] {"replog " + release()};
-    }
-
-    static String release() {
-      String version = Application.class.getPackage().getImplementationVersion();
-      return version == null ? "(not packaged)" : version;
+      return new String[] {"replog " + Release.version()};
     }
   }
 }

@@ -78,6 +78,10 @@ class ArchitectureTest {
           "trust",
           "evidence");
 
+  @ArchTest
+  static final ArchRule repairKnowsNoServer =
+      mayUse("repair", "node", "core", "storage", "replication", "config");
+
   /** The client uses only the HTTP API, like any user's program. It can also verify receipts. */
   @ArchTest static final ArchRule clientKnowsOnlyTheApi = mayUse("client", "evidence", "tls");
 
@@ -185,7 +189,7 @@ class ArchitectureTest {
           .that(
               not(
                   resideInAnyPackage(
-                      ROOT,
+                      ROOT + ".server..",
                       ROOT + ".http..",
                       ROOT + ".config..",
                       ROOT + ".cluster..",

@@ -2,6 +2,7 @@ package io.replog;
 
 import io.replog.cli.Commands;
 import io.replog.config.Settings;
+import io.replog.server.NodeServer;
 import io.replog.storage.disk.FileDisk;
 
 /** The real program with a {@link FailingDisk}. */

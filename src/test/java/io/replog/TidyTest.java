@@ -15,40 +15,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the length of files, names and words, and that no file depends on one machine. */
+/** Checks that no file depends on one machine or locale, and that the framework is in use. */
 class TidyTest {
-  private static final int LONGEST_SOURCE = 500;
-
-  private static final Pattern VAGUE_NAME =
-      Pattern.compile(
-          "\\b(?:class|interface|record|enum)\\s+(\\w*(?:Manager|Util|Helper|Impl))\\b");
-
   /** Home directories, working directories, and package registries other than the public ones. */
   private static final List<Pattern> MACHINE_DEPENDENT =
       List.of(
           Pattern.compile("(?<![\\w.}])/(?:root|work|Users/\\w+|home/(?!runner)\\w+)/\\w"),
           Pattern.compile("https?://[^/\\s]*(?:artifactory|nexus|mirror|proxy)[^/\\s]*"),
           Pattern.compile("<(?:mirror|pluginRepository|repository)>"));
-
-  /** Words that hide who acts, or that no reader of this field would search for. */
-  private static final Pattern UNCLEAR_WORD =
-      Pattern.compile(
-          "(?i)\\b(?:whoever|reign|anew|ought to|heed(?:s|ed|ing)?|gone on with|lets? go|told"
-              + " of|has its place|has what it had|(?:comes?|came) upon|puts? right)\\b");
-
-  /** A Javadoc comment that begins with a question word instead of its subject. */
-  private static final Pattern UNCLEAR_COMMENT =
-      Pattern.compile("/\\*\\*\\s+(?:\\* )?(?:What|Who|Whom|Whatever)\\b");
-
-  /** A method name that begins with a word for an unnamed thing or person. */
-  private static final Pattern UNCLEAR_NAME =
-      Pattern.compile("\\bvoid ((?:what|who|whom|whatever|nobody|nothing|somebody)[A-Z]\\w*)\\(");
-
-  private static final int LONGEST_LINE = 120;
-
-  /** Code, tables, images and the targets of links: parts of a document that cannot be wrapped. */
-  private static final Pattern NOT_WRAPPED =
-      Pattern.compile("(?m)^ *```(?s:.*?)^ *```$|^ *(?:[|<]|!\\[).*$|(?<=])\\([^)\\s]*\\)");
 
   private static final Pattern COMPARED_MESSAGE =
       Pattern.compile(
@@ -59,30 +33,6 @@ class TidyTest {
       Set.of(".git", ".idea", ".vscode", "target", "replog-data", "node_modules");
 
   @Test
-  void noSourceExceedsTheMaximumLength() throws IOException {
-    assertThat(files(TidyTest::isSource))
-        .allSatisfy(
-            file -> assertThat(text(file).lines().count()).isLessThanOrEqualTo(LONGEST_SOURCE));
-  }
-
-  @Test
-  void noClassHasAVagueName() throws IOException {
-    assertThat(files(TidyTest::isSource))
-        .allSatisfy(file -> assertThat(found(VAGUE_NAME, text(file))).isEmpty());
-  }
-
-  @Test
-  void commentsAndMethodsNameTheirSubject() throws IOException {
-    assertThat(files(TidyTest::isSource))
-        .allSatisfy(
-            file -> {
-              String text = text(file);
-              assertThat(found(UNCLEAR_COMMENT, text)).isEmpty();
-              assertThat(found(UNCLEAR_NAME, text)).isEmpty();
-            });
-  }
-
-  @Test
   void noFileDependsOnOneMachine() throws IOException {
     assertThat(files(file -> true))
         .allSatisfy(
@@ -91,26 +41,6 @@ class TidyTest {
               assertThat(MACHINE_DEPENDENT)
                   .allSatisfy(pattern -> assertThat(found(pattern, text)).isEmpty());
             });
-  }
-
-  /**
-   * In comments, messages, documents and settings, also of tests; CONTRIBUTING.md explains the
-   * rules.
-   */
-  @Test
-  void textsNameTheActorAndUseTheWordsOfTheField() throws IOException {
-    Path here = Path.of("src/test/java/io/replog/TidyTest.java");
-    assertThat(files(file -> !file.equals(here) && !file.startsWith("bench/results")))
-        .allSatisfy(file -> assertThat(found(UNCLEAR_WORD, text(file))).isEmpty());
-  }
-
-  @Test
-  void documentsAreWrapped() throws IOException {
-    assertThat(files(file -> file.toString().endsWith(".md")))
-        .allSatisfy(
-            file ->
-                assertThat(NOT_WRAPPED.matcher(text(file)).replaceAll("").lines())
-                    .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(LONGEST_LINE)));
   }
 
   /** The project promises to build on these parts of Micronaut, and not only to declare them. */

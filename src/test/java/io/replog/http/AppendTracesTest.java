@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.replog.core.AppendOutcome.Copy;
-import io.replog.node.api.Node.EntryTimeline;
+import io.replog.node.api.MasterApi.EntryTimeline;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -13,7 +13,7 @@ import io.replog.http.Api.Answer;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.LossForecast;
-import io.replog.node.api.Node.VerifyReport;
+import io.replog.node.api.MasterApi.VerifyReport;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

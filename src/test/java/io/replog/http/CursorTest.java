@@ -8,8 +8,8 @@ import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.http.Api.Answer;
 import io.replog.http.response.ReaderThreads;
-import io.replog.node.api.Node;
-import io.replog.node.api.Node.ReadPermit;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.ReadPermit;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -201,7 +201,7 @@ class CursorTest {
 
   @Test
   void aSecondaryThatIsBehindDoesNotReportTruncation() throws Exception {
-    node.permit = new Node.NotMaster("http://127.0.0.1:8080");
+    node.permit = new MasterApi.NotMaster("http://127.0.0.1:8080");
 
     Answer behind = api.get("/messages?after=7-00000000");
     assertThat(behind.status()).isEqualTo(503);
@@ -216,7 +216,7 @@ class CursorTest {
 
   @Test
   void aReadAfterACursorWaitsForASecondaryThatIsBehind() throws Exception {
-    node.permit = new Node.NotMaster(null);
+    node.permit = new MasterApi.NotMaster(null);
     String third = cursorsOf("a", "b", "c").get(2);
     CompletableFuture<Answer> list = api.later(request("/messages?wait=20000&after=" + third));
     try (Events events = events("/messages", "Last-Event-ID", third)) {
@@ -236,7 +236,7 @@ class CursorTest {
   @Test
   void aSecondaryReportsItsOwnRollbackAfterTheNextCommit() {
     node.append("kept");
-    node.permit = new Node.NotMaster(null);
+    node.permit = new MasterApi.NotMaster(null);
     String oldCursor = rollBackThree();
 
     assertThat(api.get("/messages?after=" + oldCursor).problem()).isEqualTo("behind");

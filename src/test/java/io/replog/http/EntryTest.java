@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.AppendOutcome.Copy;
 import io.replog.http.Api.Answer;
-import io.replog.node.api.Node.EntryTimeline;
+import io.replog.node.api.MasterApi.EntryTimeline;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;

@@ -14,6 +14,7 @@ import io.replog.core.Refusal;
 import io.replog.evidence.Equivocation;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
+import io.replog.node.api.MasterApi;
 import io.replog.node.api.Node;
 import io.replog.node.api.NodeStats;
 import io.replog.replication.PeerLink;
@@ -75,7 +76,7 @@ final class FakeNode implements Node, AutoCloseable {
   volatile RegistrationResult registration = new RegistrationResult.Added();
   volatile RegistrationResult deregistration = new RegistrationResult.Leaving();
   volatile Duration receiptPatience = Duration.ZERO;
-  volatile ReceiptResult receipting = new Node.NotMaster(null);
+  volatile ReceiptResult receipting = new MasterApi.NotMaster(null);
   volatile List<Equivocation> evidence;
   volatile TrimResult trimming = new TrimResult.Done(1, null);
   volatile VerifyReport report;

@@ -8,8 +8,8 @@ import io.micronaut.http.HttpRequest;
 import io.replog.core.Cursor;
 import io.replog.http.Api.Answer;
 import io.replog.http.read.ReadQuery;
-import io.replog.node.api.Node;
-import io.replog.node.api.Node.ReadPermit;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.ReadPermit;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -166,7 +166,7 @@ class ReadTest {
     assertThat(api.get("/messages?concern=linearizable").json())
         .containsEntry("messages", List.of("a"));
 
-    node.permit = new Node.NotMaster("http://m:8080");
+    node.permit = new MasterApi.NotMaster("http://m:8080");
     Answer misdirected = api.get("/messages?concern=linearizable");
     assertThat(misdirected.status()).isEqualTo(421);
     assertThat(misdirected.problem()).isEqualTo("not-master");

@@ -12,8 +12,8 @@ import io.replog.evidence.Receipt;
 import io.replog.evidence.Receipt.Vote;
 import io.replog.evidence.SeededKeys;
 import io.replog.evidence.Signature;
-import io.replog.node.api.Node;
-import io.replog.node.api.Node.ReceiptResult;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.ReceiptResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,7 @@ class ReceiptRouteTest {
             new ReceiptResult.NotFound(6), 404,
             new ReceiptResult.NotCommitted(6), 409,
             new ReceiptResult.Trimmed(8), 410,
-            new Node.NotMaster("http://m:8080"), 421,
+            new MasterApi.NotMaster("http://m:8080"), 421,
             new ReceiptResult.NoQuorum(3, 1, List.of("secondary-0", "secondary-1")), 503,
             new ReceiptResult.Overloaded(256), 503);
     statuses.forEach(

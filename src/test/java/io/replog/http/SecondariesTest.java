@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.NodeRole;
 import io.replog.http.Api.Answer;
-import io.replog.node.api.Node;
-import io.replog.node.api.Node.RegistrationResult;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.RegistrationResult;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,7 +39,7 @@ class SecondariesTest {
         Arguments.of(new RegistrationResult.Added(), 201),
         Arguments.of(new RegistrationResult.Known(), 200),
         Arguments.of(new RegistrationResult.Conflict("declared"), 409),
-        Arguments.of(new Node.NotMaster("http://m"), 421));
+        Arguments.of(new MasterApi.NotMaster("http://m"), 421));
   }
 
   @ParameterizedTest

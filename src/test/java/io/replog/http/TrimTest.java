@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
-import io.replog.node.api.Node;
-import io.replog.node.api.Node.TrimResult;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.TrimResult;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +38,7 @@ class TrimTest {
     assertThat(api.post("/trim", "{\"after\":7}").body()).contains("allowed are before");
     assertThat(api.post("/trim?before=7", "{\"before\":7}").status()).isEqualTo(400);
 
-    api.node.trimming = new Node.NotMaster("http://m:8080");
+    api.node.trimming = new MasterApi.NotMaster("http://m:8080");
     Api.Answer elsewhere = api.post("/trim", "{\"before\":1}");
     assertThat(elsewhere.status()).isEqualTo(421);
     assertThat(elsewhere.json()).containsEntry("active", "http://m:8080");

@@ -9,7 +9,7 @@ import io.replog.evidence.Equivocation;
 import io.replog.evidence.KeyRing;
 import io.replog.evidence.LogHead;
 import io.replog.evidence.Signed;
-import io.replog.node.api.Node.ReceiptResult;
+import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
-import io.replog.node.api.Node.TrimResult;
+import io.replog.node.api.MasterApi.TrimResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;

@@ -18,10 +18,10 @@ import io.replog.evidence.LogHead;
 import io.replog.evidence.NodeSigner;
 import io.replog.evidence.Receipt;
 import io.replog.evidence.Signed;
-import io.replog.node.api.Node;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.ReceiptResult;
+import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.Node.Cancellable;
-import io.replog.node.api.Node.ReceiptResult;
-import io.replog.node.api.Node.TrimResult;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
@@ -331,7 +331,7 @@ class CertifiedAppendTest {
 
     answer.set(null);
     cluster.node("secondary-0").node().receipt(1, "", LONG, answer::set);
-    assertThat(answer.get()).isEqualTo(new Node.NotMaster("http://master-0:8080"));
+    assertThat(answer.get()).isEqualTo(new MasterApi.NotMaster("http://master-0:8080"));
   }
 
   @Test

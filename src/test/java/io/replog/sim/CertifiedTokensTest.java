@@ -6,7 +6,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
-import io.replog.node.api.Node.ReceiptResult;
+import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.replication.PeerMessage;
 import java.time.Duration;
 import java.util.ArrayList;

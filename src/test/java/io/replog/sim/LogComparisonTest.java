@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
-import io.replog.node.api.Node.VerifyReport;
+import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.HashResponse;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.ForcedConfiguration;
 import io.replog.core.WriteConcern;
-import io.replog.node.api.Node.TrimResult;
+import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.log.LogOptions;
 import java.time.Duration;

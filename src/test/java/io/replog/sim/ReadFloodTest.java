@@ -2,7 +2,7 @@ package io.replog.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.replog.node.api.Node.ReadPermit;
+import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.replication.PeerMessage;
 import java.time.Duration;
 import java.util.ArrayList;

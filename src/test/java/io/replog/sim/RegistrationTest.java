@@ -6,7 +6,7 @@ import static org.assertj.core.api.InstanceOfAssertFactories.type;
 import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
 import io.replog.node.api.ClusterView;
-import io.replog.node.api.Node.RegistrationResult;
+import io.replog.node.api.MasterApi.RegistrationResult;
 import io.replog.storage.SimDisk;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;

@@ -7,7 +7,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
-import io.replog.node.api.Node.EntryTimeline;
+import io.replog.node.api.MasterApi.EntryTimeline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

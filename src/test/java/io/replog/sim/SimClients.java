@@ -5,8 +5,8 @@ import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
-import io.replog.node.api.Node;
-import io.replog.node.api.Node.ReadPermit;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.ReadPermit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -487,7 +487,7 @@ final class SimClients {
             history.add(new Operation.Read(committed, shown, invoked, clock.nowNanos()));
             answered.run();
           }
-          if (permit instanceof Node.NotMaster(String active)) {
+          if (permit instanceof MasterApi.NotMaster(String active)) {
             guess = active;
           }
         });

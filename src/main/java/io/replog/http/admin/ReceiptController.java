@@ -19,8 +19,9 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.tenant.Quota;
 import io.replog.http.tenant.Tenant;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.ReceiptResult;
 import jakarta.inject.Named;
 import java.time.Duration;
 import java.util.List;
@@ -130,7 +131,7 @@ final class ReceiptController {
           new Problem(Kind.OVERLOADED, "already " + limit + " requests wait for receipts")
               .with("limit", limit)
               .response();
-      case Node.NotMaster(var active) -> Problem.notMaster(active).response();
+      case MasterApi.NotMaster(var active) -> Problem.notMaster(active).response();
     };
   }
 }

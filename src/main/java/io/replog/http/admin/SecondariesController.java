@@ -27,8 +27,9 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.tenant.Quota;
 import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.RegistrationResult;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.RegistrationResult;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -129,7 +130,7 @@ final class SecondariesController {
       case RegistrationResult.NotFound _ ->
           Problem.notFound("there is no secondary \"" + id + "\"").response();
       case RegistrationResult.Conflict(String why) -> new Problem(Kind.CONFLICT, why).response();
-      case Node.NotMaster(var active) -> Problem.notMaster(active).response();
+      case MasterApi.NotMaster(var active) -> Problem.notMaster(active).response();
     };
   }
 }

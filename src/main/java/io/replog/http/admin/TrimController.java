@@ -15,8 +15,9 @@ import io.replog.http.request.RequestBody;
 import io.replog.http.request.StrictJsonReader;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.TrimResult;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ final class TrimController {
                   "\"before\" must be a number from 1 to %d: later entries are not committed"
                       .formatted(highest))
               .response();
-      case Node.NotMaster(var active) -> Problem.notMaster(active).response();
+      case MasterApi.NotMaster(var active) -> Problem.notMaster(active).response();
     };
   }
 

@@ -16,7 +16,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
-import io.replog.node.api.Node.EntryTimeline;
+import io.replog.node.api.MasterApi.EntryTimeline;
 import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;

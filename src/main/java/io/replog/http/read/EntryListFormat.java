@@ -6,7 +6,7 @@ import io.replog.core.Cursor;
 import io.replog.core.EntryCursor;
 import io.replog.http.problem.Json;
 import io.replog.http.response.AppendedJson;
-import io.replog.node.api.Node.EntryTimeline;
+import io.replog.node.api.MasterApi.EntryTimeline;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

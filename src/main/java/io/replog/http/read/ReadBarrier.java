@@ -9,8 +9,9 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.response.OpenResponses;
 import io.replog.http.tenant.Quota;
 import io.replog.http.tenant.Tenant;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.ReadPermit;
 import io.replog.node.api.Node.Watermarks;
 import jakarta.inject.Singleton;
 import java.util.List;
@@ -69,7 +70,7 @@ final class ReadBarrier {
           switch (permit) {
             case ReadPermit.Granted(long readIndex) ->
                 connection.execute(() -> await(query, readIndex, connection, pending, answer));
-            case Node.NotMaster(var active) ->
+            case MasterApi.NotMaster(var active) ->
                 pending.answer(() -> Problem.notMaster(active).response());
             case ReadPermit.NoQuorum(int needed, int available) ->
                 pending.answer(() -> Problem.noQuorum(needed, available).response());

@@ -1,15 +1,13 @@
 package io.replog.node.api;
 
+import io.replog.core.AppendOutcome;
+import io.replog.evidence.Receipt;
 import io.replog.node.api.Node.Cancellable;
-import io.replog.node.api.Node.EntryTimeline;
-import io.replog.node.api.Node.NotMaster;
-import io.replog.node.api.Node.ReadPermit;
-import io.replog.node.api.Node.ReceiptResult;
-import io.replog.node.api.Node.RegistrationResult;
-import io.replog.node.api.Node.TrimResult;
-import io.replog.node.api.Node.VerifyReport;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,5 +101,121 @@ public interface MasterApi {
     default void trim(long before, Consumer<TrimResult> onResult) {
       onResult.accept(notMaster());
     }
+  }
+
+  /** This node does not lead; {@code active} is the URL of the one that does, if known. */
+  record NotMaster(@Nullable String active)
+      implements ReadPermit, ReceiptResult, RegistrationResult, TrimResult {}
+
+  /** Result of {@link #readIndex}. */
+  sealed interface ReadPermit {
+    /** The read may be answered with the entries up to {@code committedSequence}. */
+    record Granted(long committedSequence) implements ReadPermit {}
+
+    /** This node could not confirm in time that it is still the active master. */
+    record NoQuorum(int needed, int available) implements ReadPermit {}
+
+    /** Too many reads already wait for a quorum. */
+    record Overloaded() implements ReadPermit {}
+  }
+
+  /** Result of {@link #receipt}. */
+  sealed interface ReceiptResult {
+    /** Most requests that wait for receipts at the same time. */
+    int MAX_WAITING = 256;
+
+    /**
+     * A quorum has signed the entry.
+     *
+     * @param receipt reads the entry from the log, so the node's thread must not call it; empty if
+     *     the entry was trimmed meanwhile
+     */
+    record Given(Supplier<Optional<Receipt>> receipt) implements ReceiptResult {}
+
+    /** This node cannot certify entries. {@code why} says which keys are missing. */
+    record NoEvidence(String why) implements ReceiptResult {}
+
+    /** The entry does not exist. {@code last} is the last sequence of the log. */
+    record NotFound(long last) implements ReceiptResult {}
+
+    /** The entry is not committed yet. {@code committed} is the last committed sequence. */
+    record NotCommitted(long committed) implements ReceiptResult {}
+
+    /** The entry is trimmed. The log begins with {@code firstSequence}. */
+    record Trimmed(long firstSequence) implements ReceiptResult {}
+
+    /** Too few nodes have signed in time. {@code missing} lists the others. */
+    record NoQuorum(int needed, int signed, List<String> missing) implements ReceiptResult {
+      public NoQuorum {
+        missing = List.copyOf(missing);
+      }
+    }
+
+    /**
+     * The maximum number of entries is being certified, or the maximum number of requests waits.
+     */
+    record Overloaded(int limit) implements ReceiptResult {}
+  }
+
+  /** Result of {@link #register} and {@link #deregister}. */
+  sealed interface RegistrationResult {
+    record Added() implements RegistrationResult {}
+
+    record Known() implements RegistrationResult {}
+
+    record Leaving() implements RegistrationResult {}
+
+    record NotFound() implements RegistrationResult {}
+
+    /** The registration is refused. {@code why} says what is wrong and what is allowed. */
+    record Conflict(String why) implements RegistrationResult {}
+  }
+
+  /** Result of {@link #trim}. */
+  sealed interface TrimResult {
+    /**
+     * The trim is done. The master's log now begins with {@code firstSequence}.
+     *
+     * @param heldBy why the log does not begin with the requested sequence, in one line for users;
+     *     null if it does
+     */
+    record Done(long firstSequence, @Nullable String heldBy) implements TrimResult {}
+
+    /** The requested sequence is above {@code highest}, which follows the last committed entry. */
+    record OutOfRange(long highest) implements TrimResult {}
+  }
+
+  /**
+   * Compares the logs of all nodes with the master's at one sequence.
+   *
+   * @param equal false also if a node did not answer
+   */
+  record VerifyReport(long sequence, boolean equal, List<NodeReport> nodes) {
+    /**
+     * Compares one node's log with the master's.
+     *
+     * @param equal null if the node did not answer
+     * @param hash the node's hash at that sequence, null if it has none or did not answer
+     * @param firstDifference first sequence at which the logs differ, null if they are equal or the
+     *     node did not answer
+     */
+    public record NodeReport(
+        String node,
+        @Nullable Boolean equal,
+        @Nullable String hash,
+        @Nullable Long firstDifference) {}
+  }
+
+  /** The copies of one entry and the events in its replication. */
+  record EntryTimeline(List<AppendOutcome.Copy> copies, List<Event> timeline) {
+    /**
+     * An event in the replication of the entry.
+     *
+     * @param at milliseconds since 1970 UTC
+     * @param ms milliseconds since the entry was appended, with three decimals; negative if the
+     *     time of the append is no longer remembered
+     * @param event appended, sent, stored, visible, durable, acknowledged or retried
+     */
+    public record Event(long at, double ms, String node, String event) {}
   }
 }

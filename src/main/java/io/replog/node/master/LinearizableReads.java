@@ -1,8 +1,8 @@
 package io.replog.node.master;
 
 import io.replog.core.Configuration;
-import io.replog.node.api.Node.NotMaster;
-import io.replog.node.api.Node.ReadPermit;
+import io.replog.node.api.MasterApi.NotMaster;
+import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.Heartbeat;

@@ -2,8 +2,8 @@ package io.replog.node.master;
 
 import io.replog.core.Hash;
 import io.replog.core.PrefixSearch;
-import io.replog.node.api.Node.VerifyReport;
-import io.replog.node.api.Node.VerifyReport.NodeReport;
+import io.replog.node.api.MasterApi.VerifyReport;
+import io.replog.node.api.MasterApi.VerifyReport.NodeReport;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;

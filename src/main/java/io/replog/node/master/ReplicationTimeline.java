@@ -2,7 +2,7 @@ package io.replog.node.master;
 
 import io.replog.core.AppendOutcome.Copy;
 import io.replog.core.SequenceTimes;
-import io.replog.node.api.Node.EntryTimeline;
+import io.replog.node.api.MasterApi.EntryTimeline;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;

@@ -4,7 +4,7 @@ import io.replog.core.CommitTracker;
 import io.replog.core.Configuration;
 import io.replog.core.Seat;
 import io.replog.core.SlewedClock;
-import io.replog.node.api.Node.TrimResult;
+import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;

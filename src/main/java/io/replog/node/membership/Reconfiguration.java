@@ -3,7 +3,7 @@ package io.replog.node.membership;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.Seat;
-import io.replog.node.api.Node.RegistrationResult;
+import io.replog.node.api.MasterApi.RegistrationResult;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.Configure;

@@ -2,7 +2,7 @@ package io.replog.node.membership;
 
 import io.replog.cluster.Member;
 import io.replog.core.NodeStatus;
-import io.replog.node.api.Node.RegistrationResult;
+import io.replog.node.api.MasterApi.RegistrationResult;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.ReplicaStatus;

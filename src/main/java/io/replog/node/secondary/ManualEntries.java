@@ -1,6 +1,6 @@
 package io.replog.node.secondary;
 
-import io.replog.node.api.Node;
+import io.replog.node.api.ExperimentApi;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,11 +29,11 @@ public final class ManualEntries {
    * Adds an entry, unless another message has the same sequence. Drops the entry if the maximum
    * number or size is reached.
    */
-  public synchronized Node.ManualAppendResult put(long sequence, byte[] payload) {
+  public synchronized ExperimentApi.ManualAppendResult put(long sequence, byte[] payload) {
     byte[] existing =
         sequence <= contiguous.size() ? contiguous.get((int) sequence - 1) : held.get(sequence);
     if (existing != null && !Arrays.equals(existing, payload)) {
-      return new Node.ManualAppendResult.Contradicts(sequence);
+      return new ExperimentApi.ManualAppendResult.Contradicts(sequence);
     }
     if (existing == null
         && contiguous.size() + held.size() < MAX_ENTRIES
@@ -47,7 +47,7 @@ public final class ManualEntries {
       longer.add(new String(contiguous.getLast(), StandardCharsets.UTF_8));
     }
     messages = List.copyOf(longer);
-    return new Node.ManualAppendResult.Taken(contiguous.size());
+    return new ExperimentApi.ManualAppendResult.Taken(contiguous.size());
   }
 
   /** Last sequence before the first gap, 0 if entry 1 is missing. */

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.repair;
 
 import io.replog.config.NodeSettings;
 import io.replog.core.Configuration;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * last active master, the declared secondaries, and the seats of the configurations. Used to repair
  * damage. Safe for use by any thread.
  */
-final class OtherReplicas {
+public final class OtherReplicas {
   private static final Logger LOG = LoggerFactory.getLogger(OtherReplicas.class);
   private static final String LAST_MASTER = "last-master";
   private static final int MAX_URL_BYTES = 2048;
@@ -44,7 +44,7 @@ final class OtherReplicas {
    * master. The secondaries' URLs are in the state file. The file is only a hint, so it is not
    * fsynced.
    */
-  static void noteMaster(Path data, String url) {
+  public static void noteMaster(Path data, String url) {
     try (FileChannel file =
         FileDisk.open(
             data.resolve(LAST_MASTER),

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.server;
 
 import java.nio.file.Files;
 import java.nio.file.Path;

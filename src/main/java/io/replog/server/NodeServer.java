@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.server;
 
 import static java.util.Objects.requireNonNull;
 
@@ -15,6 +15,7 @@ import io.replog.config.DeduplicationMode;
 import io.replog.config.InvalidSettingException;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
+import io.replog.config.Release;
 import io.replog.config.Settings;
 import io.replog.core.NodeRole;
 import io.replog.evidence.BadKeyException;
@@ -34,6 +35,9 @@ import io.replog.node.local.BootstrapMode;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeThread;
 import io.replog.node.membership.ClusterEnvironment;
+import io.replog.repair.LogScrubber;
+import io.replog.repair.OtherReplicas;
+import io.replog.repair.StartupRepair;
 import io.replog.replication.http.HttpPeerTransport;
 import io.replog.replication.http.PeerHttp;
 import io.replog.replication.http.ReplicationEndpoint;
@@ -76,7 +80,7 @@ import org.slf4j.LoggerFactory;
  * Runs one node as a process. It opens the data directory, creates the node, its transport and the
  * HTTP server, and stops them in the right order.
  */
-final class NodeServer {
+public final class NodeServer {
   private static final Logger LOG = LoggerFactory.getLogger(NodeServer.class);
   private static final int BATCH_BYTES = 256 << 10;
   private static final Duration GRACE = Duration.ofSeconds(5);
@@ -116,7 +120,7 @@ final class NodeServer {
    *
    * @param disks creates the disk of a data directory
    */
-  static int run(Settings all, Function<Path, Disk> disks) {
+  public static int run(Settings all, Function<Path, Disk> disks) {
     EventLoops.configureBuffers();
     NodeSettings settings;
     NodeTrust trust;
@@ -224,7 +228,7 @@ final class NodeServer {
         settings.kind(),
         settings.advertise(),
         settings.data(),
-        Application.Version.release());
+        Release.version());
     await();
     masterSubscription.close();
     return 0;

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.server;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.replog.config.HttpLimits;

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

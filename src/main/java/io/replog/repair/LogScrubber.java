@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.repair;
 
 import io.replog.config.NodeSettings;
 import io.replog.core.NodeState;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * node has the frames within {@code replog.repair.timeout}. The next start tries again ({@link
  * StartupRepair}), before the node joins the cluster.
  */
-final class LogScrubber implements AutoCloseable {
+public final class LogScrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogScrubber.class);
   private static final int MAX_REPORTS = 64;
   private static final Duration NODE_TIMEOUT = Duration.ofSeconds(30);
@@ -56,7 +56,7 @@ final class LogScrubber implements AutoCloseable {
   /**
    * @param giveUp stops the node and logs the reason; called at most once
    */
-  LogScrubber(
+  public LogScrubber(
       Node node,
       Disk disk,
       PeerHttp peerHttp,
@@ -72,7 +72,7 @@ final class LogScrubber implements AutoCloseable {
     this.thread = Thread.ofPlatform().name("log-care").daemon(true).unstarted(this::run);
   }
 
-  void start() {
+  public void start() {
     // a report that does not fit into the queue is repeated by the next reader or the next round
     node.onDamage(reports::offer);
     thread.start();

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.repair;
 
 import io.replog.replication.http.PeerHttp;
 import io.replog.storage.log.RepairSource;

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.server;
 
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.inject.qualifiers.Qualifiers;

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

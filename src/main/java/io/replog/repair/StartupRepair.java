@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.repair;
 
 import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * asks the other nodes for the damaged frames. If none of them has these frames within {@code
  * replog.repair.timeout}, the start fails.
  */
-final class StartupRepair {
+public final class StartupRepair {
   private static final Logger LOG = LoggerFactory.getLogger(StartupRepair.class);
   private static final long RETRY_PAUSE_MILLIS = 250;
 
@@ -31,7 +31,7 @@ final class StartupRepair {
   private final Disk disk;
   private final LogOptions options;
 
-  StartupRepair(NodeSettings settings, PeerHttp peerHttp, Disk disk, LogOptions options) {
+  public StartupRepair(NodeSettings settings, PeerHttp peerHttp, Disk disk, LogOptions options) {
     this.settings = settings;
     this.peerHttp = peerHttp;
     this.disk = disk;
@@ -43,7 +43,7 @@ final class StartupRepair {
    *
    * @return whether the log is intact again
    */
-  boolean repair(DamagedLogException damage) {
+  public boolean repair(DamagedLogException damage) {
     NodeState state = LogRepair.state(disk);
     Set<URI> peers = new OtherReplicas(settings).urls(state);
     LOG.error(

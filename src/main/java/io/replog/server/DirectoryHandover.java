@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.server;
 
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.server;
 
 import io.replog.http.tenant.ConnectionLimit;
 import java.lang.management.ManagementFactory;

@@ -1,4 +1,4 @@
-package io.replog;
+package io.replog.server;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;

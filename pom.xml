@@ -157,6 +157,11 @@
       <artifactId>micronaut-security</artifactId>
     </dependency>
     <dependency>
+      <!-- BoringSSL, the TLS of nodes (docs/adr/0019) -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-tcnative-boringssl-static</artifactId>
+    </dependency>
+    <dependency>
       <!-- Micronaut's ClientSslBuilder refers to its classes; without them PeerSslBuilder does not become a bean -->
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-classes-quic</artifactId>
@@ -598,6 +603,7 @@
                     <exclude>META-INF/*.RSA</exclude>
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>META-INF/maven/**</exclude>
+                    <exclude>META-INF/native/*.dll</exclude>
                     <exclude>META-INF/config-properties.adoc</exclude>
                     <exclude>META-INF/spring-configuration-metadata.json</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>

@@ -45,6 +45,7 @@
         <configuration>
           <includes>
             <include>io/replog/client/**</include>
+            <include>io/replog/json/**</include>
             <include>io/replog/tls/**</include>
           </includes>
         </configuration>
@@ -55,6 +56,7 @@
         <configuration>
           <includes>
             <include>io/replog/client/**</include>
+            <include>io/replog/json/**</include>
             <include>io/replog/tls/**</include>
           </includes>
         </configuration>

@@ -53,4 +53,18 @@ class ApplicationTest {
         });
     assertThat(Application.commandLine("master", "--help").getSubcommands()).hasSize(1);
   }
+
+  @Test
+  void theHelpListsEachCommandOnOneLineBelowItsTask() {
+    assertThat(replog("--help")).isZero();
+    assertThat(out.toString())
+        .containsSubsequence("Run nodes:", "  cluster ", "Maintain:", "  export ");
+    assertThat(out.toString().lines()).allMatch(line -> line.length() <= 80);
+    assertThat(
+            out.toString()
+                .lines()
+                .filter(line -> line.matches(" +[a-z].*"))
+                .map(line -> line.strip().split(" ", 2)[0]))
+        .containsExactlyElementsOf(Application.commandLine().getSubcommands().keySet());
+  }
 }

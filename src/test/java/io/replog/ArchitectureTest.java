@@ -101,6 +101,8 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule trustKnowsOnlyTls = mayUse("trust", "tls");
 
+  @ArchTest static final ArchRule jsonKnowsNoPart = mayUse("json");
+
   @ArchTest static final ArchRule tlsKnowsNoPart = mayUse("tls");
 
   /** These two classes give their clients a {@code StrictSslContext}. */
@@ -195,17 +197,16 @@ class ArchitectureTest {
                       ROOT + ".cluster..",
                       ROOT + ".observability..",
                       ROOT + ".cli..",
-                      ROOT + ".client..",
                       ROOT + ".replication.http..")))
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.micronaut..")
           .allowEmptyShould(true);
 
-  /** Permits a package to use itself, the named parts of replog, and any library. */
+  /** Permits a package to use itself, {@code json}, the named parts of replog, and any library. */
   private static ArchRule mayUse(String part, String... others) {
     String[] allowed =
-        Stream.concat(Stream.of(part), Stream.of(others))
+        Stream.concat(Stream.of(part, "json"), Stream.of(others))
             .map(name -> ROOT + "." + name + "..")
             .toArray(String[]::new);
     DescribedPredicate<JavaClass> otherParts =

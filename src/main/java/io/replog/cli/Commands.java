@@ -30,6 +30,7 @@ import io.replog.cli.terminal.StandardStreams;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeRunner;
+import io.replog.config.Spelling;
 import io.replog.observability.NonBlockingOutput;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -49,6 +50,8 @@ import java.util.function.Supplier;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * Builds the picocli command line of {@code replog}, and runs it for the main class {@code
@@ -71,13 +74,22 @@ public final class Commands {
    */
   public static CommandLine commandLine(Object top, NodeRunner runner, String... arguments) {
     CommandLine line = new CommandLine(top);
-    Map<String, Supplier<Object>> all = commands(runner);
-    Supplier<Object> requested = arguments.length == 0 ? null : all.get(arguments[0]);
-    if (requested == null) {
-      all.values().forEach(command -> line.addSubcommand(spec(command.get())));
-      line.addSubcommand(new GenerateCompletion());
-    } else {
-      line.addSubcommand(spec(requested.get()));
+    Map<String, List<Listed>> tasks = commands(runner);
+    List<Listed> all = tasks.values().stream().flatMap(List::stream).toList();
+    List<Listed> named =
+        all.stream()
+            .filter(one -> arguments.length > 0 && one.name().equals(arguments[0]))
+            .toList();
+    boolean needsAll = named.isEmpty() || arguments[0].equals("generate-completion");
+    (needsAll ? all : named).forEach(one -> line.addSubcommand(spec(one.create().get())));
+    line.getHelpSectionMap().remove(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING);
+    line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, _ -> help(tasks));
+    line.setCaseInsensitiveEnumValuesAllowed(true);
+    for (Class<Long> type : List.of(Long.class, long.class)) {
+      line.registerConverter(type, text -> wholeNumber(text, Long.MAX_VALUE));
+    }
+    for (Class<Integer> type : List.of(Integer.class, int.class)) {
+      line.registerConverter(type, text -> (int) wholeNumber(text, Integer.MAX_VALUE));
     }
     line.setExpandAtFiles(false); // a message may begin with @
     line.setParameterExceptionHandler(Failure::reportUsage);
@@ -95,33 +107,91 @@ public final class Commands {
     return spec;
   }
 
-  /** Returns all commands by name, in the order of the help. */
-  private static Map<String, Supplier<Object>> commands(NodeRunner runner) {
-    Map<String, Supplier<Object>> all = new LinkedHashMap<>();
-    all.put("cluster", ClusterCommand::new);
-    all.put("demo", DemoCommand::new);
-    all.put("scenario", ScenarioCommand::new);
-    all.put("master", () -> new MasterCommand(runner));
-    all.put("secondary", () -> new SecondaryCommand(runner));
-    all.put("append", AppendCommand::new);
-    all.put("read", ReadCommand::new);
-    all.put("tail", TailCommand::new);
-    all.put("client", ClientCommand::new);
-    all.put("status", StatusCommand::new);
-    all.put("at-risk", AtRiskCommand::new);
-    all.put("verify", VerifyCommand::new);
-    all.put("ca", CaCommand::new);
-    all.put("keygen", KeygenCommand::new);
-    all.put("verify-receipt", VerifyReceiptCommand::new);
-    all.put("recover", RecoverCommand::new);
-    all.put("remove-secondary", RemoveSecondaryCommand::new);
-    all.put("trim", TrimCommand::new);
-    all.put("export", ExportCommand::new);
-    all.put("import", ImportCommand::new);
-    all.put("bench", BenchCommand::new);
-    all.put("echo-server", EchoServerCommand::new);
-    all.put("echo-client", EchoClientCommand::new);
+  /** A command and its line in the help. */
+  private record Listed(String name, String summary, Supplier<Object> create) {}
+
+  /** Returns all commands by task, in the order of the help. */
+  private static Map<String, List<Listed>> commands(NodeRunner runner) {
+    Map<String, List<Listed>> all = new LinkedHashMap<>();
+    all.put(
+        "Run nodes",
+        List.of(
+            new Listed("cluster", "Run a whole cluster on this machine", ClusterCommand::new),
+            new Listed("master", "Run a master or a standby", () -> new MasterCommand(runner)),
+            new Listed("secondary", "Run a secondary", () -> new SecondaryCommand(runner))));
+    all.put(
+        "Append and read",
+        List.of(
+            new Listed("append", "Append a message, or each line of the input", AppendCommand::new),
+            new Listed("read", "Print the messages", ReadCommand::new),
+            new Listed("tail", "Print the messages, and then each new one", TailCommand::new),
+            new Listed("client", "Append and list messages at a prompt", ClientCommand::new)));
+    all.put(
+        "Inspect",
+        List.of(
+            new Listed("status", "Show the nodes, their health and their lag", StatusCommand::new),
+            new Listed(
+                "at-risk", "Tell what the loss of some nodes would cost", AtRiskCommand::new),
+            new Listed(
+                "verify", "Compare the nodes' logs, or check a data directory", VerifyCommand::new),
+            new Listed("bench", "Measure throughput and latency", BenchCommand::new)));
+    all.put(
+        "Maintain",
+        List.of(
+            new Listed("export", "Write or continue a backup", ExportCommand::new),
+            new Listed("import", "Restore a backup into an empty cluster", ImportCommand::new),
+            new Listed("trim", "Delete old entries on all nodes", TrimCommand::new),
+            new Listed(
+                "remove-secondary",
+                "Take a secondary out of the cluster",
+                RemoveSecondaryCommand::new),
+            new Listed(
+                "recover", "Continue after a majority of the disks is lost", RecoverCommand::new)));
+    all.put(
+        "Keys and receipts",
+        List.of(
+            new Listed("ca", "Print the certificate authority of a shared secret", CaCommand::new),
+            new Listed(
+                "keygen", "Create the keys with which nodes sign entries", KeygenCommand::new),
+            new Listed(
+                "verify-receipt",
+                "Check a receipt or a proof without a node",
+                VerifyReceiptCommand::new)));
+    all.put(
+        "Learn",
+        List.of(
+            new Listed("demo", "Show how appends wait for their copies", DemoCommand::new),
+            new Listed("scenario", "Play a lesson or a script with faults", ScenarioCommand::new),
+            new Listed(
+                "echo-server",
+                "Run the server of a first exercise in sockets",
+                EchoServerCommand::new),
+            new Listed("echo-client", "Run the client of that exercise", EchoClientCommand::new)));
+    all.put(
+        "Shell",
+        List.of(
+            new Listed(
+                "generate-completion",
+                "Print the completion script for bash and zsh",
+                GenerateCompletion::new)));
     return all;
+  }
+
+  private static String help(Map<String, List<Listed>> tasks) {
+    StringBuilder text = new StringBuilder();
+    tasks.forEach(
+        (task, commands) -> {
+          text.append("%n%s:%n".formatted(task));
+          commands.forEach(one -> text.append("  %-20s %s%n".formatted(one.name(), one.summary())));
+        });
+    return text + "%n'replog COMMAND --help' describes a command and its options.%n".formatted();
+  }
+
+  private static long wholeNumber(String text, long max) {
+    return Spelling.wholeNumber(text)
+        .filter(number -> number >= -max && number <= max)
+        .orElseThrow(
+            () -> new TypeConversionException("'" + text + "' is not a whole number up to " + max));
   }
 
   /**

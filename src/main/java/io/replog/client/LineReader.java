@@ -9,11 +9,15 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Reads lines of UTF-8 text up to a maximum length. A line ends with LF or CR LF. */
+/**
+ * Reads lines of UTF-8 text up to a maximum length. A line ends with LF or CR LF. Skips a
+ * byte-order mark at the start of the input.
+ */
 public final class LineReader {
   private final InputStream in;
   private final int maxBytes;
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+  private boolean isAtStart = true;
 
   public LineReader(InputStream in, int maxBytes) {
     this.in = new BufferedInputStream(in);
@@ -35,6 +39,13 @@ public final class LineReader {
    *     it
    */
   public @Nullable String next() throws IOException {
+    if (isAtStart) {
+      isAtStart = false;
+      in.mark(3);
+      if (in.read() != 0xef || in.read() != 0xbb || in.read() != 0xbf) {
+        in.reset();
+      }
+    }
     line.reset();
     int b = in.read();
     if (b < 0) {

@@ -1,6 +1,7 @@
 package io.replog.client;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ final class LogFollower {
   private static final int MAX_CURSORS = 10_000;
 
   private final ReplogClient client;
+  private final @Nullable Instant since;
   private final @Nullable String concern;
   private final TailListener listener;
 
@@ -35,9 +37,15 @@ final class LogFollower {
   private boolean isConnected;
   private boolean wasConnected;
 
-  LogFollower(ReplogClient client, long from, @Nullable String concern, TailListener listener) {
+  LogFollower(
+      ReplogClient client,
+      long from,
+      @Nullable Instant since,
+      @Nullable String concern,
+      TailListener listener) {
     this.client = client;
     this.from = from;
+    this.since = since;
     this.concern = concern;
     this.listener = listener;
   }
@@ -88,7 +96,7 @@ final class LogFollower {
    * Reads until the stream ends or the log was truncated. Returns whether to open another stream.
    */
   private boolean readStream() throws ClientException {
-    try (RecordStream stream = client.events(new Read(from, null, concern, cursor))) {
+    try (RecordStream stream = client.events(new Read(from, null, concern, cursor), since)) {
       wasConnected = true;
       isConnected = true;
       RecordStream.Event event = stream.nextEvent();

@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,12 +28,15 @@ public record Read(
     this(from, limit, concern, null);
   }
 
-  String pathAndQuery() {
+  /** The time applies only while this read has neither a cursor nor a sequence. */
+  String pathAndQuery(@Nullable Instant since) {
     List<String> query = new ArrayList<>();
     if (after != null) {
       query.add("after=" + after);
     } else if (from > 0) {
       query.add("from=" + from);
+    } else if (since != null) {
+      query.add("since=" + Math.max(0, since.plusNanos(999_999).toEpochMilli()));
     }
     if (limit != null) {
       query.add("limit=" + limit);

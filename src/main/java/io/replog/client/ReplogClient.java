@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -151,11 +152,21 @@ public final class ReplogClient implements AutoCloseable {
    * @throws ProblemException with status 409 if that entry was rolled back in the meantime
    */
   public void read(Read wanted, Consumer<LogRecord> each) throws ClientException {
+    read(wanted, null, each);
+  }
+
+  /**
+   * Like {@link #read(Read, Consumer)}, from the first entry whose timestamp is not before a time.
+   *
+   * @param since applies if the read has neither a sequence nor a cursor; null for no time
+   */
+  public void read(Read wanted, @Nullable Instant since, Consumer<LogRecord> each)
+      throws ClientException {
     Read read = wanted;
     int failures = 0;
     while (read != null) {
       Read before = read;
-      try (RecordStream records = records(read.pathAndQuery(), "application/x-ndjson")) {
+      try (RecordStream records = records(read.pathAndQuery(since), "application/x-ndjson")) {
         while (read != null) { // another program could send more entries than the limit
           LogRecord record = records.nextLine();
           if (record == null) {
@@ -179,7 +190,15 @@ public final class ReplogClient implements AutoCloseable {
    * out} reports an error.
    */
   public void copyTo(Read read, PrintWriter out) throws ClientException {
-    HttpResponse<InputStream> response = get(read.pathAndQuery(), JSON);
+    copyTo(read, null, out);
+  }
+
+  /**
+   * Like {@link #copyTo(Read, PrintWriter)}, with a time as in {@link #read(Read, Instant,
+   * Consumer)}.
+   */
+  public void copyTo(Read read, @Nullable Instant since, PrintWriter out) throws ClientException {
+    HttpResponse<InputStream> response = get(read.pathAndQuery(since), JSON);
     try (Reader body = new InputStreamReader(transport.stream(response), StandardCharsets.UTF_8)) {
       char[] part = new char[COPIED_AT_ONCE];
       for (int n = body.read(part); n >= 0 && !out.checkError(); n = body.read(part)) {
@@ -202,7 +221,13 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void tail(long from, @Nullable String concern, TailListener listener)
       throws ClientException {
-    new LogFollower(this, from, concern, listener).run();
+    new LogFollower(this, from, null, concern, listener).run();
+  }
+
+  /** Like {@link #tail}, from the first entry whose timestamp is not before a time. */
+  public void tailSince(Instant since, @Nullable String concern, TailListener listener)
+      throws ClientException {
+    new LogFollower(this, 0, since, concern, listener).run();
   }
 
   /** Returns the state of the cluster as this node knows it. */
@@ -350,8 +375,8 @@ public final class ReplogClient implements AutoCloseable {
   }
 
   /** Opens a stream of entries as server-sent events. */
-  RecordStream events(Read read) throws ClientException {
-    return records(read.pathAndQuery(), "text/event-stream");
+  RecordStream events(Read read, @Nullable Instant since) throws ClientException {
+    return records(read.pathAndQuery(since), "text/event-stream");
   }
 
   private RecordStream records(String path, String accept) throws ClientException {

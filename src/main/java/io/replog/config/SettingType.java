@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The type of a setting: parses the text of a value and describes the allowed values.
@@ -47,19 +48,12 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
     return new SettingType<>("a process id", text -> whole(text).filter(n -> n > 0));
   }
 
-  static SettingType<Boolean> bool() {
-    return new SettingType<>(
-        "true or false",
-        text ->
-            switch (text.toLowerCase(Locale.ROOT)) {
-              case "true" -> Optional.of(true);
-              case "false" -> Optional.of(false);
-              default -> Optional.empty();
-            });
+  public static SettingType<Boolean> bool() {
+    return oneOf(List.of(true, false));
   }
 
   /** A duration: {@code 250ms}, {@code 1s}, {@code PT1S}, or a number of milliseconds. */
-  static SettingType<Duration> duration(Duration least, Duration most) {
+  public static SettingType<Duration> duration(Duration least, Duration most) {
     return new SettingType<>(
         "a duration such as 250ms, 1s or PT1S, or a number of milliseconds, from %s to %s"
             .formatted(text(least), text(most)),
@@ -109,26 +103,37 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
             });
   }
 
-  static SettingType<DeduplicationMode> deduplication() {
+  /** A write concern as a request spells it: a number of copies, or one of these words. */
+  public static SettingType<String> copiesOr(String... words) {
+    SettingType<Integer> copies = number(1, WriteConcern.MAX_COPIES);
+    SettingType<String> word = oneOf(List.of(words));
     return new SettingType<>(
-        "key or content",
+        "a number from 1 to "
+            + WriteConcern.MAX_COPIES
+            + ", "
+            + word.allowed().replaceAll(" or (?=.* or )", ", "),
+        text -> word.read(text).or(() -> copies.read(text).map(String::valueOf)));
+  }
+
+  /** One of these values, by its name in any letter case. */
+  static <T> SettingType<T> oneOf(List<T> values) {
+    return new SettingType<>(
+        values.stream()
+            .map(String::valueOf)
+            .collect(Collectors.joining(" or "))
+            .toLowerCase(Locale.ROOT),
         text ->
-            switch (text.toLowerCase(Locale.ROOT)) {
-              case "key" -> Optional.of(DeduplicationMode.KEY);
-              case "content" -> Optional.of(DeduplicationMode.CONTENT);
-              default -> Optional.empty();
-            });
+            values.stream()
+                .filter(value -> text.equalsIgnoreCase(String.valueOf(value)))
+                .findFirst());
+  }
+
+  static SettingType<DeduplicationMode> deduplication() {
+    return oneOf(List.of(DeduplicationMode.values()));
   }
 
   static SettingType<LogFormat> logFormat() {
-    return new SettingType<>(
-        "text or json",
-        text ->
-            switch (text) {
-              case "text" -> Optional.of(LogFormat.TEXT);
-              case "json" -> Optional.of(LogFormat.JSON);
-              default -> Optional.empty();
-            });
+    return oneOf(List.of(LogFormat.values()));
   }
 
   static SettingType<String> id() {
@@ -232,13 +237,13 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
   }
 
   private static Optional<Long> whole(String text) {
-    return text.matches("\\d{1,18}") ? Optional.of(Long.valueOf(text)) : Optional.empty();
+    return Spelling.wholeNumber(text).filter(number -> number >= 0);
   }
 
   private static Optional<Long> bytes(String text) {
     Matcher matcher = SIZE.matcher(text);
     if (!matcher.matches()) {
-      return Optional.empty();
+      return whole(text);
     }
     int shift =
         switch (matcher.group(2)) {
@@ -257,7 +262,7 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
       try {
         return Optional.of(Duration.parse(text));
       } catch (DateTimeParseException | ArithmeticException e) {
-        return Optional.empty();
+        return whole(text).map(Duration::ofMillis);
       }
     }
     Duration unit =
@@ -275,7 +280,10 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
 
   private static Duration times(String number, Duration unit) {
     return Duration.ofNanos(
-        new BigDecimal(number).multiply(BigDecimal.valueOf(unit.toNanos())).longValue());
+        new BigDecimal(number)
+            .multiply(BigDecimal.valueOf(unit.toNanos()))
+            .min(BigDecimal.valueOf(Long.MAX_VALUE))
+            .longValue());
   }
 
   private static Optional<URI> anyUrl(String text) {

@@ -2,6 +2,7 @@ package io.replog.evidence;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.Hash;
+import io.replog.json.JsonValues;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -161,7 +162,7 @@ public record Equivocation(Signed<?> first, Signed<?> second) implements SignedE
    */
   @Override
   public String toJson() {
-    return UntrustedJson.write(this::write);
+    return JsonValues.write(this::write);
   }
 
   /** Writes the JSON object as part of a larger document. */

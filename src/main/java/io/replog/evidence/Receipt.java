@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
+import io.replog.json.JsonValues;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -163,7 +164,7 @@ public record Receipt(
   /** Returns one JSON object on one line. */
   @Override
   public String toJson() {
-    return UntrustedJson.write(this::write);
+    return JsonValues.write(this::write);
   }
 
   /** Writes the JSON object as part of a larger document. */

@@ -3,17 +3,14 @@ package io.replog.evidence;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import io.replog.core.Hash;
+import io.replog.json.JsonValues;
 import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,8 +19,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a JSON object from an untrusted source, and writes JSON. The parser ignores unknown
- * members. It rejects duplicate members, because another program might read the other value.
+ * Parses a JSON object from an untrusted source. The parser ignores unknown members. It rejects
+ * duplicate members, because another program might read the other value.
  */
 final class UntrustedJson {
   /** Enough for a message of 1 MiB in which every byte is escaped, and the other members. */
@@ -41,28 +38,12 @@ final class UntrustedJson {
                   .build())
           .build();
 
-  private final Map<String, Object> members;
+  private final Map<?, ?> members;
   private final String at;
 
-  private UntrustedJson(Map<String, Object> members, String at) {
+  private UntrustedJson(Map<?, ?> members, String at) {
     this.members = members;
     this.at = at;
-  }
-
-  /** Writes one value. */
-  @FunctionalInterface
-  interface Value {
-    void write(JsonGenerator json) throws IOException;
-  }
-
-  static String write(Value value) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = FACTORY.createGenerator(text)) {
-      value.write(json);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot write to memory", e);
-    }
-    return text.toString();
   }
 
   static UntrustedJson read(String text) throws BadEvidenceException {
@@ -73,7 +54,7 @@ final class UntrustedJson {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw new BadEvidenceException("not a JSON object");
       }
-      Map<String, Object> members = object(parser);
+      Map<?, ?> members = JsonValues.readObject(parser);
       if (parser.nextToken() != null) {
         throw new BadEvidenceException("more than one JSON object");
       }
@@ -84,49 +65,12 @@ final class UntrustedJson {
     }
   }
 
-  private static Map<String, Object> object(JsonParser parser) throws IOException {
-    Map<String, Object> members = new LinkedHashMap<>();
-    while (parser.nextToken() != JsonToken.END_OBJECT) {
-      String name = parser.currentName();
-      parser.nextToken();
-      members.put(name, value(parser));
-    }
-    return members;
-  }
-
-  /**
-   * Returns a String, Long, Map or List. Returns this class as a placeholder for values of other
-   * types, which no getter accepts.
-   */
-  private static Object value(JsonParser parser) throws IOException {
-    return switch (parser.currentToken()) {
-      case VALUE_STRING -> {
-        String text = parser.getText();
-        // an unpaired surrogate would be hashed as a question mark
-        yield UTF_8.newEncoder().canEncode(text) ? text : UntrustedJson.class;
-      }
-      case VALUE_NUMBER_INT -> {
-        boolean fits = parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER;
-        yield fits ? parser.getLongValue() : UntrustedJson.class;
-      }
-      case START_OBJECT -> object(parser);
-      case START_ARRAY -> {
-        List<Object> items = new ArrayList<>();
-        while (parser.nextToken() != JsonToken.END_ARRAY) {
-          items.add(value(parser));
-        }
-        yield items;
-      }
-      default -> UntrustedJson.class;
-    };
-  }
-
   /**
    * Checks that the object has no other members. No signature covers them, but a reader could
    * believe so.
    */
   void allowOnly(Set<String> names) throws BadEvidenceException {
-    for (String name : members.keySet()) {
+    for (Object name : members.keySet()) {
       if (!names.contains(name)) {
         throw new BadEvidenceException("unknown member " + at + name);
       }
@@ -138,7 +82,8 @@ final class UntrustedJson {
   }
 
   String text(String name) throws BadEvidenceException {
-    if (members.get(name) instanceof String text) {
+    // an unpaired surrogate would be hashed as a question mark
+    if (members.get(name) instanceof String text && UTF_8.newEncoder().canEncode(text)) {
       return text;
     }
     throw wrong(name, "a text");
@@ -150,8 +95,10 @@ final class UntrustedJson {
 
   /** Returns an integer of at least {@code least}. */
   long number(String name, long least) throws BadEvidenceException {
-    if (members.get(name) instanceof Long number && number >= least) {
-      return number;
+    if (members.get(name) instanceof Number number
+        && (number instanceof Integer || number instanceof Long)
+        && number.longValue() >= least) {
+      return number.longValue();
     }
     throw wrong(name, "a whole number from " + least);
   }
@@ -176,16 +123,14 @@ final class UntrustedJson {
     throw wrong(name, NodeName.ALLOWED);
   }
 
-  @SuppressWarnings("unchecked") // only this class creates the maps, always with String keys
   UntrustedJson object(String name) throws BadEvidenceException {
     if (members.get(name) instanceof Map<?, ?> object) {
-      return new UntrustedJson((Map<String, Object>) object, at + name + ".");
+      return new UntrustedJson(object, at + name + ".");
     }
     throw wrong(name, "an object");
   }
 
   /** Returns the objects of an array with at most {@code most} items. */
-  @SuppressWarnings("unchecked") // as above
   List<UntrustedJson> objects(String name, int most) throws BadEvidenceException {
     String allowed = "an array of at most " + most + " objects";
     if (!(members.get(name) instanceof List<?> items) || items.size() > most) {
@@ -197,7 +142,7 @@ final class UntrustedJson {
         throw wrong(name, allowed);
       }
       String place = "%s%s[%d].".formatted(at, name, objects.size());
-      objects.add(new UntrustedJson((Map<String, Object>) object, place));
+      objects.add(new UntrustedJson(object, place));
     }
     return objects;
   }

@@ -3,11 +3,9 @@ package io.replog.observability;
 import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.ByteArrayOutputStream;
+import io.replog.json.JsonValues;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,8 +17,6 @@ import java.util.regex.Pattern;
  * their types.
  */
 public final class JsonLines extends EncoderBase<ILoggingEvent> {
-  private static final JsonFactory JSON = new JsonFactory();
-
   /** A placeholder, with the key before it if there is one. */
   private static final Pattern PLACEHOLDER = Pattern.compile("(?:([A-Za-z]+)=)?\\{}");
 
@@ -44,24 +40,22 @@ public final class JsonLines extends EncoderBase<ILoggingEvent> {
 
   @Override
   public byte[] encode(ILoggingEvent event) {
-    ByteArrayOutputStream line = new ByteArrayOutputStream(512);
-    try (JsonGenerator json = JSON.createGenerator(line)) {
-      json.writeStartObject();
-      json.writeStringField("time", event.getInstant().toString());
-      json.writeStringField("level", event.getLevel().toString());
-      json.writeStringField("logger", event.getLoggerName());
-      json.writeStringField("thread", event.getThreadName());
-      json.writeStringField("message", encodable(event.getFormattedMessage()));
-      writeKeys(json, event);
-      if (event.getThrowableProxy() != null) {
-        json.writeStringField("exception", encodable(stack.convert(event)));
-      }
-      json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    // the encoder replaces unpaired surrogates, which a message may contain
+    return (JsonValues.write(json -> write(json, event)) + "\n").getBytes(StandardCharsets.UTF_8);
+  }
+
+  private void write(JsonGenerator json, ILoggingEvent event) throws IOException {
+    json.writeStartObject();
+    json.writeStringField("time", event.getInstant().toString());
+    json.writeStringField("level", event.getLevel().toString());
+    json.writeStringField("logger", event.getLoggerName());
+    json.writeStringField("thread", event.getThreadName());
+    json.writeStringField("message", event.getFormattedMessage());
+    writeKeys(json, event);
+    if (event.getThrowableProxy() != null) {
+      json.writeStringField("exception", stack.convert(event));
     }
-    line.write('\n');
-    return line.toByteArray();
+    json.writeEndObject();
   }
 
   private static void writeKeys(JsonGenerator json, ILoggingEvent event) throws IOException {
@@ -81,13 +75,8 @@ public final class JsonLines extends EncoderBase<ILoggingEvent> {
         case Integer value -> json.writeNumber(value);
         case Long value -> json.writeNumber(value);
         case Boolean value -> json.writeBoolean(value);
-        case Object value -> json.writeString(encodable(value.toString()));
+        case Object value -> json.writeString(value.toString());
       }
     }
-  }
-
-  /** Replaces unpaired surrogates, which a message may contain but JSON in UTF-8 cannot encode. */
-  private static String encodable(String text) {
-    return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
   }
 }

@@ -14,12 +14,15 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -257,5 +260,67 @@ class BackupCommandsTest {
     Files.writeString(file, "{\"sequence\":1,");
     assertThat(replog("export", "--output", file.toString())).isNotZero();
     assertThat(Files.readString(file)).isEqualTo("{\"sequence\":1,");
+  }
+
+  @Test
+  void importsAnExportAsOtherProgramsSaveIt() throws IOException {
+    exported("a", null);
+    exported("b\u2028", null);
+    assertThat(lines()).contains("b\\u2028");
+    List<byte[]> forms =
+        List.of(
+            gzip(lines()),
+            gzip(lines().substring(0, 50), lines().substring(50)),
+            ("\ufeff" + lines()).getBytes(UTF_8),
+            ("\ufeff\n" + lines().replace("\n", "\r\n\r\n") + " ").getBytes(UTF_8),
+            lines()
+                .replace("\"epoch\":1", "\"key\":null,\"Epoch\":1.0")
+                .replace(":5,", ":\"5\",")
+                .getBytes(UTF_8));
+    for (byte[] form : forms) {
+      Files.write(file, form);
+      stubClusterLog("");
+      node.answers(201, JSON, "{\"firstSequence\":1,\"lastSequence\":2}");
+      allIsCommitted();
+      assertThat(replog("import", file.toString())).as(err.toString()).isZero();
+    }
+    assertThat(appends())
+        .hasSameSizeAs(forms)
+        .allMatch(append -> append.contains("[\"a\",\"b\\u2028\"]"));
+  }
+
+  private static byte[] gzip(String... members) throws IOException {
+    ByteArrayOutputStream packed = new ByteArrayOutputStream();
+    for (String member : members) {
+      try (GZIPOutputStream out = new GZIPOutputStream(packed)) {
+        out.write(member.getBytes(UTF_8));
+      }
+    }
+    return packed.toByteArray();
+  }
+
+  @Test
+  void anUnreadableFormIsNamed() throws IOException {
+    exported("a", null);
+    Files.writeString(file, lines(), StandardCharsets.UTF_16);
+    assertThat(replog("import", file.toString())).isEqualTo(1);
+    Files.write(file, gzip(lines()));
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
+    assertThat(file).hasBinaryContent(gzip(lines()));
+    Files.write(file, Arrays.copyOf(gzip(lines()), 60));
+    stubClusterLog("");
+    assertThat(replog("import", file.toString())).isEqualTo(1);
+    assertThat(err.toString())
+        .containsSubsequence("is UTF-16", "is compressed with gzip", "is incomplete or damaged");
+    assertThat(appends()).isEmpty();
+  }
+
+  @Test
+  void anImportWarnsOfAnEmptyFile() throws IOException {
+    Files.writeString(file, "");
+    stubClusterLog("");
+    allIsCommitted();
+    assertThat(replog("import", file.toString())).isZero();
+    assertThat(err.toString()).contains("is empty; nothing was imported");
   }
 }

@@ -444,4 +444,76 @@ public class CommandsTest {
     assertThat(environment.shellPrefix())
         .isEqualTo("REPLOG_FAULTS_ENABLED=true REPLOG_HEAP=64m REPLOG_HEARTBEAT='1 s' ");
   }
+
+  @Test
+  void onlyALeadingByteOrderMarkIsDroppedFromTheInput() {
+    node.answersTo("/messages", 201, JSON, "{\"sequence\":1}");
+    CommandLine line = new CommandLine(new Top());
+    line.addSubcommand(
+        new AppendCommand(new ByteArrayInputStream("\ufeffa\r\n\ufeffb\rc".getBytes(UTF_8))));
+    assertThat(run(line, "append", "-", "--url", node.url().toString())).isZero();
+    assertThat(node.requests().stream().map(StubNode.Request::body))
+        .containsExactly("{\"message\":\"a\"}", "{\"message\":\"\ufeffb\\rc\"}");
+  }
+
+  @Test
+  void optionsIgnoreLetterCaseAndTheFormOfANumber() {
+    node.answers(201, JSON, "{\"sequence\":1}");
+    assertThat(
+            asking(
+                "append",
+                "1.0",
+                "-w",
+                "+2.0",
+                "-j",
+                "TRUE",
+                "--timeout",
+                "1e3",
+                "--output",
+                "JSON"))
+        .isZero();
+    assertThat(node.requests().getFirst().body())
+        .isEqualTo("{\"message\":\"1.0\",\"w\":2,\"j\":true,\"timeoutMs\":1000}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"- item", "--- cut ---", "-x"})
+  void aMessageThatBeginsWithADashGetsAHint(String message) {
+    assertThat(asking("append", message)).isEqualTo(2);
+    assertThat(err.toString()).contains("Put -- before a message");
+  }
+
+  @Test
+  void readSinceAnAgeContinuesByCursor() {
+    node.breaksOffAfter(
+        200,
+        "application/x-ndjson",
+        "{\"sequence\":7,\"epoch\":1,\"message\":\"a\",\"cursor\":\"7-00000000\"}\n");
+    node.answers(200, "application/x-ndjson", "");
+    long before = System.currentTimeMillis();
+    assertThat(asking("read", "--since", "10m")).isZero();
+    long since =
+        Long.parseLong(node.requests().getFirst().line().replace("GET /messages?since=", ""));
+    assertThat(since + 600_000).isBetween(before, System.currentTimeMillis() + 1);
+    // the connection can break before the client has seen the entry
+    assertThat(node.requests().getLast().line())
+        .endsWith(out.toString().isEmpty() ? "?since=" + since : "?after=7-00000000");
+  }
+
+  @Test
+  void tailSendsItsTime() {
+    node.answers(200, JSON, "{\"node\":\"m\",\"role\":\"MASTER\"}");
+    node.answers(410, PROBLEM, "{\"title\":\"Trimmed\"}");
+    assertThat(asking("tail", "--since", "1970-01-01T01:00:02+01:00", "--concern", "LOCAL"))
+        .isEqualTo(1);
+    assertThat(node.requests().getLast().line())
+        .isEqualTo("GET /messages?since=2000&concern=local");
+  }
+
+  @Test
+  void anAmbiguousStartIsAUsageError() {
+    assertThat(asking("read", "--since", "2026-11-22T10:00:00")).isEqualTo(2);
+    assertThat(asking("tail", "--since", "10m", "--from", "1")).isEqualTo(2);
+    assertThat(err.toString()).contains("a time with its zone", "either --from or --since");
+  }
 }

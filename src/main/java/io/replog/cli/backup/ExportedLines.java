@@ -10,6 +10,9 @@ import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +21,16 @@ import org.jspecify.annotations.Nullable;
  * one; the first line also contains the hash before its entry. Not thread-safe.
  */
 final class ExportedLines {
+  /** Other forms in which an export may have been saved, by a pattern of their first bytes. */
+  private static final Map<String, String> OTHER_FORMS =
+      Map.of(
+          "1f8b.*", "compressed with gzip; unpack it first",
+          "28b52ffd", "compressed with zstd; unpack it first",
+          "fd377a58", "compressed with xz; unpack it first",
+          "425a68..", "compressed with bzip2; unpack it first",
+          "504b0304", "a zip archive; unpack it first",
+          "(fffe|feff|7b00|007b).*", "UTF-16; convert it with iconv -f UTF-16 -t UTF-8");
+
   private final InputStream in;
   private final String name;
   private final HashChain chain = new HashChain();
@@ -29,9 +42,18 @@ final class ExportedLines {
   /**
    * @param name name of the file for error messages
    */
-  ExportedLines(InputStream in, String name) {
+  ExportedLines(InputStream in, String name) throws IOException {
     this.in = new BufferedInputStream(in, 1 << 16);
     this.name = name;
+    this.in.mark(4);
+    String start = HexFormat.of().formatHex(this.in.readNBytes(4));
+    this.in.reset();
+    OTHER_FORMS.forEach(
+        (pattern, form) -> {
+          if (start.matches(pattern)) {
+            throw new CommandFailedException(name + " is " + form);
+          }
+        });
   }
 
   /**
@@ -43,6 +65,11 @@ final class ExportedLines {
    */
   @Nullable Entry next() throws IOException {
     byte[] line = line();
+    while (line != null && isBlank(line)) {
+      lines++;
+      completeBytes += line.length + 1;
+      line = line();
+    }
     if (line == null) {
       return null;
     }
@@ -71,7 +98,7 @@ final class ExportedLines {
    * @throws CommandFailedException if the line is incomplete or does not continue the hash chain
    */
   @Nullable Entry lastEntry() {
-    if (incompleteLine.length == 0) {
+    if (isBlank(incompleteLine)) {
       return null;
     }
     lines++;
@@ -79,7 +106,11 @@ final class ExportedLines {
     try {
       read = EntryJsonLine.parse(incompleteLine);
     } catch (IOException e) {
-      throw invalid("the line is incomplete; repeat the export to complete the file");
+      boolean isWhole = new String(incompleteLine, StandardCharsets.UTF_8).strip().endsWith("\"}");
+      throw invalid(
+          isWhole
+              ? String.valueOf(e.getMessage())
+              : "the line is incomplete; repeat the export to complete the file");
     }
     check(read);
     incompleteLine = new byte[0];
@@ -103,6 +134,13 @@ final class ExportedLines {
       incompleteLine = line.toByteArray();
     }
     return null;
+  }
+
+  /** A byte-order mark counts as white space. */
+  private static boolean isBlank(byte[] line) {
+    return line.length == 0
+        || (line[0] != '{'
+            && new String(line, StandardCharsets.UTF_8).replace('\ufeff', ' ').isBlank());
   }
 
   private void check(EntryJsonLine read) {

@@ -13,6 +13,8 @@ import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import io.replog.core.Entry;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,6 +23,8 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,7 +49,7 @@ public final class ImportCommand extends ReplogCommand {
       index = "0",
       arity = "0..1",
       paramLabel = "FILE|-",
-      description = "The export file. Default: the standard input.")
+      description = "The export file, plain or compressed with gzip. Default: the standard input.")
   private String file = STANDARD_INPUT;
 
   @Option(
@@ -64,7 +68,8 @@ public final class ImportCommand extends ReplogCommand {
   public Integer call() throws ClientException {
     PrintWriter err = err();
     Progress progress = new Progress(err);
-    try (InputStream in = open();
+    try (InputStream packed = open();
+        InputStream in = unpacked(packed);
         ReplogClient client = node.client()) {
       long last = load(client, new ExportedLines(in, name()), progress);
       if (withoutKey > 0) {
@@ -74,7 +79,12 @@ public final class ImportCommand extends ReplogCommand {
                     + " retries")
                 .formatted(withoutKey));
       }
-      err.println("Imported " + name() + " up to entry " + last);
+      err.println(
+          last == 0
+              ? "Warning: " + name() + " is empty; nothing was imported"
+              : "Imported " + name() + " up to entry " + last);
+    } catch (EOFException | ZipException e) {
+      throw new CommandFailedException("the gzip data of " + name() + " is incomplete or damaged");
     } catch (IOException | UncheckedIOException e) {
       throw new CommandFailedException("cannot read " + name() + ": " + e.getMessage());
     } finally {
@@ -85,6 +95,14 @@ public final class ImportCommand extends ReplogCommand {
 
   private InputStream open() throws IOException {
     return file.equals(STANDARD_INPUT) ? System.in : new FileInputStream(file);
+  }
+
+  private static InputStream unpacked(InputStream file) throws IOException {
+    InputStream in = new BufferedInputStream(file);
+    in.mark(2);
+    boolean isGzip = in.read() == 0x1f && in.read() == 0x8b;
+    in.reset();
+    return isGzip ? new GZIPInputStream(in, 1 << 16) : in;
   }
 
   private String name() {

@@ -6,7 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.access.KeyFiles;
-import io.replog.cli.client.AppendCommand;
+import io.replog.cli.client.WriteOptions;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
@@ -88,27 +88,7 @@ public final class BenchCommand extends ReplogCommand {
       description = "Appends per second of all clients together (open loop).")
   private @Nullable Double rate;
 
-  @Option(
-      names = "-w",
-      paramLabel = "N|majority|all",
-      completionCandidates = AppendCommand.WriteConcerns.class,
-      description = "Write concern. Default: the cluster's setting.")
-  private @Nullable String w;
-
-  @Option(
-      names = {"-j", "--journal"},
-      paramLabel = "true|false",
-      arity = "1",
-      description =
-          "Whether a node must have the message on disk (fsync) to count for -w. Default: the"
-              + " cluster's setting.")
-  private @Nullable Boolean journal;
-
-  @Option(
-      names = "--timeout",
-      paramLabel = "MS",
-      description = "How long an append waits for its write concern. Default: no limit.")
-  private @Nullable Long timeoutMs;
+  @Mixin private final WriteOptions write = new WriteOptions();
 
   @Option(
       names = {"-s", "--size"},
@@ -174,12 +154,7 @@ public final class BenchCommand extends ReplogCommand {
   }
 
   private BenchLoad load() {
-    if (w != null) {
-      w = w.toLowerCase(Locale.ROOT);
-      check(
-          w.matches("majority|all|[1-9]\\d{0,2}|1000"),
-          "-w is '" + w + "'; it must be a number from 1 to 1000, majority or all");
-    }
+    write.check(this);
     between("--clients", clients, 1, MAX_CLIENTS);
     between("--pipeline", pipeline, 1, MAX_PIPELINE);
     between("--duration", duration, 0.1, MAX_SECONDS);
@@ -189,9 +164,8 @@ public final class BenchCommand extends ReplogCommand {
     check(count == null || count > 0, "--count must be 1 or more");
     check(rate == null || rate > 0, "--rate must be above 0");
     check(
-        plot == null || (rate == null && w == null && journal == null),
+        plot == null || (rate == null && write.w == null && write.journal == null),
         "--plot chooses the write concerns and loads itself; omit -w, -j and --rate");
-    check(timeoutMs == null || timeoutMs >= 0, "--timeout must be whole milliseconds, 0 or more");
     return new BenchLoad(
         node.url(),
         clients,
@@ -200,9 +174,9 @@ public final class BenchCommand extends ReplogCommand {
         seconds(duration),
         count,
         rate,
-        w,
-        journal,
-        timeoutMs,
+        write.w,
+        write.journal,
+        write.timeoutMs,
         size,
         batch,
         node.credentials());

@@ -19,9 +19,7 @@ import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.charset.CharacterCodingException;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -43,14 +41,6 @@ import picocli.CommandLine.Parameters;
           + " met in time."
     })
 public final class AppendCommand extends ReplogCommand {
-  /** The write concerns that a shell completes. */
-  public static final class WriteConcerns implements Iterable<String> {
-    @Override
-    public Iterator<String> iterator() {
-      return List.of("1", "2", "majority", "all", "certified").iterator();
-    }
-  }
-
   private static final int MAX_LINE = 1 << 20;
   private static final int MAX_KEY = 200;
 
@@ -64,29 +54,7 @@ public final class AppendCommand extends ReplogCommand {
               + " first failure. Put -- before a TEXT that begins with a dash.")
   private String text = "";
 
-  @Option(
-      names = "-w",
-      paramLabel = "N|majority|all|certified",
-      completionCandidates = WriteConcerns.class,
-      description =
-          "Write concern: how many nodes must have the message before the command returns, the"
-              + " master included. Default: the cluster's setting (all, unless configured).")
-  private @Nullable String w;
-
-  @Option(
-      names = {"-j", "--journal"},
-      paramLabel = "true|false",
-      arity = "1",
-      description =
-          "Whether a node must have the message on disk (fsync) to count for -w. Default: the"
-              + " cluster's setting.")
-  private @Nullable Boolean journal;
-
-  @Option(
-      names = "--timeout",
-      paramLabel = "MS",
-      description = "How long to wait for the write concern. Default: no limit.")
-  private @Nullable Long timeoutMs;
+  @Mixin private final WriteOptions write = new WriteOptions();
 
   @Option(
       names = "--key",
@@ -131,16 +99,7 @@ public final class AppendCommand extends ReplogCommand {
   }
 
   private void check() {
-    if (w != null) {
-      w = w.toLowerCase(Locale.ROOT);
-      if (!w.matches("majority|all|certified|[1-9]\\d{0,2}|1000")) {
-        throw usageError(
-            "-w is '" + w + "'; it must be a number from 1 to 1000, majority, all or certified");
-      }
-    }
-    if (timeoutMs != null && timeoutMs < 0) {
-      throw usageError("--timeout is " + timeoutMs + "; it must be whole milliseconds, 0 or more");
-    }
+    write.check(this);
     if (key != null && (key.isEmpty() || key.length() > MAX_KEY)) {
       throw usageError("--key must have 1 to " + MAX_KEY + " characters");
     }
@@ -185,9 +144,9 @@ public final class AppendCommand extends ReplogCommand {
             client,
             new Append(
                 List.of(message),
-                w,
-                journal,
-                timeoutMs == null ? null : Duration.ofMillis(timeoutMs),
+                write.w,
+                write.journal,
+                write.timeoutMs == null ? null : Duration.ofMillis(write.timeoutMs),
                 messageKey),
             err());
     PrintWriter out = escapingOut();

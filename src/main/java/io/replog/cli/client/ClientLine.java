@@ -1,5 +1,6 @@
 package io.replog.cli.client;
 
+import io.replog.config.Spelling;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -79,6 +80,7 @@ public sealed interface ClientLine {
     if (w.equals("majority") || w.equals("all")) {
       return new AppendMessage(w, text);
     }
+    w = Spelling.wholeNumber(w).map(String::valueOf).orElse(w);
     if (!Forms.NUMBER.matcher(w).matches()) {
       return new Invalid(
           ("w is '%s'; it must be a number, majority or all. To append the whole line as a message,"

@@ -10,6 +10,7 @@ import io.replog.client.ClientException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import java.io.PrintWriter;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,11 +32,7 @@ public final class ReadCommand extends ReplogCommand {
     linearizable
   }
 
-  @Option(
-      names = "--from",
-      paramLabel = "N",
-      description = "Sequence of the first message. Default: the beginning of the log.")
-  private @Nullable Long from;
+  @Mixin private final StartOptions start = new StartOptions();
 
   @Option(
       names = "--limit",
@@ -62,19 +59,21 @@ public final class ReadCommand extends ReplogCommand {
 
   @Override
   public Integer call() throws ClientException {
-    if ((from != null && from < 1) || (limit != null && limit < 1)) {
-      throw usageError("--from and --limit must be 1 or more");
+    if (limit != null && limit < 1) {
+      throw usageError("--limit must be 1 or more");
     }
     PrintWriter out = out();
-    Read read = new Read(from == null ? 0 : from, limit, concern == null ? null : concern.name());
+    Read read = new Read(start.from(this), limit, concern == null ? null : concern.name());
+    Instant since = start.since(this);
     try (ReplogClient client = node.client()) {
       if (output == OutputFormat.json) {
-        client.copyTo(read, TerminalWriter.escaping(out));
+        client.copyTo(read, since, TerminalWriter.escaping(out));
         out.println();
       } else {
         long[] printed = {0};
         client.read(
             read,
+            since,
             record -> {
               out.write(TerminalWriter.escapeLine(out, record.message()));
               out.write('\n');

@@ -11,7 +11,7 @@ import io.replog.client.LogRecord;
 import io.replog.client.ReplogClient;
 import io.replog.client.TailListener;
 import java.io.PrintWriter;
-import org.jspecify.annotations.Nullable;
+import java.time.Instant;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -30,11 +30,7 @@ public final class TailCommand extends ReplogCommand {
     majority
   }
 
-  @Option(
-      names = "--from",
-      paramLabel = "N",
-      description = "Sequence of the first message. Default: the beginning of the log.")
-  private @Nullable Long from;
+  @Mixin private final StartOptions start = new StartOptions();
 
   @Option(
       names = "--concern",
@@ -54,12 +50,15 @@ public final class TailCommand extends ReplogCommand {
 
   @Override
   public Integer call() throws ClientException {
-    if (from != null && from < 1) {
-      throw usageError("--from must be 1 or more");
-    }
+    long from = start.from(this);
+    Instant since = start.since(this);
+    Printer printer = new Printer(out(), escapingErr(), output);
     try (ReplogClient client = node.client()) {
-      client.tail(
-          from == null ? 0 : from, concern.name(), new Printer(out(), escapingErr(), output));
+      if (since == null) {
+        client.tail(from, concern.name(), printer);
+      } else {
+        client.tailSince(since, concern.name(), printer);
+      }
     }
     return ExitCodes.DONE;
   }

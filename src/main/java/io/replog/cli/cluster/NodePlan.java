@@ -4,11 +4,16 @@ import io.replog.cli.access.KeyFiles;
 import io.replog.config.ClusterSettings;
 import io.replog.config.HostNames;
 import io.replog.config.NodeKind;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Command line, port and log file of one node of a local cluster. {@link NodeProcess} starts the
@@ -86,5 +91,15 @@ public record NodePlan(
       host = isIpv6 ? "::1" : "127.0.0.1";
     }
     return URI.create(settings.scheme() + "://" + (isIpv6 ? "[" + host + "]" : host) + ":" + port);
+  }
+
+  /** Returns why a node could not listen on this port; empty if it can. Port 0 checks the host. */
+  public static Optional<String> listenError(String host, int port) {
+    try (ServerSocket probe = new ServerSocket()) {
+      probe.bind(new InetSocketAddress(InetAddress.getByName(host), port));
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
   }
 }

@@ -16,9 +16,6 @@ import io.replog.config.NodeKind;
 import io.replog.config.Property;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -148,12 +145,11 @@ final class Supervisor {
 
   /** Checks that this machine has the address to which the nodes bind. */
   private void checkHost() {
-    try (ServerSocket probe = new ServerSocket()) {
-      probe.bind(new InetSocketAddress(InetAddress.getByName(settings.host()), 0));
-    } catch (IOException e) {
+    Optional<String> error = NodePlan.listenError(settings.host(), 0);
+    if (error.isPresent()) {
       throw new CommandFailedException(
           "cannot listen on %s (%s); choose an address of this machine with --host, such as ::1"
-              .formatted(settings.host(), e.getMessage()));
+              .formatted(settings.host(), error.get()));
     }
   }
 
@@ -161,11 +157,9 @@ final class Supervisor {
   private void checkPorts() {
     List<String> taken = new ArrayList<>();
     for (NodePlan plan : plans) {
-      try (ServerSocket probe = new ServerSocket()) {
-        probe.bind(new InetSocketAddress(InetAddress.getByName(settings.host()), plan.port()));
-      } catch (IOException e) {
-        taken.add("port %d for %s (%s)".formatted(plan.port(), plan.id(), e.getMessage()));
-      }
+      NodePlan.listenError(settings.host(), plan.port())
+          .ifPresent(
+              why -> taken.add("port %d for %s (%s)".formatted(plan.port(), plan.id(), why)));
     }
     if (!taken.isEmpty()) {
       String running =

@@ -4,6 +4,7 @@ import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
+import io.replog.config.Spelling;
 import io.replog.evidence.BadEvidenceException;
 import io.replog.evidence.BadKeyException;
 import io.replog.evidence.Equivocation;
@@ -13,9 +14,7 @@ import io.replog.evidence.SignedEvidence;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -138,7 +137,7 @@ public final class VerifyReceiptCommand extends ReplogCommand {
       throw new BadEvidenceException("more than " + LONGEST + " bytes");
     }
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      return Spelling.text(bytes);
     } catch (CharacterCodingException e) {
       throw new BadEvidenceException("not UTF-8", e);
     }

@@ -2,6 +2,7 @@ package io.replog.cli.scenario;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.replog.config.Spelling;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -38,7 +39,7 @@ public final class ScenarioFiles {
       if (NAMES.contains(name)) {
         return builtIn(name);
       }
-      return Files.readString(Path.of(name), UTF_8);
+      return Spelling.text(Files.readAllBytes(Path.of(name)));
     } catch (java.nio.charset.CharacterCodingException e) {
       throw new BadScriptException(name, "the file is not UTF-8");
     } catch (IOException | java.nio.file.InvalidPathException e) {

@@ -1,12 +1,15 @@
 package io.replog.cli.scenario;
 
 import io.replog.client.Append;
+import io.replog.config.SettingType;
+import io.replog.config.Spelling;
 import java.io.StringReader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -153,7 +156,10 @@ public final class ScenarioReader {
   }
 
   private Step step(YamlObject map) throws BadScriptException {
-    List<String> actions = map.names().stream().filter(ACTIONS::contains).toList();
+    List<String> actions =
+        map.names().stream()
+            .flatMap(name -> ACTIONS.stream().filter(name::equalsIgnoreCase))
+            .toList();
     if (actions.size() != 1) {
       String first = map.names().stream().findFirst().orElse("");
       throw map.wrong(
@@ -232,7 +238,7 @@ public final class ScenarioReader {
 
   private static boolean all(YamlObject map, String action) throws BadScriptException {
     List<String> texts = Objects.requireNonNullElse(map.texts(action), List.of());
-    return texts.equals(List.of("all"));
+    return texts.size() == 1 && texts.getFirst().equalsIgnoreCase("all");
   }
 
   private static Duration within(YamlObject map) throws BadScriptException {
@@ -287,7 +293,7 @@ public final class ScenarioReader {
   }
 
   private Step append(YamlObject map) throws BadScriptException {
-    List<String> messages = Objects.requireNonNullElse(map.texts("append"), List.of());
+    List<String> messages = Objects.requireNonNullElse(map.messages("append"), List.of());
     if (messages.isEmpty()) {
       throw map.wrong("'append' must contain a message");
     }
@@ -315,11 +321,7 @@ public final class ScenarioReader {
   }
 
   private static @Nullable String concern(YamlObject map) throws BadScriptException {
-    String w = map.text("w");
-    if (w != null && !w.matches("majority|all|[1-9]\\d{0,2}|1000")) {
-      throw map.wrong("'w' is '" + w + "'; it must be a number from 1 to 1000, majority or all");
-    }
-    return w;
+    return map.value("w", SettingType.copiesOr("majority", "all"));
   }
 
   private Step answered(YamlObject map) throws BadScriptException {
@@ -335,7 +337,9 @@ public final class ScenarioReader {
 
   private ExpectedResponse expected(YamlObject map) throws BadScriptException {
     List<Integer> statuses = new ArrayList<>();
-    for (String status : Objects.requireNonNullElse(map.texts("status"), List.of("201"))) {
+    for (String text : Objects.requireNonNullElse(map.texts("status"), List.of("201"))) {
+      String status =
+          Spelling.wholeNumber(text).map(String::valueOf).orElse(text.toLowerCase(Locale.ROOT));
       if (!status.matches("none|[2-5]\\d\\d")) {
         throw map.wrong("'status' contains '" + status + "'; allowed are HTTP statuses and none");
       }
@@ -362,10 +366,10 @@ public final class ScenarioReader {
     if (expect != null) {
       listed =
           new Step.ExpectedMessages(
-              expect.texts("messages"),
-              expect.texts("beginningOf"),
-              Objects.requireNonNullElse(expect.texts("contains"), List.of()),
-              Objects.requireNonNullElse(expect.texts("without"), List.of()),
+              expect.messages("messages"),
+              expect.messages("beginningOf"),
+              Objects.requireNonNullElse(expect.messages("contains"), List.of()),
+              Objects.requireNonNullElse(expect.messages("without"), List.of()),
               within(expect));
       expect.rejectUnknown();
     }

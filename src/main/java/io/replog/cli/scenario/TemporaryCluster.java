@@ -13,9 +13,6 @@ import io.replog.config.Settings;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -25,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 
 /**
  * The cluster that {@link ScenarioRun} starts for a scenario without {@code --url}, with one
@@ -100,14 +98,8 @@ final class TemporaryCluster implements ScenarioCluster, ScenarioCluster.Process
   }
 
   private static boolean areFree(int first, int count) {
-    for (int port = first; port < first + count; port++) {
-      try (ServerSocket probe = new ServerSocket()) {
-        probe.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port));
-      } catch (IOException e) {
-        return false;
-      }
-    }
-    return true;
+    return IntStream.range(first, first + count)
+        .allMatch(port -> NodePlan.listenError("127.0.0.1", port).isEmpty());
   }
 
   @Override

@@ -1,13 +1,17 @@
 package io.replog.cli.scenario;
 
+import io.replog.config.SettingType;
+import io.replog.config.Spelling;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -18,11 +22,13 @@ import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * A YAML mapping in a scenario script, from which {@link ScenarioReader} reads the values. Getters
- * return null if the key is missing, and throw an exception with the line number if the value is
- * not valid. {@link #rejectUnknown} rejects all keys that were not read.
+ * return null if the key is missing or null, and throw an exception with the line number if the
+ * value is not valid. {@link #rejectUnknown} rejects all keys that were not read. Keys and keywords
+ * ignore letter case.
  */
 final class YamlObject {
   private static final Pattern LENGTH = Pattern.compile("(\\d{1,9}(?:\\.\\d{1,3})?) ?(ms|s|m)");
@@ -31,8 +37,9 @@ final class YamlObject {
   private final String source;
   private final String what;
   private final int line;
-  private final Map<String, Node> members = new LinkedHashMap<>();
-  private final Set<String> asked = new LinkedHashSet<>();
+  private final Map<String, Node> members = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+  private final Set<String> names = new LinkedHashSet<>();
+  private final Set<String> asked = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
 
   YamlObject(String source, String what, Node node) throws BadScriptException {
     this.source = source;
@@ -50,6 +57,7 @@ final class YamlObject {
       if (members.putIfAbsent(key.getValue(), tuple.getValueNode()) != null) {
         throw wrong(key, "'" + key.getValue() + "' is defined twice");
       }
+      names.add(key.getValue());
     }
   }
 
@@ -62,7 +70,7 @@ final class YamlObject {
   }
 
   Set<String> names() {
-    return members.keySet();
+    return names;
   }
 
   BadScriptException wrong(String why) {
@@ -75,6 +83,12 @@ final class YamlObject {
 
   /** Returns the value and marks the key as read. */
   private @Nullable Node node(String name) {
+    Node node = literal(name);
+    return node == null || node.getTag().equals(Tag.NULL) ? null : node;
+  }
+
+  /** Like {@link #node}, for the user's own text, which may be the word null. */
+  private @Nullable Node literal(String name) {
     asked.add(name);
     return members.get(name);
   }
@@ -96,11 +110,11 @@ final class YamlObject {
 
   /** Returns the text of a required key. */
   String requiredText(String name) throws BadScriptException {
-    String text = text(name);
-    if (text == null) {
+    Node node = literal(name);
+    if (node == null) {
       throw wrong(what + " requires '" + name + "'");
     }
-    return text;
+    return scalar(name, node);
   }
 
   private String scalar(String name, Node node) throws BadScriptException {
@@ -114,18 +128,14 @@ final class YamlObject {
   @Nullable String word(String name, List<String> allowed) throws BadScriptException {
     return value(
         name,
-        text -> allowed.contains(text) ? Optional.of(text) : Optional.empty(),
+        text -> allowed.stream().filter(text::equalsIgnoreCase).findFirst(),
         "one of " + String.join(", ", allowed));
   }
 
   @Nullable Long number(String name, long least, long most) throws BadScriptException {
     return value(
         name,
-        text ->
-            Optional.of(text)
-                .filter(digits -> digits.matches("\\d{1,15}"))
-                .map(Long::valueOf)
-                .filter(number -> number >= least && number <= most),
+        text -> Spelling.wholeNumber(text).filter(number -> number >= least && number <= most),
         "a whole number from " + least + " to " + most);
   }
 
@@ -133,22 +143,14 @@ final class YamlObject {
     return value(
         name,
         text ->
-            Optional.of(text)
-                .filter(digits -> digits.matches("0(\\.\\d{1,6})?|1(\\.0{1,6})?"))
-                .map(Double::valueOf),
+            Spelling.number(text)
+                .map(BigDecimal::doubleValue)
+                .filter(share -> share >= 0 && share <= 1),
         "a share from 0 to 1");
   }
 
   @Nullable Boolean bool(String name) throws BadScriptException {
-    return value(
-        name,
-        text ->
-            switch (text) {
-              case "true" -> Optional.of(true);
-              case "false" -> Optional.of(false);
-              default -> Optional.empty();
-            },
-        "true or false");
+    return value(name, SettingType.bool());
   }
 
   @Nullable Duration duration(String name) throws BadScriptException {
@@ -156,9 +158,9 @@ final class YamlObject {
   }
 
   private static Optional<Duration> asLength(String text) {
-    Matcher matcher = LENGTH.matcher(text);
+    Matcher matcher = LENGTH.matcher(text.toLowerCase(Locale.ROOT));
     if (!matcher.matches()) {
-      return Optional.empty();
+      return Spelling.wholeNumber(text).filter(number -> number == 0).map(Duration::ofMillis);
     }
     double unit =
         switch (matcher.group(2)) {
@@ -167,6 +169,10 @@ final class YamlObject {
           default -> 60_000;
         };
     return Optional.of(Duration.ofMillis(Math.round(Double.parseDouble(matcher.group(1)) * unit)));
+  }
+
+  <T> @Nullable T value(String name, SettingType<T> type) throws BadScriptException {
+    return value(name, type::read, type.allowed());
   }
 
   private <T> @Nullable T value(String name, Function<String, Optional<T>> form, String allowed)
@@ -185,7 +191,12 @@ final class YamlObject {
 
   /** Returns a list of texts. A single text counts as a list with one item. */
   @Nullable List<String> texts(String name) throws BadScriptException {
-    Node node = node(name);
+    return has(name) ? messages(name) : null;
+  }
+
+  /** Like {@link #texts}, but the word null is a message too. */
+  @Nullable List<String> messages(String name) throws BadScriptException {
+    Node node = literal(name);
     if (node == null) {
       return null;
     }
@@ -223,7 +234,7 @@ final class YamlObject {
     }
     List<Duration> lengths = new ArrayList<>();
     for (String text : texts) {
-      Optional<Duration> length = text.equals("0") ? Optional.of(Duration.ZERO) : asLength(text);
+      Optional<Duration> length = asLength(text);
       if (length.isEmpty()) {
         throw wrong(
             "'%s' contains '%s'; it must contain durations such as 0, 500ms or 2s"
@@ -249,7 +260,7 @@ final class YamlObject {
         throw wrong(
             member.getValue(),
             "unknown member '%s' in %s".formatted(member.getKey(), what)
-                + Suggestion.ending(member.getKey(), new TreeSet<>(asked)));
+                + Suggestion.ending(member.getKey(), asked));
       }
     }
   }

@@ -11,6 +11,7 @@ import io.replog.client.UnreachableException;
 import io.replog.config.InvalidSettingException;
 import java.io.PrintWriter;
 import java.security.cert.CertPathBuilderException;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -74,11 +75,20 @@ public final class Failure {
       command.usage(err); // no command was given: list them
       return ExitCodes.USAGE;
     }
+    if (command.getCommandName().equals("append")
+        && Arrays.stream(arguments).anyMatch(argument -> isDashedText(argument, command))) {
+      err.println("Put -- before a message that begins with a dash: replog append -- '- item'");
+    }
     if (!isTop) {
       err.print("Usage: " + command.getHelp().fullSynopsis().replace("Usage: ", ""));
     }
     err.println("Try '%s --help'".formatted(command.getCommandSpec().qualifiedName()));
     return ExitCodes.USAGE;
+  }
+
+  private static boolean isDashedText(String argument, CommandLine command) {
+    return argument.matches("(?s)--?[^-].*|---.*")
+        && !command.getCommandSpec().optionsMap().containsKey(argument.split("=", 2)[0]);
   }
 
   /**

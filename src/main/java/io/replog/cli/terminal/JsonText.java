@@ -1,11 +1,8 @@
 package io.replog.cli.terminal;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.micronaut.jackson.core.tree.JsonNodeTreeCodec;
 import io.micronaut.json.tree.JsonNode;
-import java.io.IOException;
-import java.io.StringWriter;
+import io.replog.json.JsonValues;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -20,12 +17,7 @@ public final class JsonText {
    *     of them
    */
   public static String of(Map<String, ? extends @Nullable Object> members) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
-      JsonNodeTreeCodec.getInstance().writeTree(json, JsonNode.from(members));
-    } catch (IOException e) {
-      throw new IllegalStateException("writing JSON to memory cannot fail", e);
-    }
-    return text.toString();
+    return JsonValues.write(
+        json -> JsonNodeTreeCodec.getInstance().writeTree(json, JsonNode.from(members)));
   }
 }

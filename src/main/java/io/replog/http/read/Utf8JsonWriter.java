@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.replog.core.Cursor;
 import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
+import io.replog.json.LineSeparators;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -152,51 +153,65 @@ final class Utf8JsonWriter {
     int end = begin + length;
     int at = begin;
     while (at < end && size < maxBytes) {
-      int escapeAt = nextEscape(from, at, at + Math.min(end - at, maxBytes - size));
+      int escapeAt = nextEscape(from, at, at + Math.min(end - at, maxBytes - size), end);
       ensureCapacity(escapeAt - at + MAX_ESCAPE_BYTES);
       System.arraycopy(from, at, out, size, escapeAt - at);
       size += escapeAt - at;
       at = escapeAt;
       if (at < end && size < maxBytes) {
-        escape(from[at++]);
+        at += escape(from, at, end);
       }
     }
     return at - begin;
   }
 
-  /** Returns the index of the next byte that needs an escape. Checks eight bytes at a time. */
-  private static int nextEscape(byte[] from, int begin, int end) {
+  /**
+   * Returns the index of the next character that needs an escape, at most {@code limit}. Checks
+   * eight bytes at a time.
+   */
+  private static int nextEscape(byte[] from, int begin, int limit, int end) {
     int at = begin;
-    while (at <= end - Long.BYTES && !hasEscape((long) LONG.get(from, at))) {
-      at += Long.BYTES;
-    }
-    while (at < end && (from[at] < 0 || ESCAPES[from[at]] == 0)) {
-      at++;
+    while (at < limit) {
+      while (at <= limit - Long.BYTES && !hasEscape((long) LONG.get(from, at))) {
+        at += Long.BYTES;
+      }
+      for (int stop = Math.min(limit, at + Long.BYTES); at < stop; at++) {
+        if (from[at] < 0 ? LineSeparators.at(from, at, end) != 0 : ESCAPES[from[at]] != 0) {
+          return at;
+        }
+      }
     }
     return at;
   }
 
-  /** Returns whether a quote, backslash or control character may be among eight bytes. */
+  /**
+   * Returns whether a quote, backslash, control character or line separator may begin among eight
+   * bytes.
+   */
   private static boolean hasEscape(long eight) {
     long quotes = eight ^ (EVERY_BYTE * '"');
     long backslashes = eight ^ (EVERY_BYTE * '\\');
+    long separators = (eight | (EVERY_BYTE * 0x20)) ^ 0xe2e2e2e2e2e2e2e2L; // 0xc2 or 0xe2
     long found =
         ((quotes - EVERY_BYTE) & ~quotes)
             | ((backslashes - EVERY_BYTE) & ~backslashes)
+            | ((separators - EVERY_BYTE) & ~separators)
             | ((eight - EVERY_BYTE * ' ') & ~eight);
     return (found & HIGH_BITS) != 0;
   }
 
-  private void escape(byte character) {
-    byte letter = ESCAPES[character];
+  /** Writes the escape of one character. Returns the character's length in bytes. */
+  private int escape(byte[] from, int at, int end) {
+    int character = from[at] < 0 ? LineSeparators.at(from, at, end) : from[at];
+    byte letter = from[at] < 0 ? (byte) 'u' : ESCAPES[character];
     out[size++] = '\\';
     out[size++] = letter;
     if (letter == 'u') {
-      out[size++] = '0';
-      out[size++] = '0';
-      out[size++] = ESCAPE_HEX[character >> 4];
-      out[size++] = ESCAPE_HEX[character & 0xf];
+      for (int shift = 12; shift >= 0; shift -= 4) {
+        out[size++] = ESCAPE_HEX[(character >> shift) & 0xf];
+      }
     }
+    return character < 0x80 ? 1 : character < 0x800 ? 2 : 3;
   }
 
   private Utf8JsonWriter hex(byte[] from, int begin, int length) {

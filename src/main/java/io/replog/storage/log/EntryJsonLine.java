@@ -3,14 +3,19 @@ package io.replog.storage.log;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadFeature;
+import io.replog.config.Spelling;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
+import io.replog.json.LineSeparators;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,13 +29,12 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
   /** Maximum length of a line: a message of 1 MiB with every byte escaped, and the other fields. */
   public static final int MAX_BYTES = 7 << 20;
 
-  private static final JsonFactory JSON =
-      JsonFactory.builder().enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION).build();
+  private static final JsonFactory JSON = new JsonFactory();
 
   /** Writes the line and its newline. */
   public void write(ByteArrayOutputStream out) throws IOException {
-    try (JsonGenerator json = JSON.createGenerator(out)) {
-      json.disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
+    ByteArrayOutputStream line = new ByteArrayOutputStream(256);
+    try (JsonGenerator json = JSON.createGenerator(line)) {
       json.writeStartObject();
       json.writeNumberField("sequence", entry.sequence());
       json.writeNumberField("epoch", entry.epoch());
@@ -45,6 +49,7 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
       }
       json.writeEndObject();
     }
+    out.writeBytes(LineSeparators.escape(line.toByteArray()));
     out.write('\n');
   }
 
@@ -67,6 +72,9 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
       if (json.nextToken() != null) {
         throw new IOException("unexpected text after the JSON object");
       }
+    } catch (JsonProcessingException e) {
+      // the rest of the parser's message names its classes and features
+      throw new IOException("not valid JSON: " + e.getOriginalMessage().split(": ", 2)[0], e);
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -74,6 +82,7 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
   }
 
   private static final class Parsed {
+    private final Set<String> names = new HashSet<>();
     private @Nullable Long sequence;
     private @Nullable Long epoch;
     private @Nullable Long timestamp;
@@ -84,24 +93,27 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
 
     void read(String name, JsonParser json) throws IOException {
       JsonToken token = json.nextToken();
-      switch (name) {
-        case "sequence" -> sequence = number(name, token, json);
-        case "epoch" -> epoch = number(name, token, json);
-        case "timestamp" -> timestamp = number(name, token, json);
+      if (!names.add(name.toLowerCase(Locale.ROOT))) {
+        throw new IOException("duplicate member " + name);
+      }
+      if (token == JsonToken.VALUE_NULL) {
+        return;
+      }
+      switch (name.toLowerCase(Locale.ROOT)) {
+        case "sequence" -> sequence = number(name, json);
+        case "epoch" -> epoch = number(name, json);
+        case "timestamp" -> timestamp = number(name, json);
         case "message" -> message = text(name, token, json);
         case "key" -> key = text(name, token, json);
         case "hash" -> hash = Hash.parse(text(name, token, json));
-        case "previousHash" -> previousHash = Hash.parse(text(name, token, json));
+        case "previoushash" -> previousHash = Hash.parse(text(name, token, json));
         default -> throw new IOException("unknown member " + name);
       }
     }
 
-    private static long number(String name, @Nullable JsonToken token, JsonParser json)
-        throws IOException {
-      if (token != JsonToken.VALUE_NUMBER_INT) {
-        throw new IOException(name + " is not an integer");
-      }
-      return json.getLongValue();
+    private static long number(String name, JsonParser json) throws IOException {
+      return Spelling.wholeNumber(json.getText())
+          .orElseThrow(() -> new IOException(name + " is not an integer"));
     }
 
     private static String text(String name, @Nullable JsonToken token, JsonParser json)

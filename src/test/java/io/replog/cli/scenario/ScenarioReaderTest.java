@@ -90,7 +90,7 @@ class ScenarioReaderTest {
           - apend: a                    | s, line 3: a step with apend has no action; did you mean 'append'? Allowed are
           - {append: a, expect: 201}    | s, line 3: 'expect' must be a mapping, such as {status: 201}
           - kill: master-7              | s, line 3: unknown node 'master-7'; did you mean 'master-0'? Allowed are master, master-0, secondary-0
-          - {append: a, W: 2}           | s, line 3: unknown member 'W' in a step; did you mean 'w'? Allowed are append, as, expect, j, key, so, timeout, to, w
+          - {append: a, keys: 2}        | s, line 3: unknown member 'keys' in a step; did you mean 'key'? Allowed are append, as, expect, j, key, so, timeout, to, w
           - {append: a, w: many}        | s, line 3: 'w' is 'many'; it must be a number from 1 to 1000, majority or all
           - {append: a, j: yes}         | s, line 3: 'j' is 'yes'; it must be true or false
           - {append: a, timeout: 5}     | s, line 3: 'timeout' is '5'; it must be a duration such as 500ms
@@ -169,5 +169,24 @@ class ScenarioReaderTest {
     assertThat(ScenarioReporter.wrapped("one two three", 7)).containsExactly("one two", "three");
     assertThat(ScenarioReporter.wrapped("a veryveryverylong b", 5))
         .containsExactly("a", "veryveryverylong", "b");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          append: a, j: TRUE, w: Majority | append: a, j: true, w: majority
+          Append: a, W: 2.0, timeout: 1S | append: a, w: 2, timeout: 1s
+          append: a, key: null, w: ~, to: null, expect: null | append: a
+          append: a, expect: {status: [201.0, NONE]} | append: a, expect: {status: [201, none]}
+          append: a, expect: {sequence: "+1e0"} | append: a, expect: {sequence: 1}
+          append: null | append: "null"
+          append: [TRUE, 1.0, ~] | append: ["TRUE", "1.0", "~"]
+          read: ALL, concern: Local | read: all, concern: local
+          drop: sub1, share: .5 | drop: sub1, share: 0.5
+          """)
+  void anotherSpellingIsTheSameStep(String spelled, String plain) throws BadScriptException {
+    assertThat(read("- {" + spelled + "}")).isEqualTo(read("- {" + plain + "}"));
   }
 }

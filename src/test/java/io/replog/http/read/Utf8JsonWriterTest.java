@@ -34,6 +34,9 @@ class Utf8JsonWriterTest {
         case 2 -> text.appendCodePoint(0x80 + random.nextInt(0xd000));
         case 3 -> text.appendCodePoint(0x10000 + random.nextInt(0x1000));
         case 4 -> text.append((char) 0x7f);
+        case 5 ->
+            text.append(
+                "\u0085\u2028\u2029\u0084\u2027\u202a\u20a8\u00c5".charAt(random.nextInt(8)));
         default -> text.append((char) (' ' + random.nextInt(95)));
       }
     }

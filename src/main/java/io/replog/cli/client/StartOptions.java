@@ -1,0 +1,55 @@
+package io.replog.cli.client;
+
+import io.replog.cli.terminal.ReplogCommand;
+import io.replog.config.SettingType;
+import io.replog.config.Spelling;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code read} and {@code tail} that say where in the log they begin. */
+final class StartOptions {
+  private static final SettingType<Duration> AGE =
+      SettingType.duration(Duration.ZERO, Duration.ofDays(36_500));
+
+  @Option(
+      names = "--from",
+      paramLabel = "N",
+      description = "Sequence of the first message. Default: the beginning of the log.")
+  private @Nullable Long from;
+
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      description =
+          "Begin with the first message of this time or later: an age such as 10m, 2h or 7d, "
+              + Spelling.TIME
+              + ".")
+  private @Nullable String since;
+
+  /** Returns the first sequence; 0 if the user gave none. */
+  long from(ReplogCommand command) {
+    if (from != null && from < 1) {
+      throw command.usageError("--from must be 1 or more");
+    }
+    return from == null ? 0 : from;
+  }
+
+  /** Returns the time; null if the user gave none. An age counts back from this machine's clock. */
+  @Nullable Instant since(ReplogCommand command) {
+    String text = since;
+    if (text == null) {
+      return null;
+    }
+    if (from != null) {
+      throw command.usageError("give either --from or --since, not both");
+    }
+    return Spelling.time(text)
+        .or(() -> AGE.read(text).map(Instant.now()::minus))
+        .orElseThrow(
+            () ->
+                command.usageError(
+                    "--since is '" + text + "'; it must be an age such as 10m, " + Spelling.TIME));
+  }
+}

@@ -117,7 +117,7 @@ class ArchitectureTest {
           .callMethod(HttpClient.class, "newHttpClient");
 
   /** Every holder of evidence can verify it without a node. */
-  @ArchTest static final ArchRule evidenceKnowsOnlyTheRules = mayUse("evidence", "core");
+  @ArchTest static final ArchRule evidenceKnowsOnlyTheRules = mayUse("evidence", "core", "trust");
 
   @ArchTest static final ArchRule configurationKnowsNoPart = mayUse("config", "core");
 

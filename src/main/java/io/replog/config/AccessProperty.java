@@ -49,7 +49,7 @@ public final class AccessProperty {
                   + " `cluster.secret-file`. Requires `tls.key-file` and `tls.ca-file`.");
   public static final Property<Path> KEY_FILE =
       ALL.setting("tls.key-file", file())
-          .describedAs("The private key of the certificate: PEM (PKCS #8), not encrypted.");
+          .describedAs("The private key of the certificate: PEM, not encrypted.");
   public static final Property<Path> CA_FILE =
       ALL.setting("tls.ca-file", file())
           .option("--ca-file")

@@ -1,10 +1,7 @@
 package io.replog.evidence;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
+import io.replog.trust.BadTrustFileException;
+import io.replog.trust.CredentialFile;
 import java.nio.file.Path;
 import java.util.function.Function;
 
@@ -20,17 +17,10 @@ final class KeyFile {
    *     the file
    */
   static <T> T read(Path file, Function<String, T> parser) {
-    byte[] bytes;
-    try (InputStream in = Files.newInputStream(file)) {
-      bytes = in.readNBytes(MAX_BYTES + 1);
-    } catch (IOException e) {
-      throw new BadKeyException("cannot read " + file + ": " + e, e);
-    }
-    if (bytes.length > MAX_BYTES) {
-      throw new BadKeyException(file + " has more than " + MAX_BYTES + " bytes");
-    }
     try {
-      return parser.apply(new String(bytes, UTF_8));
+      return parser.apply(CredentialFile.read(file, MAX_BYTES).text());
+    } catch (BadTrustFileException e) {
+      throw new BadKeyException(String.valueOf(e.getMessage()), e);
     } catch (BadKeyException e) {
       throw new BadKeyException(file + " " + e.getMessage(), e);
     }

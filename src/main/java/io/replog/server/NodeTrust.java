@@ -121,15 +121,15 @@ final class NodeTrust {
         names.add(advertised.replaceAll("[\\[\\]]", ""));
         names.addAll(further);
         yield new WatchedFile<>(
-            secret,
+            List.of(secret),
             ClusterAuthority.MAX_FILE_BYTES,
-            text -> ClusterAuthority.issue(ClusterAuthority.parse(text), names));
+            files -> ClusterAuthority.identity(files.getFirst(), names));
       }
       case Certificate.OfFiles(Path chain, Path key, Path authorities) ->
           new WatchedFile<>(
               List.of(chain, key, authorities),
               Certificates.MAX_FILE_BYTES,
-              texts -> NodeIdentity.parse(texts.get(0), texts.get(1), texts.get(2)));
+              files -> NodeIdentity.read(files.get(0), files.get(1), files.get(2)));
     };
   }
 

@@ -1,7 +1,5 @@
 package io.replog.trust;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -19,6 +17,7 @@ import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.HashSet;
@@ -29,6 +28,8 @@ import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 
 /** Reads and writes certificates and private keys in PEM format (RFC 7468). Thread-safe. */
 public final class Certificates {
@@ -36,28 +37,39 @@ public final class Certificates {
   public static final int MAX_FILE_BYTES = 1 << 20;
 
   private static final Pattern KEY =
-      Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END PRIVATE KEY-----");
+      Pattern.compile("-----BEGIN (EC |RSA |)PRIVATE KEY-----([^-]+)-----END");
+  private static final Pattern CERTIFICATE =
+      Pattern.compile("-----BEGIN ((?:X509 |TRUSTED |)CERTIFICATE|PKCS7)-----([^-]*)(-----END)?");
 
   private Certificates() {}
 
   /**
-   * Parses one or more certificates.
+   * Parses one or more certificates. Skips keys and other text between them.
    *
    * @throws BadTrustFileException if there is no certificate, or an invalid one
    */
   public static List<X509Certificate> parse(String pem) {
     try {
-      List<X509Certificate> all =
-          CertificateFactory.getInstance("X.509")
-              .generateCertificates(new ByteArrayInputStream(pem.getBytes(UTF_8)))
-              .stream()
-              .map(X509Certificate.class::cast)
-              .toList();
-      if (all.isEmpty()) {
-        throw new BadTrustFileException("must contain a certificate in PEM format");
+      CertificateFactory factory = CertificateFactory.getInstance("X.509");
+      List<X509Certificate> all = new ArrayList<>();
+      for (Matcher block = CERTIFICATE.matcher(pem); block.find(); ) {
+        if (block.group(3) == null) {
+          throw new BadTrustFileException("certificate " + (all.size() + 1) + " has no END line");
+        }
+        var in = new ByteArrayInputStream(decode(block.group(2)));
+        if (block.group(1).startsWith("TRUSTED")) { // OpenSSL's trust settings follow
+          all.add((X509Certificate) factory.generateCertificate(in));
+        } else {
+          factory.generateCertificates(in).forEach(one -> all.add((X509Certificate) one));
+        }
       }
-      return all;
-    } catch (GeneralSecurityException e) {
+      if (all.isEmpty()) {
+        throw new BadTrustFileException(
+            "must contain a certificate in PEM format; convert a binary one with: openssl x509"
+                + " -inform der");
+      }
+      return List.copyOf(all);
+    } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new BadTrustFileException(
           "must contain certificates in PEM format: " + e.getMessage(), e);
     }
@@ -72,17 +84,29 @@ public final class Certificates {
     Matcher found = KEY.matcher(pem);
     if (!found.find()) {
       throw new BadTrustFileException(
-          "must contain a private key in PEM format (PKCS #8, \"BEGIN PRIVATE KEY\", without a"
-              + " password)");
+          (pem.contains("ENCRYPTED")
+                  ? "the private key has a password"
+                  : "must contain a private key in PEM format (\"BEGIN PRIVATE KEY\", also with EC"
+                        + " or RSA)")
+              + "; convert it with: openssl pkcs8 -topk8 -nocrypt");
     }
     String algorithm = certificate.getPublicKey().getAlgorithm();
     try {
-      return KeyFactory.getInstance(algorithm)
-          .generatePrivate(new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(found.group(1))));
-    } catch (GeneralSecurityException | IllegalArgumentException e) {
+      byte[] key = decode(found.group(2));
+      if (!found.group(1).isEmpty()) { // PKCS #8 is a key of SEC 1 or PKCS #1 with its algorithm
+        var owner = SubjectPublicKeyInfo.getInstance(certificate.getPublicKey().getEncoded());
+        key = new PrivateKeyInfo(owner.getAlgorithm(), key).getEncoded();
+      }
+      return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(key));
+    } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
       throw new BadTrustFileException(
           "the private key does not belong to the certificate, whose key type is " + algorithm, e);
     }
+  }
+
+  /** A block that was copied from JSON has its line ends as escapes. */
+  private static byte[] decode(String base64) {
+    return Base64.getMimeDecoder().decode(base64.replaceAll("\\\\[rn]", ""));
   }
 
   /** Returns whether a certificate has expired. PKIX does not check this for a trust anchor. */

@@ -23,7 +23,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Date;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
 import javax.crypto.KDF;
 import javax.crypto.spec.HKDFParameterSpec;
 import javax.security.auth.x500.X500Principal;
@@ -57,6 +60,8 @@ public final class ClusterAuthority {
 
   private static final int MIN_SECRET_LENGTH = 32;
   private static final int MAX_SECRETS = 2;
+  private static final String NAME_PREFIX = "CN=replog cluster ";
+  private static final String MARK = "\uFEFF";
   private static final String CURVE = "secp256r1";
   private static final String SIGNATURE = "SHA256withECDSA";
 
@@ -96,7 +101,7 @@ public final class ClusterAuthority {
       key = keys.generatePrivate(new ECPrivateKeySpec(scalar, parameters));
       PublicKey publicKey = keys.generatePublic(new ECPublicKeySpec(publicPoint, parameters));
       String id = HexFormat.of().formatHex(Digests.sha256(publicKey.getEncoded())).substring(0, 16);
-      X500Principal name = new X500Principal("CN=replog cluster " + id);
+      X500Principal name = new X500Principal(NAME_PREFIX + id);
       certificate =
           signed(
               builder(name, name, publicKey)
@@ -115,8 +120,55 @@ public final class ClusterAuthority {
    * @throws BadTrustFileException if the text is not a valid secret file
    */
   public static List<ClusterAuthority> parse(String text) {
-    List<String> secrets =
-        text.lines().map(Tokens::withoutComment).filter(l -> !l.isEmpty()).toList();
+    return secrets(text).stream().map(ClusterAuthority::new).toList();
+  }
+
+  /** Returns the certificates that clients of the nodes with this secret file must trust. */
+  public static List<X509Certificate> certificates(CredentialFile file) {
+    return spellings(file).stream()
+        .map(secret -> new ClusterAuthority(secret).certificate)
+        .toList();
+  }
+
+  /**
+   * Issues the certificate of a node with this secret file. The node trusts each secret with and
+   * without a byte-order mark, so an editor may add or drop the mark on any node.
+   */
+  public static NodeIdentity identity(CredentialFile file, Collection<String> names) {
+    Set<String> trusted = spellings(file);
+    secrets(file.text()).forEach(secret -> trusted.add(MARK + secret));
+    return issue(trusted.stream().map(ClusterAuthority::new).toList(), names);
+  }
+
+  /** Returns whether a node has issued its certificate itself, from a secret. */
+  static boolean hasIssued(X509Certificate certificate) {
+    return certificate.getIssuerX500Principal().getName().startsWith(NAME_PREFIX);
+  }
+
+  /**
+   * Returns the secrets of a file, the issuing one first. Nodes of the first release take invisible
+   * characters as part of a secret, and trust only that spelling, as do their clients. So that
+   * spelling issues, but only if it contains the real secret: a comment behind a mark must never
+   * become an authority.
+   */
+  private static Set<String> spellings(CredentialFile file) {
+    List<String> secrets = file.parse(ClusterAuthority::secrets);
+    List<String> verbatim = Tokens.withoutComments(file.verbatim());
+    Set<String> all = new LinkedHashSet<>();
+    if (verbatim.size() == secrets.size()
+        && IntStream.range(0, secrets.size())
+            .allMatch(i -> CredentialFile.visible(verbatim.get(i)).contains(secrets.get(i)))) {
+      all.addAll(verbatim);
+    }
+    all.addAll(secrets);
+    if (file.verbatim().startsWith(MARK + secrets.getFirst())) {
+      all.add(MARK + secrets.getLast()); // a rotation moves the second secret behind the mark
+    }
+    return all;
+  }
+
+  private static List<String> secrets(String text) {
+    List<String> secrets = Tokens.withoutComments(text);
     if (secrets.isEmpty() || secrets.size() > MAX_SECRETS) {
       throw new BadTrustFileException(
           "must have one line with a secret, or two lines while the secret is being changed, not "
@@ -127,7 +179,7 @@ public final class ClusterAuthority {
           "a cluster secret must have at least %d characters; create one with: head -c 32 /dev/urandom | base64"
               .formatted(MIN_SECRET_LENGTH));
     }
-    return secrets.stream().map(ClusterAuthority::new).toList();
+    return secrets;
   }
 
   /** The certificate that a client must trust to connect to nodes of this cluster. */

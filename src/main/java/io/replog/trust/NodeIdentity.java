@@ -31,6 +31,15 @@ public record NodeIdentity(
   /** The JDK accepts no longer chain either. */
   private static final int MAX_CHAIN_LENGTH = 10;
 
+  /** Like {@link #parse}, but an error that lies in one file names this file. */
+  public static NodeIdentity read(
+      CredentialFile chain, CredentialFile key, CredentialFile authorities) {
+    X509Certificate own = chain.parse(Certificates::parse).getFirst();
+    key.parse(pem -> Certificates.key(pem, own));
+    authorities.parse(Certificates::parse);
+    return parse(chain.text(), key.text(), authorities.text());
+  }
+
   /**
    * Parses an identity from PEM texts.
    *

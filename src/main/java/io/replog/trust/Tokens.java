@@ -80,6 +80,26 @@ public final class Tokens {
     return new Tokens(lines);
   }
 
+  /**
+   * Parses a client's file, which has one token and any comments.
+   *
+   * @throws BadTrustFileException if the text has anything else
+   */
+  public static String single(String text) {
+    List<String> lines = withoutComments(text);
+    if (lines.size() != 1 || !TOKEN.matcher(lines.getFirst()).matches()) {
+      throw new BadTrustFileException(
+          "must contain only one token, without a name or role: letters, digits or characters of"
+              + " -._~+/=");
+    }
+    return lines.getFirst();
+  }
+
+  /** Returns the lines that have more than a comment, each without its comment. */
+  static List<String> withoutComments(String text) {
+    return text.lines().map(Tokens::withoutComment).filter(line -> !line.isEmpty()).toList();
+  }
+
   /** Removes surrounding space, and a comment: a word that begins with {@code #}, and the rest. */
   static String withoutComment(String line) {
     return line.replaceFirst("(?s)(^|\\s)#.*", "").strip();

@@ -1,9 +1,7 @@
 package io.replog.trust;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -34,8 +32,8 @@ public final class WatchedFile<T> implements Supplier<T> {
 
   private final List<Path> paths;
   private final int longest;
-  private final Function<List<String>, T> parser;
-  private List<String> texts;
+  private final Function<List<CredentialFile>, T> parser;
+  private List<CredentialFile> texts;
 
   /** Content or error for which a failure was logged last. */
   private @Nullable Object reported;
@@ -53,11 +51,11 @@ public final class WatchedFile<T> implements Supplier<T> {
    *     file
    */
   public WatchedFile(Path path, int longest, Function<String, T> parser) {
-    this(List.of(path), longest, texts -> parser.apply(texts.getFirst()));
+    this(List.of(path), longest, files -> files.getFirst().parse(parser));
   }
 
   /** Reads several files that are only valid together, such as a certificate and its key. */
-  public WatchedFile(List<Path> paths, int longest, Function<List<String>, T> parser) {
+  public WatchedFile(List<Path> paths, int longest, Function<List<CredentialFile>, T> parser) {
     this.paths = paths;
     this.longest = longest;
     this.parser = parser;
@@ -88,7 +86,7 @@ public final class WatchedFile<T> implements Supplier<T> {
    *     the old value
    */
   public boolean reloadIfChanged(Consumer<Path> check) {
-    List<String> now = null;
+    List<CredentialFile> now = null;
     try {
       now = read();
       if (now.equals(texts)) {
@@ -115,7 +113,7 @@ public final class WatchedFile<T> implements Supplier<T> {
       }
       return isLasting(e.getCause())
           && ++failedChecks % CHECKS_BEFORE_REVOCATION == 0
-          && revoke(now == null ? "" : now.getFirst());
+          && revoke(now == null ? "" : now.getFirst().text());
     }
   }
 
@@ -149,30 +147,24 @@ public final class WatchedFile<T> implements Supplier<T> {
     }
   }
 
-  private List<String> read() {
-    List<String> all = new ArrayList<>();
+  private List<CredentialFile> read() {
+    List<CredentialFile> all = new ArrayList<>();
     for (Path path : paths) {
       if (Files.exists(path) && !Files.isRegularFile(path)) { // to open a pipe could block
         throw new BadTrustFileException("cannot read " + path + ": it is not a regular file");
       }
-      try (InputStream in = Files.newInputStream(path)) {
-        byte[] bytes = in.readNBytes(longest + 1);
-        if (bytes.length > longest) {
-          throw new BadTrustFileException(path + " has more than " + longest + " bytes");
-        }
-        all.add(new String(bytes, UTF_8));
-      } catch (IOException e) {
-        throw new BadTrustFileException("cannot read " + path + ": " + e, e);
-      }
+      all.add(CredentialFile.read(path, longest));
     }
     return all;
   }
 
-  private T parsed(List<String> from) {
+  private T parsed(List<CredentialFile> from) {
     try {
       return parser.apply(from);
     } catch (BadTrustFileException e) {
-      throw new BadTrustFileException(names() + ": " + e.getMessage(), e);
+      boolean namesFile =
+          paths.stream().anyMatch(path -> String.valueOf(e.getMessage()).startsWith(path + ": "));
+      throw namesFile ? e : new BadTrustFileException(names() + ": " + e.getMessage(), e);
     } catch (RuntimeException e) { // must not end the reloading; its message could show a secret
       throw new BadTrustFileException(names() + ": cannot be parsed: " + e.getClass().getName(), e);
     }

@@ -1,11 +1,26 @@
 package io.replog.trust;
 
-import io.replog.cli.access.SecurityFiles;
+import java.math.BigInteger;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import javax.net.ssl.TrustManager;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** Creates certificates for the nodes of a test. */
 public final class TestIdentities {
+  private static final NodeIdentity AUTHORITY_KEYS = identity("authority");
+
   private TestIdentities() {}
 
   /**
@@ -21,7 +36,48 @@ public final class TestIdentities {
   /** Returns a trust manager for a client of the nodes that have this secret. */
   public static TrustManager trusting(String secret) {
     return Certificates.trusting(
-        Certificates.parse(SecurityFiles.authorityPem(secret + "-".repeat(32))));
+        List.of(new ClusterAuthority(secret + "-".repeat(32)).certificate()));
+  }
+
+  /**
+   * Returns an identity as from files. All such identities have the same authority.
+   *
+   * @param keyType RSA, Ed25519, or a curve such as secp256r1
+   */
+  public static NodeIdentity withKey(String keyType) throws Exception {
+    boolean isCurve = keyType.startsWith("secp");
+    KeyPairGenerator generator = KeyPairGenerator.getInstance(isCurve ? "EC" : keyType);
+    if (isCurve) {
+      generator.initialize(new ECGenParameterSpec(keyType));
+    } else if (keyType.equals("RSA")) {
+      generator.initialize(2048);
+    }
+    KeyPair pair = generator.generateKeyPair();
+    X509Certificate authority =
+        signed("CN=authority", AUTHORITY_KEYS.chain().getFirst().getPublicKey());
+    return new NodeIdentity(
+        pair.getPrivate(),
+        List.of(signed("CN=localhost", pair.getPublic())),
+        Certificates.trusting(List.of(authority)));
+  }
+
+  private static X509Certificate signed(String name, PublicKey key) throws Exception {
+    var builder =
+        new JcaX509v3CertificateBuilder(
+                new X500Principal("CN=authority"),
+                BigInteger.ONE,
+                Date.from(Instant.EPOCH),
+                Date.from(Instant.now().plusSeconds(86_400)),
+                new X500Principal(name),
+                key)
+            .addExtension(
+                Extension.basicConstraints,
+                true,
+                new BasicConstraints(name.equals("CN=authority")));
+    return new JcaX509CertificateConverter()
+        .getCertificate(
+            builder.build(
+                new JcaContentSignerBuilder("SHA256withECDSA").build(AUTHORITY_KEYS.key())));
   }
 
   public static NodeIdentity identity(String... secrets) {

@@ -15,7 +15,7 @@ import io.replog.config.Property;
 import io.replog.config.Settings;
 import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
-import io.replog.trust.ClusterAuthority;
+import io.replog.trust.Tokens;
 import io.replog.trust.WatchedFile;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -28,7 +28,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -42,7 +41,7 @@ import picocli.CommandLine.Spec;
  * trusted certificates.
  */
 public final class ConnectionOptions {
-  private static final int LONGEST_TOKEN = 2048;
+  private static final int LONGEST_TOKEN = 4096;
 
   private static final Limits PROBE_LIMITS =
       new Limits(Duration.ofSeconds(1), Duration.ofSeconds(2), Duration.ZERO, 1);
@@ -185,7 +184,11 @@ public final class ConnectionOptions {
           settings
               .find(AccessProperty.CA_FILE)
               .map(
-                  file -> trusting(file, Certificates.MAX_FILE_BYTES, Certificates::parseUnexpired))
+                  file ->
+                      trusting(
+                          new WatchedFile<>(
+                                  file, Certificates.MAX_FILE_BYTES, Certificates::parseUnexpired)
+                              .get()))
               .or(
                   () ->
                       settings
@@ -203,15 +206,10 @@ public final class ConnectionOptions {
    * work in a node's container, which has the secret but no CA file.
    */
   private static SSLContext trustingNodesOf(Path secret) {
-    return trusting(
-        secret,
-        ClusterAuthority.MAX_FILE_BYTES,
-        text -> Certificates.parse(SecurityFiles.authorityPem(text)));
+    return trusting(Certificates.parse(SecurityFiles.authorityPem(secret)));
   }
 
-  private static SSLContext trusting(
-      Path file, int longest, Function<String, List<X509Certificate>> parser) {
-    List<X509Certificate> authorities = new WatchedFile<>(file, longest, parser).get();
+  private static SSLContext trusting(List<X509Certificate> authorities) {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(null, new TrustManager[] {Certificates.trusting(authorities)}, null);
@@ -228,9 +226,9 @@ public final class ConnectionOptions {
         .orElse(null);
   }
 
-  private static String readToken(Path file) {
+  static String readToken(Path file) {
     try {
-      return new WatchedFile<>(file, LONGEST_TOKEN, String::strip).get();
+      return new WatchedFile<>(file, LONGEST_TOKEN, Tokens::single).get();
     } catch (BadTrustFileException e) {
       throw new InvalidSettingException(String.valueOf(e.getMessage()));
     }

@@ -1,13 +1,13 @@
 package io.replog.cli.access;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.client.Credentials;
 import io.replog.config.AccessProperty;
 import io.replog.config.Property;
+import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
 import io.replog.trust.ClusterAuthority;
+import io.replog.trust.CredentialFile;
 import io.replog.trust.FileAccess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +21,7 @@ import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The files with which {@code replog cluster --secure} enables access control and TLS: the secret
@@ -93,11 +94,11 @@ public record SecurityFiles(Path directory) {
       Files.deleteIfExists(authorizationFile());
       KeyFiles.write(tokenFile(), random() + "\n", KeyFiles.OWNER_ONLY);
     }
-    String token = Files.readString(tokenFile(), UTF_8);
+    String token = ConnectionOptions.readToken(tokenFile()) + "\n";
     writeIfMissing(tokensFile(), "admin operate " + token);
     writeIfMissing(authorizationFile(), "Authorization: Bearer " + token);
     Files.deleteIfExists(authorityFile());
-    KeyFiles.write(authorityFile(), authorityPem(Files.readString(secretFile(), UTF_8)));
+    KeyFiles.write(authorityFile(), authorityPem(secretFile()));
   }
 
   /**
@@ -126,13 +127,14 @@ public record SecurityFiles(Path directory) {
   /**
    * Returns the certificates that clients of a cluster must trust, as PEM.
    *
-   * @param secretFile content of the nodes' secret file
+   * @throws BadTrustFileException if the nodes' secret file cannot be used
    */
-  public static String authorityPem(String secretFile) {
-    StringBuilder all = new StringBuilder();
-    ClusterAuthority.parse(secretFile)
-        .forEach(authority -> all.append(Certificates.pem(authority.certificate())));
-    return all.toString();
+  public static String authorityPem(Path secretFile) {
+    return ClusterAuthority.certificates(
+            CredentialFile.read(secretFile, ClusterAuthority.MAX_FILE_BYTES))
+        .stream()
+        .map(Certificates::pem)
+        .collect(Collectors.joining());
   }
 
   private static String random() {

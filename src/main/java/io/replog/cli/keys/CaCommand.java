@@ -1,6 +1,5 @@
 package io.replog.cli.keys;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.cli.access.SecurityFiles;
 import io.replog.cli.terminal.CommandFailedException;
@@ -11,8 +10,6 @@ import io.replog.config.InvalidSettingException;
 import io.replog.config.NodeKind;
 import io.replog.config.Settings;
 import io.replog.trust.BadTrustFileException;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +41,12 @@ public final class CaCommand extends ReplogCommand {
                         "the secret file is missing: use --secret-file, or set"
                             + " REPLOG_CLUSTER_SECRET_FILE"));
     try {
-      String pem = SecurityFiles.authorityPem(Files.readString(file, UTF_8));
+      String pem = SecurityFiles.authorityPem(file);
       out().print(pem);
       out().flush();
       return ExitCodes.DONE;
-    } catch (IOException e) {
-      throw new CommandFailedException("cannot read " + file + ": " + e);
     } catch (BadTrustFileException e) {
-      throw new CommandFailedException(file + ": " + e.getMessage());
+      throw new CommandFailedException(String.valueOf(e.getMessage()));
     }
   }
 }

@@ -22,7 +22,6 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.flush.FlushConsolidationHandler;
-import io.netty.handler.ssl.SslContext;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.access.TokenRevocation;
@@ -71,7 +70,6 @@ public final class ServerPipeline
   private static final long TENANT_CHECK_INTERVAL_NANOS = 1_000_000_000;
 
   private final HttpLimits limits;
-  private final @Nullable SslContext tls;
   private final @Nullable AccessSettings access;
   private final AllowedHosts hosts;
   private final NettyHttpServerConfiguration server;
@@ -91,7 +89,6 @@ public final class ServerPipeline
       BeanProvider<DirectAppends> directAppends,
       BeanProvider<TokenRevocation> revocation) {
     this.revocation = revocation;
-    this.tls = access == null ? null : TlsDetector.context(access.tls());
     this.access = access;
     this.limits = settings.limits();
     this.connections = new ConnectionLimit(limits.connections());
@@ -151,8 +148,8 @@ public final class ServerPipeline
               tenant ->
                   ofLoop.computeIfAbsent(SliceOwner.of(tenant, source), _ -> new TimeSlice(loop)));
       ChannelPipeline pipeline = channel.pipeline();
-      if (tls != null && access != null) {
-        pipeline.addFirst(new TlsDetector(tls, access.tls(), access.tlsRequired(), source));
+      if (access != null) {
+        pipeline.addFirst(new TlsDetector(access.tls(), access.tlsRequired()));
       }
       String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
       HeaderLimit headers = new HeaderLimit(source);

@@ -93,6 +93,7 @@ final class NodeTrust {
     } else {
       watched.add(identity);
       this.tls = new MutualTls(identity, this::clientPolicy);
+      tls.handlers().load();
     }
   }
 

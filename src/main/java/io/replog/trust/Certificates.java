@@ -87,7 +87,7 @@ public final class Certificates {
           (pem.contains("ENCRYPTED")
                   ? "the private key has a password"
                   : "must contain a private key in PEM format (\"BEGIN PRIVATE KEY\", also with EC"
-                        + " or RSA)")
+                      + " or RSA)")
               + "; convert it with: openssl pkcs8 -topk8 -nocrypt");
     }
     String algorithm = certificate.getPublicKey().getAlgorithm();

@@ -8,13 +8,11 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.ECKey;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
@@ -33,15 +31,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MutualTls {
   /**
-   * The only supported version. In TLS 1.3, a client without a certificate can put thousands of key
-   * updates (RFC 8446, 4.6.3) into one record, and the JDK processes all of them on the event loop.
+   * The only version of the JDK's engine. TLS 1.3 would hide certificates from the filter, and the
+   * JDK processes any number of key updates (RFC 8446, 4.6.3) at once.
    */
   public static final String VERSION = "TLSv1.2";
 
   /**
    * The cipher suites of TLS 1.2 with forward secrecy and authenticated encryption (RFC 9325, 4.2).
    */
-  public static final List<String> CIPHERS =
+  static final List<String> CIPHERS =
       List.of(
           "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
           "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
@@ -50,15 +48,14 @@ public final class MutualTls {
           "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
           "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
-  /** Most bytes that a peer may send in a handshake: enough for four RSA certificates. */
-  public static final int MAX_HANDSHAKE_BYTES = 10 << 10;
-
-  private static final int FAST_CURVE_BITS = 256;
+  /** Most bytes of a handshake message: enough for four RSA certificates. */
+  private static final int MAX_HANDSHAKE_BYTES = 10 << 10;
 
   /** The JDK would keep 20,480 sessions, each with the lists that an unknown client has sent. */
   private static final int MAX_CACHED_SESSIONS = 256;
 
-  // Restricts TLS in this process, before the JDK reads these properties. Session tickets (RFC
+  // Restricts TLS in this process, before the JDK and Netty read these properties. Session tickets
+  // (RFC
   // 5077) are off, because a resumed session would outlive the certificate with which it was
   // created. Clients may not start a second handshake in a connection (RFC 5246, 7.4.1.1),
   // because a handshake costs the node more than the client.
@@ -69,6 +66,7 @@ public final class MutualTls {
   }
 
   private final SSLContext context;
+  private final TlsHandlers handlers;
   private final Supplier<NodeIdentity> identity;
   private final Supplier<ClientPolicy> clientPolicy;
 
@@ -83,7 +81,7 @@ public final class MutualTls {
       SSLContext ofJdk = SSLContext.getInstance(VERSION);
       ofJdk.init(
           new KeyManager[] {new CurrentIdentity(identity)},
-          new TrustManager[] {new TrustedNodes(identity)},
+          new TrustManager[] {new TrustedNodes(identity, true)},
           null);
       context =
           StrictSslContext.filtering(
@@ -92,6 +90,7 @@ public final class MutualTls {
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK does not support " + VERSION, e);
     }
+    handlers = new TlsHandlers(identity, context);
   }
 
   /** Returns the current certificate and authorities of this node. */
@@ -104,22 +103,14 @@ public final class MutualTls {
     return clientPolicy.get();
   }
 
-  /** TLS context for incoming and outgoing connections. */
+  /** Returns the context of the JDK's engine, with the checks of {@link StrictSslContext}. */
   public SSLContext context() {
     return context;
   }
 
-  /**
-   * Keeps clients from choosing a key exchange that costs a server several times the usual time.
-   * Has no effect if the node's own key is on such a curve, which TLS 1.2 must then allow.
-   */
-  public void allowOnlyFastCurves(SSLEngine server) {
-    if (!(identity().key() instanceof ECKey key)
-        || key.getParams().getCurve().getField().getFieldSize() <= FAST_CURVE_BITS) {
-      SSLParameters parameters = server.getSSLParameters();
-      parameters.setNamedGroups(new String[] {"x25519", "secp256r1"});
-      server.setSSLParameters(parameters);
-    }
+  /** Returns the source of Netty's handlers for incoming and outgoing connections. */
+  public TlsHandlers handlers() {
+    return handlers;
   }
 
   /**
@@ -142,10 +133,10 @@ public final class MutualTls {
   /** Returns whether a new handshake would still accept the peer's certificates. */
   public boolean stillTrusts(SSLSession session) {
     try {
-      X509Certificate[] chain = (X509Certificate[]) session.getPeerCertificates();
       NodeIdentity current = identity.get();
-      current.requireSignedByAuthority(NodeIdentity.encoded(List.of(chain)));
-      current.nodes().checkClientTrusted(chain, "UNKNOWN");
+      current
+          .nodes()
+          .checkClientTrusted(current.parseIfSigned(session.getPeerCertificates()), "UNKNOWN");
       return true;
     } catch (SSLPeerUnverifiedException | CertificateException e) {
       return false;
@@ -153,7 +144,7 @@ public final class MutualTls {
   }
 
   /** Presents the current certificate of this node. */
-  private static final class CurrentIdentity extends X509ExtendedKeyManager {
+  static final class CurrentIdentity extends X509ExtendedKeyManager {
     private static final String ALIAS = "node";
 
     private final Supplier<NodeIdentity> identity;
@@ -220,31 +211,42 @@ public final class MutualTls {
    * proof of the private key (CertificateVerify, RFC 5246, 7.4.8), and keeps the certificate.
    * Anybody could then present a node's certificate, which is public.
    */
-  private static final class TrustedNodes extends X509ExtendedTrustManager {
+  static final class TrustedNodes extends X509ExtendedTrustManager {
 
     private final Supplier<NodeIdentity> identity;
 
-    TrustedNodes(Supplier<NodeIdentity> identity) {
+    private final boolean isOfJdk;
+
+    /**
+     * @param isOfJdk false for BoringSSL, which passes certificates that nobody has filtered or
+     *     parsed
+     */
+    TrustedNodes(Supplier<NodeIdentity> identity, boolean isOfJdk) {
       this.identity = identity;
+      this.isOfJdk = isOfJdk;
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      identity.get().nodes().checkServerTrusted(chain, type);
+      NodeIdentity own = identity.get();
+      own.nodes().checkServerTrusted(isOfJdk ? chain : own.parseIfSigned(chain), "UNKNOWN");
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      identity.get().nodes().checkClientTrusted(chain, type);
+      NodeIdentity own = identity.get();
+      own.nodes().checkClientTrusted(isOfJdk ? chain : own.parseIfSigned(chain), "UNKNOWN");
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
       checkServerTrusted(chain, type);
-      engine.getHandshakeSession().invalidate();
+      if (isOfJdk) {
+        engine.getHandshakeSession().invalidate();
+      }
     }
 
     @Override
@@ -257,8 +259,10 @@ public final class MutualTls {
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
       checkClientTrusted(chain, type);
-      engine.setNeedClientAuth(true);
-      engine.getHandshakeSession().invalidate(); // no other connection can resume this session
+      if (isOfJdk) {
+        engine.setNeedClientAuth(true);
+        engine.getHandshakeSession().invalidate(); // no other connection can resume this session
+      }
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -154,10 +155,7 @@ public record NodeIdentity(
       }
       SignedCertificate signed = new SignedCertificate(encoded);
       if (issuers.stream().anyMatch(issuer -> signed.isSignedBy(issuer.getPublicKey()))) {
-        X509Certificate certificate =
-            (X509Certificate)
-                CertificateFactory.getInstance("X.509")
-                    .generateCertificate(new ByteArrayInputStream(encoded));
+        X509Certificate certificate = decoded(encoded);
         boolean isAuthority = certificate.getBasicConstraints() >= 0;
         if (!isAuthority && i > 0) { // the nodes' public certificates would cost a signature each
           throw new CertificateException("only the first certificate of a chain may be a node's");
@@ -173,14 +171,31 @@ public record NodeIdentity(
     }
   }
 
+  /** Parses a peer's chain after {@link #requireSignedByAuthority} has checked its raw bytes. */
+  X509Certificate[] parseIfSigned(Certificate[] presented) throws CertificateException {
+    List<byte[]> raw = encoded(List.of(presented));
+    requireSignedByAuthority(raw);
+    X509Certificate[] parsed = new X509Certificate[raw.size()];
+    for (int i = 0; i < parsed.length; i++) {
+      parsed[i] = decoded(raw.get(i));
+    }
+    return parsed;
+  }
+
+  private static X509Certificate decoded(byte[] der) throws CertificateException {
+    return (X509Certificate)
+        CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
+  }
+
   private static boolean contains(List<X509Certificate> known, byte[] certificate)
       throws CertificateException {
     return encoded(known).stream().anyMatch(one -> Arrays.equals(one, certificate));
   }
 
-  static List<byte[]> encoded(List<X509Certificate> certificates) throws CertificateException {
+  static List<byte[]> encoded(List<? extends Certificate> certificates)
+      throws CertificateException {
     List<byte[]> all = new ArrayList<>();
-    for (X509Certificate certificate : certificates) {
+    for (Certificate certificate : certificates) {
       all.add(certificate.getEncoded());
     }
     return all;

@@ -1,6 +1,5 @@
 package io.replog.trust;
 
-
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

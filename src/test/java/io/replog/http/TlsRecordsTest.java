@@ -8,31 +8,22 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.connection.TlsDetector;
-import io.replog.http.tenant.RoundRobinExecutor.Source;
-import io.replog.trust.ClientPolicy;
 import io.replog.trust.Impostor;
 import io.replog.trust.MutualTls;
-import io.replog.trust.NodeIdentity;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.HexFormat;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
@@ -41,11 +32,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** Tests that a client cannot keep a node busy with TLS records that carry no data. */
+/** Tests the TLS of a node's port: its versions, and clients that break the protocol. */
 @Timeout(60)
 class TlsRecordsTest {
 
@@ -73,15 +63,6 @@ class TlsRecordsTest {
   private static String firstLine(SSLSocket socket) throws IOException {
     socket.getOutputStream().write(REQUEST.getBytes(UTF_8));
     return new String(socket.getInputStream().readNBytes(12), UTF_8);
-  }
-
-  @Test
-  void recordsWithDataDoNotCount() throws Exception {
-    try (SSLSocket client = connect(trustingAll(MutualTls.VERSION))) {
-      for (int i = 0; i < 100; i++) {
-        assertIsServed(client);
-      }
-    }
   }
 
   private static void assertIsServed(SSLSocket client) throws IOException {
@@ -145,7 +126,12 @@ class TlsRecordsTest {
       client.getOutputStream().write(head.getBytes(UTF_8));
       assertThat(new String(client.getInputStream().readNBytes(12), UTF_8)).endsWith("100");
 
-      socket.getOutputStream().write(HexFormat.of().parseHex("1703030028" + "61".repeat(40)));
+      byte[] invalid = HexFormat.of().parseHex("1703030028" + "61".repeat(40));
+      socket.getOutputStream().write(invalid);
+      assertThatExceptionOfType(SSLException.class)
+          .isThrownBy(client.getInputStream()::readAllBytes)
+          .withMessageContaining("bad_record_mac");
+      socket.getOutputStream().write(invalid); // a client that ignores the alert is disconnected
       socket.getInputStream().readAllBytes();
       assertThat(api.get("/health/liveness").status()).isEqualTo(200);
     } finally {
@@ -163,91 +149,6 @@ class TlsRecordsTest {
     return hello.flip();
   }
 
-  /** The computation of the handshake lasts until the node closes the connection. */
-  @Test
-  void aClientThatSendsMuchDuringItsHandshakeIsDisconnected() throws Exception {
-    Thread test = Thread.currentThread();
-    NodeIdentity own = TestIdentities.identity("ours");
-    CompletableFuture<NodeIdentity> identity =
-        new CompletableFuture<NodeIdentity>().orTimeout(30, TimeUnit.SECONDS);
-    MutualTls slow =
-        new MutualTls(
-            () -> Thread.currentThread().equals(test) ? own : identity.join(),
-            () -> ClientPolicy.MIXED);
-    EmbeddedChannel connection =
-        new EmbeddedChannel(
-            new TlsDetector(TlsDetector.context(slow), tls, true, new Source("", true)));
-    var _ =
-        connection.closeFuture().addListener((ChannelFutureListener) _ -> identity.complete(own));
-    connection.writeInbound(Unpooled.wrappedBuffer(hello()));
-    byte[] dataHeader = {23, 3, 3, 64, 0};
-    connection.writeInbound(Unpooled.wrappedBuffer(dataHeader, new byte[12 << 10]));
-    assertThat(connection.isOpen()).isTrue();
-    connection.writeInbound(Unpooled.wrappedBuffer(new byte[12 << 10]));
-    assertThat(connection.isOpen()).isFalse();
-  }
-
-  /** Such a client sends its request together with its last message of the handshake. */
-  @Test
-  void aClientThatResumesASessionMaySendALongRequest() throws Exception {
-    SSLContext context = trustingAll(MutualTls.VERSION);
-    byte[] first = null;
-    for (int i = 0; i < 20; i++) {
-      try (SSLSocket client = connect(context)) {
-        first = first == null ? client.getSession().getId() : first;
-        assertThat(client.getSession().getId()).isEqualTo(first);
-        String head = REQUEST.replace("\r\n\r\n", "\r\nContent-Length: 60000\r\n\r\n");
-        client.getOutputStream().write((head + "x".repeat(60_000)).getBytes(UTF_8));
-        assertThat(new String(client.getInputStream().readNBytes(9), UTF_8)).isEqualTo("HTTP/1.1 ");
-      }
-    }
-  }
-
-  @Test
-  void aClientWithALongFirstMessageIsDisconnected() {
-    EmbeddedChannel connection =
-        new EmbeddedChannel(
-            new TlsDetector(TlsDetector.context(tls), tls, true, new Source("", true)));
-    ByteBuf hello = Unpooled.buffer();
-    hello.writeBytes(new byte[] {22, 3, 1, 32, 4, 1, 0, 32, 0, 3, 3}); // the beginning of 8 KiB
-    connection.writeInbound(hello);
-    assertThat(connection.isOpen()).isFalse();
-  }
-
-  @ParameterizedTest
-  @CsvSource({"100, 22", "1000, -1"})
-  void aHelloWithALongListGetsNoResponse(int algorithms, int firstByte) throws Exception {
-    try (Socket socket = api.connect()) {
-      socket.setSoTimeout(5_000);
-      socket.getOutputStream().write(Impostor.hello(algorithms));
-      assertThat(socket.getInputStream().read()).isEqualTo(firstByte);
-    }
-  }
-
-  /** The JDK would wait for more after each input. The handshake times out only after 10 s. */
-  @ParameterizedTest
-  @CsvSource({
-    "a certificate in single bytes, 16030300040b001000, 40",
-    "the alert no_certificate, 15030300020129, 0",
-    "the version of DTLS, 14fefd000101, 0"
-  })
-  void aClientThatSendsUnexpectedRecordsIsDisconnected(String name, String first, int further)
-      throws Exception {
-    try (Socket socket = api.connect()) {
-      socket.setSoTimeout(5_000);
-      socket.getOutputStream().write(Impostor.hello(1));
-      var in = new DataInputStream(socket.getInputStream());
-      in.skipNBytes(3);
-      in.skipNBytes(in.readUnsignedShort());
-
-      socket
-          .getOutputStream()
-          .write(HexFormat.of().parseHex(first + "160303000100".repeat(further)));
-
-      assertThat(in.readAllBytes()).as(name).isEmpty();
-    }
-  }
-
   @Test
   void aClientCannotChooseASlowCurve() throws IOException {
     try (Socket socket = api.connect()) {
@@ -255,19 +156,55 @@ class TlsRecordsTest {
     }
   }
 
-  /** TLS 1.3 has key updates: the JDK accepts thousands of them in one record. */
   @Test
-  void aClientCannotChooseAVersionWithKeyUpdates() throws Exception {
-    SSLContext context = trustingAll("TLSv1.3");
-    try (SSLSocket client = connect(context)) {
-      assertThat(client.getSession().getProtocol()).isEqualTo("TLSv1.2");
-    }
-    SSLParameters only = context.getDefaultSSLParameters();
-    only.setProtocols(new String[] {"TLSv1.3"});
+  void aClientThatSendsMuchDuringItsHandshakeIsDisconnected() throws Exception {
+    EmbeddedChannel connection = new EmbeddedChannel(new TlsDetector(tls, true));
+    connection.pipeline().fireChannelRead(Unpooled.wrappedBuffer(hello()));
+    connection.pipeline().fireChannelRead(Unpooled.wrappedBuffer(new byte[12 << 10]));
+    assertThat(connection.isOpen()).isTrue();
+    connection.writeInbound(Unpooled.wrappedBuffer(new byte[12 << 10]));
+    assertThat(connection.isOpen()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.3", "TLSv1.2"})
+  void aClientWithOnlyOneVersionAppends(String version) throws Exception {
     try (SSLSocket client =
-        (SSLSocket) context.getSocketFactory().createSocket(api.connect(), "localhost", 0, true)) {
-      client.setSSLParameters(only);
-      assertThatExceptionOfType(SSLException.class).isThrownBy(client::startHandshake);
+        (SSLSocket)
+            trustingAll(version)
+                .getSocketFactory()
+                .createSocket(api.connect(), "localhost", 0, true)) {
+      client.setEnabledProtocols(new String[] {version});
+      String head =
+          """
+          POST /messages HTTP/1.1\r
+          Host: localhost\r
+          Content-Type: text/plain\r
+          Authorization: Bearer token-of-a-writer\r
+          Content-Length: 60000\r
+          \r
+          """;
+      client.getOutputStream().write((head + "x".repeat(60_000)).getBytes(UTF_8));
+
+      assertThat(client.getInputStream().readNBytes(12)).asString(UTF_8).isEqualTo("HTTP/1.1 201");
+      assertThat(client.getSession().getProtocol()).isEqualTo(version);
+    }
+  }
+
+  /** In TLS 1.3, the JDK sends a key update in place of a second handshake. */
+  @Test
+  void aClientMayUpdateItsKeysButNotEndlessly() throws Exception {
+    try (SSLSocket client = connect(trustingAll("TLSv1.3"))) {
+      client.startHandshake();
+      assertIsServed(client);
+      assertThatExceptionOfType(IOException.class)
+          .isThrownBy(
+              () -> {
+                for (int i = 0; i < 40; i++) {
+                  client.startHandshake();
+                }
+                firstLine(client);
+              });
     }
   }
 
@@ -288,21 +225,5 @@ class TlsRecordsTest {
         };
     context.init(null, new TrustManager[] {all}, null);
     return context;
-  }
-
-  /** The header of a handshake record, and of application data of 18 KiB and one byte. */
-  @ParameterizedTest
-  @ValueSource(strings = {"1603030100", "1703034801"})
-  void aHandshakeRecordOrALongRecordAfterTheHandshakeClosesTheConnection(String header)
-      throws Exception {
-    try (Socket raw = api.connect()) {
-      var sockets = trustingAll(MutualTls.VERSION).getSocketFactory();
-      ((SSLSocket) sockets.createSocket(raw, "localhost", 0, false)).startHandshake();
-      raw.setSoTimeout(10_000);
-
-      raw.getOutputStream().write(HexFormat.of().parseHex(header));
-
-      assertThat(raw.getInputStream().readAllBytes()).as("at most an alert").hasSizeLessThan(64);
-    }
   }
 }

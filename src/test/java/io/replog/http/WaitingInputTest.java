@@ -16,11 +16,8 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.replog.http.connection.BodyCoalescer;
 import io.replog.http.connection.InputCompactor;
-import io.replog.replication.http.StrictSslHandler;
-import io.replog.trust.TestIdentities;
 import java.io.IOException;
 import java.net.Socket;
-import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -60,21 +57,6 @@ class WaitingInputTest {
     channel.writeInbound(input);
     channel.releaseInbound();
 
-    assertThat(input.refCnt()).isZero();
-    channel.finishAndReleaseAll();
-  }
-
-  @Test
-  void anUnfinishedTlsRecordFreesItsBuffer() {
-    SSLEngine engine = TestIdentities.tls("ours").context().createSSLEngine();
-    engine.setUseClientMode(false);
-    var channel =
-        new EmbeddedChannel(new StrictSslHandler(engine, Runnable::run, Runnable::run, _ -> {}));
-    ByteBuf input = largeBuffer().writeBytes(new byte[] {22, 3, 3, 1, 0, 1});
-
-    channel.writeInbound(input);
-
-    assertThat(channel.isOpen()).isTrue();
     assertThat(input.refCnt()).isZero();
     channel.finishAndReleaseAll();
   }

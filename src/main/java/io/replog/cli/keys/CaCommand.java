@@ -1,6 +1,5 @@
 package io.replog.cli.keys;
 
-
 import io.replog.cli.access.SecurityFiles;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;

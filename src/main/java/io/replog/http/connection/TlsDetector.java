@@ -2,45 +2,42 @@ package io.replog.http.connection;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.handler.ssl.ApplicationProtocolConfig;
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.IdentityCipherSuiteFilter;
-import io.netty.handler.ssl.JdkSslContext;
-import io.netty.handler.ssl.OptionalSslHandler;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslHandler;
-import io.netty.util.ReferenceCountUtil;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.replog.http.problem.Problem;
-import io.replog.http.response.ClientConnection;
-import io.replog.http.tenant.RoundRobinExecutor;
-import io.replog.http.tenant.RoundRobinExecutor.Source;
-import io.replog.replication.http.StrictSslHandler;
 import io.replog.trust.MutualTls;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
-import javax.net.ssl.SSLEngine;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Detects from the first bytes of a connection whether it uses TLS. {@code ServerPipeline} adds one
- * detector to each connection if this node has a certificate. Other nodes always use TLS. Clients
- * may send plain HTTP to the same port; if TLS is required, they get a 400 response that says so.
+ * Detects from the first bytes of a connection whether it uses TLS, and then leaves the pipeline.
+ * Other nodes always use TLS. Clients may send plain HTTP to the same port; if TLS is required,
+ * they get a 400 response that says so.
+ *
+ * <p>An event loop computes its handshakes itself. It begins them in the order of their arrival,
+ * and serves its other connections in between, so that many clients can reconnect at once without
+ * delaying a heartbeat.
  */
-public final class TlsDetector extends OptionalSslHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(TlsDetector.class);
-  private static final long WARNING_INTERVAL_NANOS = 10_000_000_000L;
-  private static final AtomicLong NEXT_WARNING_NANOS = new AtomicLong(System.nanoTime());
+public final class TlsDetector extends ByteToMessageDecoder {
+  private static final long HANDSHAKE_TURN_NANOS = 5_000_000;
 
-  /** This many waiting handshakes take a second or more. */
-  private static final int LONG_QUEUE = 512;
+  /** A client sends nothing but its hello before the node answers. */
+  private static final int MAX_WAITING_BYTES = 20 << 10;
+
+  // The header of a record (RFC 8446, 5.1)
+  private static final int HANDSHAKE = 22;
+  private static final int RECORD_LENGTH = 3;
+  private static final int RECORD_HEADER_BYTES = 5;
+
+  /** The handshakes that wait on this event loop; at most one for each connection. */
+  private static final ThreadLocal<Queue<Runnable>> WAITING =
+      ThreadLocal.withInitial(ArrayDeque::new);
 
   private static final String BODY =
       new String(
@@ -54,99 +51,69 @@ public final class TlsDetector extends OptionalSslHandler {
           + "\r\nConnection: close\r\n\r\n"
           + BODY;
 
-  /**
-   * Computes the keys and signatures of handshakes, so that a flood of connections does not delay
-   * the event loop. Serves the clients' addresses in turn, and known ones first, so that a flood
-   * does not delay probes and nodes. Each connection has at most one task here.
-   */
-  private static final RoundRobinExecutor HANDSHAKES =
-      new RoundRobinExecutor(1, Thread.ofPlatform().name("tls-handshakes").daemon(true).factory());
-
-  /**
-   * With the default heap, 3,000 ordinary handshakes fit. The JDK keeps a peer's certificates and
-   * extensions as objects of up to 30 times their size, which take at most an eighth of the heap.
-   */
-  private static final UnfinishedInputLimit UNFINISHED =
-      new UnfinishedInputLimit(Runtime.getRuntime().maxMemory() / 240);
-
-  private final MutualTls certificates;
+  private final MutualTls tls;
   private final boolean required;
-  private final Source source;
-  private final AtomicBoolean hasBegun = new AtomicBoolean();
+  private boolean isWaiting;
 
   /**
    * Creates the handler of one connection.
    *
-   * @param context from {@link #context}
    * @param required whether clients must use TLS too
-   * @param source the address of the client
    */
-  public TlsDetector(SslContext context, MutualTls certificates, boolean required, Source source) {
-    super(context);
-    this.certificates = certificates;
+  public TlsDetector(MutualTls tls, boolean required) {
+    this.tls = tls;
     this.required = required;
-    this.source = source;
-  }
-
-  /**
-   * Creates the server's TLS context. It requests a client certificate but also accepts clients
-   * without one.
-   */
-  public static SslContext context(MutualTls tls) {
-    return new JdkSslContext(
-        tls.context(),
-        false,
-        MutualTls.CIPHERS,
-        IdentityCipherSuiteFilter.INSTANCE,
-        ApplicationProtocolConfig.DISABLED,
-        ClientAuth.OPTIONAL,
-        new String[] {MutualTls.VERSION},
-        false);
   }
 
   @Override
-  protected SslHandler newSslHandler(ChannelHandlerContext context, SslContext tls) {
-    Channel channel = context.channel();
-    SSLEngine engine = tls.newEngine(context.alloc());
-    certificates.allowOnlyFastCurves(engine);
-    SslHandler handler =
-        new StrictSslHandler(
-            engine,
-            task -> compute(channel, task),
-            new ClientConnection(channel)::executeInTurn,
-            bytes -> UNFINISHED.charge(channel, source, bytes));
-    handler.handshakeFuture().addListener(_ -> UNFINISHED.release(channel));
-    return handler;
-  }
-
-  private void compute(Channel channel, Runnable task) {
-    HANDSHAKES.execute(
-        new RoundRobinExecutor.Task(source, channel::isActive, task, hasBegun.getAndSet(true)));
-    long now = System.nanoTime();
-    long due = NEXT_WARNING_NANOS.get();
-    if (HANDSHAKES.getQueue().size() > LONG_QUEUE
-        && now - due >= 0
-        && NEXT_WARNING_NANOS.compareAndSet(due, now + WARNING_INTERVAL_NANOS)) {
-      LOG.warn(
-          "too many TLS handshakes: more than {} wait, the newest from {}",
-          LONG_QUEUE,
-          channel.remoteAddress());
-    }
-  }
-
-  @Override
-  protected @Nullable ChannelHandler newNonSslHandler(ChannelHandlerContext context) {
-    return required ? new PlainHttpRefusal() : null;
-  }
-
-  private static final class PlainHttpRefusal extends ChannelInboundHandlerAdapter {
-    @Override
-    public void channelRead(ChannelHandlerContext context, Object message) {
-      ReferenceCountUtil.release(message);
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    boolean isTls = in.getByte(in.readerIndex()) == HANDSHAKE;
+    if (!isTls && !required) {
+      context.pipeline().remove(this);
+    } else if (!isTls) {
+      in.skipBytes(in.readableBytes());
       var _ =
           context
               .writeAndFlush(Unpooled.copiedBuffer(REFUSAL, US_ASCII))
               .addListener(ChannelFutureListener.CLOSE);
+    } else if (in.readableBytes() > MAX_WAITING_BYTES) {
+      in.skipBytes(in.readableBytes());
+      var _ = context.close();
+    } else if (!isWaiting && hasRecord(in)) {
+      isWaiting = true;
+      Queue<Runnable> waiting = WAITING.get();
+      waiting.add(() -> beginHandshake(context));
+      if (waiting.size() == 1) {
+        context.executor().execute(() -> runTurn(context.executor()));
+      }
+    }
+  }
+
+  private static boolean hasRecord(ByteBuf in) {
+    int received = in.readableBytes() - RECORD_HEADER_BYTES;
+    return received >= 0 && received >= in.getUnsignedShort(in.readerIndex() + RECORD_LENGTH);
+  }
+
+  private static void runTurn(ScheduledExecutorService loop) {
+    Queue<Runnable> waiting = WAITING.get();
+    long began = System.nanoTime();
+    try {
+      while (!waiting.isEmpty() && System.nanoTime() - began < HANDSHAKE_TURN_NANOS) {
+        waiting.remove().run();
+      }
+    } finally {
+      if (!waiting.isEmpty()) { // without a delay, the loop would run the task before any I/O
+        var _ = loop.schedule(() -> runTurn(loop), 1, TimeUnit.MILLISECONDS);
+      }
+    }
+  }
+
+  /** Netty passes the waiting hello to the new handler. */
+  private void beginHandshake(ChannelHandlerContext context) {
+    if (context.channel().isActive()) {
+      context
+          .pipeline()
+          .replace(this, null, tls.handlers().server(context.alloc(), internalBuffer()));
     }
   }
 }

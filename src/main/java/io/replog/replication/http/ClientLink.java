@@ -36,7 +36,6 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -120,7 +119,10 @@ final class ClientLink extends HttpLink {
                   protected void initChannel(Channel channel) {
                     setChannel(channel);
                     if (tls != null) {
-                      channel.pipeline().addLast(sslHandler(tls));
+                      channel
+                          .pipeline()
+                          .addLast(
+                              tls.handlers().client(channel.alloc(), target.host(), target.port()));
                     }
                     HttpClientCodec codec = new HttpClientCodec(4096, 16 << 10, 1 << 20);
                     channel.pipeline().addLast(codec).addLast(new Inbound());
@@ -136,13 +138,6 @@ final class ClientLink extends HttpLink {
                         end("cannot connect: " + cause.getMessage());
                       }
                     });
-  }
-
-  private SslHandler sslHandler(MutualTls certificates) {
-    SSLEngine engine = certificates.context().createSSLEngine(target.host(), target.port());
-    engine.setUseClientMode(true);
-    return new StrictSslHandler(
-        engine, Thread.ofVirtual().name("replog-handshake")::start, Runnable::run, _ -> {});
   }
 
   /**

@@ -30,7 +30,7 @@ async function find(attempt, from) {
   let next = from;
   while (attempt.state === 'waiting' && attempt.sequence === null) {
     try {
-      const { body } = await ask(leader(), `messages?from=${next}&limit=100&wait=300`, { headers: { Accept: 'application/x-ndjson' } });
+      const { body } = await ask(leader(), `messages?from=${next}&limit=100`, { headers: { Accept: 'application/x-ndjson' } });
       for (const entry of body) {
         next = entry.sequence + 1;
         if (entry.key === attempt.key) found(attempt, entry);
@@ -38,7 +38,7 @@ async function find(attempt, from) {
     } catch {
       await pause(300); // the response to the append also has the sequence
     }
-    await pause(20);
+    await pause(100);
   }
 }
 

@@ -1,6 +1,9 @@
 // The state of the cluster, updated continuously. Other modules subscribe to its changes.
-import { ask, events, pause, Refused, seen, setSelf } from './nodes.js';
+import { ask, pause, Refused, seen, setSelf } from './nodes.js';
 
+/** Time in ms after which the node counts as lost. TCP does not report a paused node. */
+const LONGEST_SILENCE = 30_000;
+const OWN_EVERY = 250;
 const MASTERS_EVERY = 700;
 const AGAIN_AFTER = 1000;
 
@@ -115,17 +118,13 @@ function lost() {
 async function follow() {
   for (;;) {
     await seen();
-    const stop = new AbortController();
-    const hidden = () => document.hidden && stop.abort();
-    document.addEventListener('visibilitychange', hidden);
     try {
-      for await (const state of events('cluster/events', stop.signal)) take(state);
-    } catch (end) {
-      if (!(end instanceof Refused) && end.name !== 'AbortError') reportError(end);
+      take((await ask(null, 'cluster', { signal: AbortSignal.timeout(LONGEST_SILENCE) })).body);
+    } catch (failure) {
+      if (!(failure instanceof Refused) && failure.name !== 'AbortError') reportError(failure);
+      lost();
     }
-    if (!stop.signal.aborted) lost();
-    document.removeEventListener('visibilitychange', hidden);
-    await pause(AGAIN_AFTER);
+    await pause(cluster.connected ? OWN_EVERY : AGAIN_AFTER);
   }
 }
 

@@ -4,14 +4,9 @@ import { cluster, leader, nodes, onCluster } from './cluster.js';
 import { ask, isSelf, pause, seen } from './nodes.js';
 
 const ROWS = 12;
-const WAIT = 400;
+const EVERY = 250;
 /** Time in ms after which the page has read an entry from every node that has it. */
 const NEW = 1500;
-/**
- * Most nodes for which the page uses long polls. A browser opens six connections to one host, and a
- * long poll occupies one of them.
- */
-const MOST_WAITING = 3;
 
 /** Node id -> {entries: Map(sequence -> text), last, committed, failed} */
 const logs = new Map();
@@ -44,9 +39,8 @@ async function follow(id) {
   let at = ''; // empty: from the first entry, whose sequence is above 1 in a trimmed log
   while (nodes().some((node) => node.id === id)) {
     await seen();
-    const crowd = nodes().length > MOST_WAITING;
     try {
-      const { body } = await ask(id, `messages?${at}limit=${ROWS}&wait=${crowd || log.last === null ? 0 : WAIT}`);
+      const { body } = await ask(id, `messages?${at}limit=${ROWS}`);
       const before = log.last;
       for (const [entry, time] of seenAt) {
         if (performance.now() - time > NEW) seenAt.delete(entry);
@@ -65,8 +59,7 @@ async function follow(id) {
       const length = body.messages.reduce((sum, text) => sum + text.length, 0);
       if (!isSelf(id) && length > 32_768) await pause((length * nodes().length) / 4096);
       if (body.next <= body.last) continue;
-      if (crowd) await pause(60 * nodes().length);
-      else if (before === null) await pause(10);
+      await pause(Math.max(EVERY, 60 * nodes().length));
     } catch (refused) {
       if (refused.name === 'trimmed') {
         at = `from=${refused.problem.firstSequence}&`;

@@ -1,10 +1,7 @@
 // HTTP requests to the nodes. The node that served this page forwards requests to the other nodes.
+// All tabs of a browser share six connections to a node, so the page holds none with a stream or a long poll.
 import { confirmChange, referrerPolicy } from './confirm.js';
 import { admitted, authorization, refused, taken } from './token.js';
-
-const LONGEST_EVENT = 1 << 20;
-/** Time in ms of three heartbeats. TCP does not report a paused node. */
-const LONGEST_SILENCE = 30_000;
 
 let self = null;
 
@@ -30,6 +27,11 @@ function place(id, path) {
   return id === null || isSelf(id) ? path : `nodes/${encodeURIComponent(id)}/${path}`;
 }
 
+function unanswered(failure) {
+  if (failure.name === 'AbortError') throw failure;
+  throw new Refused(0, { detail: 'the node of this page does not answer' });
+}
+
 /**
  * Sends a request and returns the response, whatever its status. Only a response of this page's node
  * shows that the token is valid.
@@ -42,8 +44,7 @@ async function answerOf(id, path, options) {
       cache: 'no-store', ...options, headers: { ...options.headers, ...authorization() },
     });
   } catch (failure) {
-    if (failure.name === 'AbortError') throw failure;
-    throw new Refused(0, { detail: 'the node of this page does not answer' });
+    unanswered(failure);
   }
   if (answer.ok && (id === null || isSelf(id))) taken();
   return answer;
@@ -52,7 +53,7 @@ async function answerOf(id, path, options) {
 /** Converts an error response to a Refused. */
 async function refusal(id, answer) {
   const type = answer.headers.get('Content-Type') ?? '';
-  const text = await answer.text();
+  const text = await answer.text().catch(unanswered);
   const problem = type.includes('json') && text ? JSON.parse(text) : {};
   if (answer.status === 401 && (id === null || isSelf(id))) refused(problem);
   return new Refused(answer.status, problem);
@@ -63,36 +64,11 @@ export async function ask(id, path, options = {}) {
   const answer = await answerOf(id, path, options);
   if (!answer.ok) throw await refusal(id, answer);
   const type = answer.headers.get('Content-Type') ?? '';
-  const text = await answer.text();
+  const text = await answer.text().catch(unanswered);
   if (type.startsWith('application/x-ndjson')) {
     return { status: answer.status, body: text.split('\n').filter(Boolean).map((line) => JSON.parse(line)) };
   }
   return { status: answer.status, body: type.includes('json') && text ? JSON.parse(text) : {} };
-}
-
-/**
- * Yields the JSON documents of an event stream of this page's node. Parses the stream itself, because
- * an EventSource cannot send an Authorization header.
- */
-export async function* events(path, signal) {
-  const answer = await answerOf(null, path, { signal, headers: { Accept: 'text/event-stream' } });
-  if (!answer.ok) throw await refusal(null, answer);
-  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
-  for (;;) {
-    const timer = setTimeout(() => reader.cancel(), LONGEST_SILENCE);
-    const { value, done } = await reader.read().catch((failure) => {
-      if (failure.name === 'AbortError') throw failure;
-      throw new Refused(0, { detail: 'the connection ended' });
-    }).finally(() => clearTimeout(timer));
-    if (done) return;
-    const whole = (rest + value).split('\n\n');
-    rest = whole.pop();
-    if (rest.length > LONGEST_EVENT) throw new Refused(0, { detail: 'an event without an end' });
-    for (const event of whole) {
-      if (event.startsWith('data: ')) yield JSON.parse(event.slice('data: '.length));
-    }
-  }
 }
 
 /** The attributes of a link to a node's dashboard, in the same mode as this page. */

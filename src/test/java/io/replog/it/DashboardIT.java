@@ -497,4 +497,23 @@ class DashboardIT {
     assertThat(api.locator(".live-responses-table")).containsText("READ_WRITE");
     api.context().close();
   }
+
+  /** The pages of one context share six connections to the node, and all of them are visible. */
+  @Test
+  void tenDashboardsWorkInOneBrowser() {
+    for (int open = 1; open < 10; open++) {
+      page = page.context().newPage();
+      page.navigate(cluster.master().url().toString());
+      assertThat(node("master-0")).containsText("healthy");
+    }
+    choose("all");
+    page.locator("#message").fill("from the tenth");
+    page.locator("#send").click();
+    awaitAnswer("201");
+    assertThat(page.context().pages()).hasSize(10);
+    for (Page each : page.context().pages()) {
+      assertThat(each.evaluate("document.hidden")).isEqualTo(false);
+      assertThat(each.locator("#logs")).containsText("from the tenth");
+    }
+  }
 }

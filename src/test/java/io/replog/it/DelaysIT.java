@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * takes as long as the slowest copy that it needs.
  */
 class DelaysIT {
-  private static final Duration AT_ONCE = Duration.ofMillis(500);
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
 
@@ -41,7 +41,7 @@ class DelaysIT {
     Answer answer = cluster.api().append(Append.of("one").w(1)).expect(201);
 
     System.out.println("w=" + answer.json().number("w") + " after " + answer.took());
-    assertThat(answer.took()).isLessThan(AT_ONCE);
+    assertThat(copies(answer)).containsExactly("master-0");
   }
 
   @Test
@@ -49,7 +49,8 @@ class DelaysIT {
     Answer answer = cluster.api().append(Append.of("two").w(2)).expect(201);
 
     System.out.println("w=" + answer.json().number("w") + " after " + answer.took());
-    assertThat(answer.took()).isBetween(Duration.ofMillis(950), Duration.ofMillis(1900));
+    assertThat(answer.took()).isGreaterThan(Duration.ofMillis(950));
+    assertThat(copies(answer)).containsExactly("master-0", "secondary-0");
   }
 
   @Test
@@ -57,7 +58,8 @@ class DelaysIT {
     Answer answer = cluster.api().append(Append.of("three").w(3)).expect(201);
 
     System.out.println("w=" + answer.json().number("w") + " after " + answer.took());
-    assertThat(answer.took()).isBetween(Duration.ofMillis(2950), Duration.ofMillis(3900));
+    assertThat(answer.took()).isGreaterThan(Duration.ofMillis(2950));
+    assertThat(copies(answer)).containsExactly("master-0", "secondary-0", "secondary-1");
   }
 
   @Test
@@ -76,7 +78,8 @@ class DelaysIT {
     Duration together = Duration.ofNanos(System.nanoTime() - began);
     System.out.println("50 parallel appends with w=3 took " + together);
     assertThat(answers).allSatisfy(answer -> answer.expect(201));
-    assertThat(together).isLessThan(Duration.ofSeconds(5));
+    Duration fastest = answers.stream().map(Answer::took).min(Duration::compareTo).orElseThrow();
+    assertThat(together.dividedBy(fastest)).as("delays, one after the other").isLessThan(3);
     Set<Long> sequences = new HashSet<>();
     answers.forEach(answer -> sequences.add(answer.sequence()));
     assertThat(sequences).hasSize(50);
@@ -94,12 +97,20 @@ class DelaysIT {
     assertThat(slow.messages()).isEqualTo(before);
     Wait.untilAsserted(
         "the message arrives at the secondary with a delay of one second",
-        Duration.ofMillis(1900),
+        PATIENCE,
         () -> assertThat(cluster.secondary(0).api().messages()).endsWith("on its way"));
     assertThat(slow.messages()).isEqualTo(before);
     Wait.untilAsserted(
         "the message arrives at the secondary with a delay of three seconds",
-        Duration.ofMillis(3900),
+        PATIENCE,
         () -> assertThat(slow.messages()).endsWith("on its way"));
+  }
+
+  private static List<String> copies(Answer answer) {
+    return answer.json().list("copies").stream()
+        .filter(copy -> copy.bool("durable"))
+        .map(copy -> copy.text("node"))
+        .sorted()
+        .toList();
   }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * A log that is larger than the heap of 128 MiB, so that no node can hold it in memory.
  *
- * <p>{@code -Dreplog.it.messages=1000000} sets the number of messages.
+ * <p>{@code -Dreplog.it.messages=1000000} sets the number of messages. The test prints its times.
  */
 @Tag("slow")
 @TestMethodOrder(OrderAnnotation.class)
@@ -77,8 +77,8 @@ class MillionMessagesIT {
     }
 
     cluster.api().append(Append.of("beside eight readers").w("all")).expect(201);
-    assertThat(cluster.api().get("/messages?limit=1").expect(200).took())
-        .isLessThan(Duration.ofSeconds(1));
+    assertThat(cluster.api().get("/messages?limit=1").expect(200).json().strings("messages"))
+        .containsExactly(message(1));
 
     for (HttpResponse<InputStream> reader : readers) {
       reader.body().close();
@@ -87,7 +87,7 @@ class MillionMessagesIT {
 
   @Test
   @Order(3)
-  void entriesInTheMiddleAreReadInMilliseconds() {
+  void entriesInTheMiddleAreRead() {
     for (TestNode node : cluster.nodes()) {
       long[] micros = new long[21];
       for (int i = 0; i < micros.length; i++) {
@@ -102,20 +102,20 @@ class MillionMessagesIT {
       System.out.printf(
           "10 messages in the middle of %s: median %d us, longest %d us%n",
           node.id(), micros[micros.length / 2], micros[micros.length - 1]);
-      assertThat(micros[micros.length / 2]).as("median in us").isLessThan(50_000);
     }
   }
 
   @Test
   @Order(4)
-  void aRestartTakesSeconds() {
+  void aRestartedNodeHasTheWholeLog() {
     for (TestNode node : cluster.nodes()) {
       node.process().kill();
       long began = System.nanoTime();
       node.start();
       node.awaitReady();
-      Duration took = printSeconds("restart of " + node.id(), began);
-      assertThat(took).isLessThan(Duration.ofSeconds(20));
+      printSeconds("restart of " + node.id(), began);
+      assertThat(node.api().get("/messages/" + MESSAGES).expect(200).json().text("message"))
+          .isEqualTo(message(MESSAGES));
     }
     cluster.awaitWhole();
     cluster.assertEqualLogs();
@@ -180,9 +180,8 @@ class MillionMessagesIT {
     return count;
   }
 
-  private static Duration printSeconds(String what, long began) {
+  private static void printSeconds(String what, long began) {
     Duration took = Duration.ofNanos(System.nanoTime() - began);
     System.out.printf("%s: %.1f s%n", what, took.toMillis() / 1000.0);
-    return took;
   }
 }

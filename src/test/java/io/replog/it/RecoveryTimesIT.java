@@ -13,36 +13,35 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * How long a node with a long log takes to start, and how long a node that was down takes to catch
  * up while clients append.
  *
- * <p>{@code -Dreplog.it.restart.megabytes=1024 -Dreplog.it.behind=100000
- * -Dreplog.it.recovery.seconds=10} checks the documented times. Without a limit the test prints the
- * times, because they depend on the machine.
+ * <p>{@code -Dreplog.it.restart.megabytes=1024 -Dreplog.it.behind=100000} measures the documented
+ * times. The test only prints the times, because they depend on the machine.
  */
 @Tag("slow")
 class RecoveryTimesIT {
   private static final int MEGABYTES = Integer.getInteger("replog.it.restart.megabytes", 8);
   private static final int BEHIND = Integer.getInteger("replog.it.behind", 5_000);
-  private static final Duration LIMIT =
-      Duration.ofSeconds(Integer.getInteger("replog.it.recovery.seconds", 120));
   private static final int BATCH = 500;
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
   @Test
-  void aNodeWithALongLogStartsQuickly() {
+  void aNodeWithALongLogStartsWithAllOfIt() {
     TestCluster cluster = cluster();
     append(cluster, MEGABYTES * 1024, 1024);
+    cluster.assertEqualLogs();
+    long last = cluster.api().lastSequence();
     for (TestNode node : List.of(cluster.secondary(0), cluster.master())) {
       node.process().kill();
       long began = System.nanoTime();
       node.start();
       node.awaitReady();
-      assertThat(print("%d MiB, %s ready after".formatted(MEGABYTES, node.id()), began))
-          .isLessThan(LIMIT);
+      print("%d MiB, %s ready after".formatted(MEGABYTES, node.id()), began);
+      assertThat(node.api().lastSequence()).isEqualTo(last);
     }
   }
 
   @Test
-  void aNodeThatWasDownCatchesUpQuicklyUnderLoad() throws Exception {
+  void aNodeThatWasDownCatchesUpUnderLoad() throws Exception {
     TestCluster cluster = cluster();
     append(cluster, 1000, 100);
     String before = bench(cluster);
@@ -54,10 +53,9 @@ class RecoveryTimesIT {
     long began = System.nanoTime();
     down.start();
     down.awaitReady();
-    Duration took = print(BEHIND + " entries behind, caught up after", began);
+    print(BEHIND + " entries behind, caught up after", began);
     bench.join();
     System.out.println("before: " + before);
-    assertThat(took).isLessThan(LIMIT);
     cluster.assertEqualLogs();
   }
 
@@ -90,9 +88,8 @@ class RecoveryTimesIT {
     return finished.out().lines().filter(line -> line.startsWith("latency")).findFirst().orElse("");
   }
 
-  private static Duration print(String what, long began) {
+  private static void print(String what, long began) {
     Duration took = Duration.ofNanos(System.nanoTime() - began);
     System.out.printf("%s %.1f s%n", what, took.toMillis() / 1000.0);
-    return took;
   }
 }

@@ -1,39 +1,6 @@
 /**
- * A Java client for the public HTTP API. The client commands of {@code replog} use it.
- *
- * <pre>{@code
- * import io.replog.client.Append;
- * import io.replog.client.Appended;
- * import io.replog.client.ClientException;
- * import io.replog.client.LostAnswerException;
- * import io.replog.client.ProblemException;
- * import io.replog.client.Read;
- * import io.replog.client.ReplogClient;
- * import java.net.URI;
- * import java.time.Duration;
- *
- * public final class Example {
- *   public static void main(String[] args) throws ClientException {
- *     try (ReplogClient client = new ReplogClient(URI.create(args[0]))) {
- *       Append order =
- *           Append.of("order 17").withW("majority").withTimeout(Duration.ofSeconds(5));
- *       try {
- *         // because of the key the client can retry: the node does not append a repetition
- *         Appended appended = client.append(order.withKey("order-17"));
- *         System.out.println(
- *             appended.lastSequence() + (appended.satisfied() ? "" : ", not yet on a majority"));
- *       } catch (ProblemException refused) {
- *         System.out.println("not appended: " + refused.problem().detail());
- *       } catch (LostAnswerException unknown) {
- *         System.out.println("outcome unknown: append again with the same key");
- *       }
- *       client.read(
- *           new Read(1, null, "majority"),
- *           entry -> System.out.println(entry.sequence() + " " + entry.message()));
- *     }
- *   }
- * }
- * }</pre>
+ * A Java client for the public HTTP API. The client commands of {@code replog} use it. {@code
+ * docs/java-client.md} has a complete example.
  *
  * <p><b>Errors.</b> All methods throw a subclass of {@link io.replog.client.ClientException}:
  *

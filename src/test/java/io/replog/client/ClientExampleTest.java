@@ -19,11 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Compiles the client as {@code client/pom.xml} does, for Java 21 and with its few dependencies,
- * and runs the example in the package documentation.
+ * and runs the example of its page.
  */
 class ClientExampleTest {
-  private static final Path PACKAGE = Path.of("src/main/java/io/replog/client/package-info.java");
-  private static final Pattern EXAMPLE = Pattern.compile("(?s)<pre>\\{@code\n(.*?)\n \\* }</pre>");
+  private static final Path PAGE = Path.of("docs/java-client.md");
+  private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
 
   private static final Pattern INCLUDE = Pattern.compile("<include>(.*?)/\\*\\*</include>");
   private static final Pattern DEPENDENCY =
@@ -44,9 +44,9 @@ class ClientExampleTest {
 
   private static String example() throws IOException {
     return EXAMPLE
-        .matcher(Files.readString(PACKAGE))
+        .matcher(Files.readString(PAGE))
         .results()
-        .map((MatchResult found) -> found.group(1).replaceAll("(?m)^ \\* ?", ""))
+        .map((MatchResult found) -> found.group(1))
         .findFirst()
         .orElseThrow();
   }

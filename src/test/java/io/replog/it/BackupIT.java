@@ -36,12 +36,17 @@ class BackupIT {
     assertSameMessages(from, to);
     Answer again = to.api().append(Append.of("žluť \" \u0000 \ud83d\ude00").key("a key"));
     assertThat(again.json().number("sequence")).isEqualTo(701);
+    // the import has split the batch, and its key still prevents a duplicate
+    to.api().append(Append.batch(List.of("b", "c")).key("of two")).expectProblem(422, "key-reused");
 
     // an export that ended in the middle of a line continues there, and adds newer entries
     Files.writeString(file, complete.substring(0, complete.length() / 2));
     from.api().append("later");
     assertThat(export(from, file).exitCode()).isZero();
     assertThat(Files.readString(file)).startsWith(complete);
+    Files.writeString(file, Files.readString(file) + "\n");
+    from.api().append("after a blank line");
+    assertThat(export(from, file).exitCode()).isZero();
     assertThat(load(to, file).exitCode()).isZero();
     assertSameMessages(from, to);
     to.assertEqualLogs();

@@ -1,0 +1,101 @@
+// Appends to replog exactly once and follows its log, also over a failover. Node.js 18 or later, or a browser.
+//
+//   export REPLOG_URL=http://localhost:8080,http://localhost:8081   # the master and its standbys
+//   node replog.mjs append MESSAGE...
+//   node replog.mjs follow [CURSOR]
+
+/** @typedef {{sequence: number, timestamp: number, message: string, cursor: string}} LogRecord */
+
+/** The node has rejected a request, and a repetition would not help. */
+export class Refused extends Error {}
+
+export class Replog {
+  /**
+   * @param {string[]} urls
+   * @param {string} [token]
+   * @param {number} [patienceMs] after this time of failures, a call throws
+   */
+  constructor(urls, token, patienceMs = 120_000) {
+    this.urls = urls.map((url) => url.trim().replace(/\/$/, ''));
+    this.patienceMs = patienceMs;
+    // without this type, fetch sends text/plain, and the whole JSON becomes the message
+    this.headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
+  }
+
+  /**
+   * Appends a message. After an error other than Refused, repeat with the same key.
+   * @param {string} message
+   * @param {string} key
+   * @returns {Promise<number>} the sequence of the committed message
+   */
+  async append(message, key) {
+    const body = JSON.stringify({ message, key, w: 'majority', j: true, timeoutMs: 10_000 });
+    return JSON.parse(await this.#send('/messages', 'application/json', body)).sequence;
+  }
+
+  /**
+   * Yields each committed record after the cursor, once and in order, and waits for new ones.
+   * @param {string} [cursor]
+   * @returns {AsyncGenerator<LogRecord>}
+   */
+  async *follow(cursor) {
+    for (;;) {
+      const after = cursor ? `&after=${cursor}` : '';
+      const lines = await this.#send(`/messages?concern=majority&limit=100&wait=10000${after}`, 'application/x-ndjson');
+      if (!lines) this.#nextNode(); // this one may be cut off from the others
+      for (const line of lines.split('\n').filter(Boolean)) {
+        const record = JSON.parse(line);
+        cursor = record.cursor;
+        yield record;
+      }
+    }
+  }
+
+  /**
+   * @param {string} path
+   * @param {string} accept
+   * @param {string} [body]
+   * @returns {Promise<string>}
+   */
+  async #send(path, accept, body) {
+    const deadline = performance.now() + this.patienceMs;
+    for (;;) {
+      const url = this.urls[0];
+      try {
+        const response = await fetch(url + path, {
+          method: body ? 'POST' : 'GET',
+          headers: { ...this.headers, Accept: accept },
+          body,
+          signal: AbortSignal.timeout(15_000),
+        });
+        const { status } = response;
+        const text = await response.text();
+        if (status === 200 || status === 201) return text;
+        const mayPass = status >= 500 || [202, 408, 421, 429].includes(status); // 202: not on a majority yet
+        throw mayPass ? new Error(`${status} ${text}`) : new Refused(`${status} ${text}`);
+      } catch (failure) {
+        if (failure instanceof Refused || performance.now() > deadline) throw failure;
+      }
+      if (url === this.urls[0]) this.#nextNode(); // unless a parallel call has moved on
+      await new Promise((resume) => setTimeout(resume, 500));
+    }
+  }
+
+  #nextNode() {
+    this.urls = [...this.urls.slice(1), this.urls[0]];
+  }
+}
+
+if (/[\\/]replog\.mjs$/.test(globalThis.process?.argv?.[1] ?? '')) {
+  const log = new Replog((process.env.REPLOG_URL ?? 'http://localhost:8080').split(','), process.env.REPLOG_TOKEN);
+  const [command, ...words] = process.argv.slice(2);
+  if (command === 'append') {
+    const { randomUUID } = await import('node:crypto');
+    for (const text of words) console.log(await log.append(text, randomUUID()));
+  } else if (command === 'follow') {
+    for await (const { cursor, message } of log.follow(words[0])) console.log(cursor, message);
+  } else {
+    console.error('usage: node replog.mjs append MESSAGE... | follow [CURSOR]');
+    process.exitCode = 2;
+  }
+}

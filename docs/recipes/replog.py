@@ -1,0 +1,87 @@
+"""Appends to replog exactly once and follows its log, also over a failover. Python 3.9 or later.
+
+    export REPLOG_URL=http://localhost:8080,http://localhost:8081   # the master and its standbys
+    python3 replog.py append MESSAGE...
+    python3 replog.py follow [CURSOR]
+"""
+
+from __future__ import annotations
+
+import http.client
+import json
+import os
+import sys
+import time
+import urllib.error
+import urllib.request
+import uuid
+from collections.abc import Iterator
+from typing import Any
+
+
+class Refused(Exception):
+    """The node has rejected a request, and a repetition would not help."""
+
+
+class Replog:
+    def __init__(self, urls: list[str], token: str | None = None, patience: float = 120) -> None:
+        """After `patience` seconds of failures, a call raises TimeoutError."""
+        self.urls = [url.strip().rstrip("/") for url in urls]
+        self.patience = patience
+        self.headers = {"Content-Type": "application/json"}
+        if token:
+            self.headers["Authorization"] = f"Bearer {token}"
+
+    def append(self, message: str, key: str) -> int:
+        """Returns the sequence of the committed message. After a TimeoutError, repeat with the same key."""
+        body = {"message": message, "key": key, "w": "majority", "j": True, "timeoutMs": 10_000}
+        answer = self._send("/messages", "application/json", json.dumps(body).encode())
+        return int(json.loads(answer)["sequence"])
+
+    def follow(self, cursor: str | None = None) -> Iterator[dict[str, Any]]:
+        """Yields each committed record after the cursor, once and in order, and waits for new ones."""
+        while True:
+            after = f"&after={cursor}" if cursor else ""
+            lines = self._send(f"/messages?concern=majority&limit=100&wait=10000{after}", "application/x-ndjson")
+            if not lines:
+                self._next_node()  # this one may be cut off from the others
+            for line in lines.splitlines():
+                record = json.loads(line)
+                cursor = record["cursor"]
+                yield record
+
+    def _send(self, path: str, accept: str, body: bytes | None = None) -> bytes:
+        deadline = time.monotonic() + self.patience
+        while True:
+            request = urllib.request.Request(self.urls[0] + path, body, {**self.headers, "Accept": accept})
+            try:
+                with urllib.request.urlopen(request, timeout=15) as response:
+                    if response.status != 202:
+                        return bytes(response.read())
+                    failure = "the message is not on a majority yet"
+            except urllib.error.HTTPError as error:
+                with error:
+                    if error.code < 500 and error.code not in (408, 421, 429):
+                        raise Refused(f"{error.code} {error.read().decode()}") from None
+                failure = str(error)
+            except (OSError, http.client.HTTPException) as error:
+                failure = str(error)
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"{self.urls[0]}: {failure}")
+            self._next_node()
+            time.sleep(0.5)
+
+    def _next_node(self) -> None:
+        self.urls = self.urls[1:] + self.urls[:1]
+
+
+if __name__ == "__main__":
+    log = Replog(os.environ.get("REPLOG_URL", "http://localhost:8080").split(","), os.environ.get("REPLOG_TOKEN"))
+    if sys.argv[1:2] == ["append"]:
+        for text in sys.argv[2:]:
+            print(log.append(text, key=str(uuid.uuid4())), flush=True)
+    elif sys.argv[1:2] == ["follow"]:
+        for entry in log.follow(*sys.argv[2:3]):
+            print(entry["cursor"], entry["message"], flush=True)
+    else:
+        sys.exit(__doc__)

@@ -213,6 +213,12 @@ paths:
             In place of from: continue behind the entry with this cursor, and only if the log has that
             very entry
           schema: {$ref: "#/components/schemas/Cursor"}
+        - name: since
+          in: query
+          description: >-
+            In place of from: begin with the first entry whose timestamp is not before this time, as
+            RFC 3339 (2026-11-22T10:00:00Z) or as milliseconds since 1970 UTC
+          schema: {type: string}
         - {name: limit, in: query, schema: {type: integer, format: int64, minimum: 1}}
         - name: concern
           in: query

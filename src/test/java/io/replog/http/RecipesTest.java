@@ -106,6 +106,45 @@ class RecipesTest {
     assertThat(api.node.appends.getLast().key()).isEqualTo("backup-2026-11-22");
   }
 
+  /** Vector counts bytes before it encodes them, and an escape makes six bytes of one. */
+  @Test
+  void theLargestBatchOfVectorIsAppended() throws IOException {
+    int bytes =
+        Integer.parseInt(
+            blocks(Pattern.compile("(?m)^batch.max_bytes = (\\d+)")).getFirst().group(1));
+    int events =
+        Integer.parseInt(
+            blocks(Pattern.compile("(?m)^batch.max_events = (\\d+)")).getFirst().group(1));
+    String line = "{\"message\":\"" + "\\u001b".repeat(bytes / events) + "\"}\n";
+    assertThat(
+            api.post("/messages", "application/x-ndjson", line.repeat(events).getBytes(UTF_8))
+                .status())
+        .isEqualTo(201);
+    assertThat(api.node.appends.getFirst().payloads()).hasSize(events);
+  }
+
+  @Test
+  void theReadingLoopBeginsWhereATrimmedLogBegins() throws IOException, InterruptedException {
+    String request =
+        Pattern.compile("(?s)```sh\n(where=.*?)while page=\\$\\((.*?)\\); do")
+            .matcher(Files.readString(Path.of("docs/http.md")))
+            .results()
+            .map(loop -> loop.group(1) + loop.group(2))
+            .findFirst()
+            .orElseThrow();
+    try (Api trimmed = Api.start()) {
+      trimmed.node.beginAfter(9, api.node.log().lastHash());
+      trimmed.node.append("tenth");
+      Process shell =
+          new ProcessBuilder(
+                  "bash", "-c", request.replace("localhost:8080", "127.0.0.1:" + trimmed.port()))
+              .redirectErrorStream(true)
+              .start();
+      assertThat(new String(shell.getInputStream().readAllBytes(), UTF_8)).contains("[\"tenth\"]");
+      assertThat(shell.waitFor()).isZero();
+    }
+  }
+
   private static List<String> messages(AppendRequest append) {
     return append.payloads().stream().map(payload -> new String(payload, UTF_8)).toList();
   }

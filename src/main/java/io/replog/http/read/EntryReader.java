@@ -44,6 +44,7 @@ public final class EntryReader {
   private boolean hasHashPrefix;
 
   private int hashPrefix;
+  private long notBeforeMillis;
   private long bytesRead;
   private int maxFrameBytes = Integer.MAX_VALUE;
   private boolean needsLongRead;
@@ -89,6 +90,11 @@ public final class EntryReader {
     return last > visibleUpTo
         ? null
         : log.hashAt(last).map(hash -> Cursor.of(last, hash)).orElse(null);
+  }
+
+  /** Skips the entries before the first one whose timestamp is at least {@code millis}. */
+  void skipUntil(long millis) {
+    notBeforeMillis = millis;
   }
 
   /** Returns the sequence of the next entry. */
@@ -163,7 +169,10 @@ public final class EntryReader {
           sequence = entries.sequence() + 1;
           hashPrefix = entries.hashPrefix();
           hasHashPrefix = true;
-          return entries;
+          if (entries.timestamp() >= notBeforeMillis) {
+            notBeforeMillis = 0;
+            return entries;
+          }
         }
       }
     } while (read(visibleUpTo));

@@ -1,5 +1,7 @@
 package io.replog.http.read;
 
+import static java.util.Objects.requireNonNull;
+
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
@@ -9,6 +11,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
+import io.replog.core.LogStart;
 import io.replog.http.problem.Problem;
 import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.read.CursorLocator.Location.Found;
@@ -19,6 +22,7 @@ import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
 import jakarta.inject.Named;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -34,6 +38,7 @@ final class MessagesController {
   private final TailStreams tails;
   private final CursorLocator cursors;
   private final ExecutorService readers;
+  private final ExecutorService longReaders;
 
   MessagesController(
       Node node,
@@ -42,7 +47,8 @@ final class MessagesController {
       BufferedResponses buffered,
       TailStreams tails,
       CursorLocator cursors,
-      @Named(ReaderThreads.READERS) ExecutorService readers) {
+      @Named(ReaderThreads.READERS) ExecutorService readers,
+      @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders) {
     this.node = node;
     this.barrier = barrier;
     this.lists = lists;
@@ -50,6 +56,7 @@ final class MessagesController {
     this.tails = tails;
     this.cursors = cursors;
     this.readers = readers;
+    this.longReaders = longReaders;
   }
 
   @Get
@@ -57,11 +64,16 @@ final class MessagesController {
   CompletableFuture<? extends HttpResponse<?>> list(HttpRequest<?> request) {
     MessageFormat format = MessageFormat.of(request);
     ClientConnection connection = ClientConnection.of(request);
-    long first = node.log().firstSequence();
+    LogStart first = node.log().start();
     if (format == MessageFormat.EVENTS) {
       return tail(ReadQuery.ofTail(request).startingAt(first), connection);
     }
     ReadQuery query = ReadQuery.ofList(request).startingAt(first);
+    if (query.since() != null) {
+      long deadline = System.nanoTime() + query.maxWait().toNanos();
+      return listSince(
+          query.atLeast() == null ? query.withoutWaiting() : query, deadline, format, connection);
+    }
     Cursor after = query.after();
     return after == null
         ? barrier.read(query, connection, bounds -> list(query, null, format, bounds, connection))
@@ -70,6 +82,17 @@ final class MessagesController {
 
   private CompletableFuture<? extends HttpResponse<?>> tail(
       ReadQuery query, ClientConnection connection) {
+    if (query.since() != null) {
+      // a rollback can put newer entries in the place of uncommitted ones; the stream skips older
+      // ones
+      long uncommitted = Math.max(query.from(), node.watermarks().committedSequence() + 1);
+      return search(query, connection)
+          .thenApplyAsync(
+              found ->
+                  tails.open(
+                      query.at(Math.min(found, uncommitted), Duration.ZERO), null, connection),
+              connection::execute);
+    }
     Cursor after = query.after();
     if (after == null) {
       return CompletableFuture.completedFuture(tails.open(query, null, connection));
@@ -83,6 +106,42 @@ final class MessagesController {
                     ? problem.response()
                     : tails.open(query, location, connection),
             connection::execute);
+  }
+
+  /** Finds the first sequence of the query's time. The search may read long frames. */
+  private CompletableFuture<Long> search(ReadQuery query, ClientConnection connection) {
+    return connection.supply(
+        longReaders, () -> node.log().firstSince(requireNonNull(query.since())));
+  }
+
+  /**
+   * Responds with the entries since a time. If the read concern shows none, it waits and searches
+   * again, because the entries that arrive may still be older.
+   */
+  private CompletableFuture<HttpResponse<?>> listSince(
+      ReadQuery query, long deadlineNanos, MessageFormat format, ClientConnection connection) {
+    return barrier.read(
+        query,
+        connection,
+        bounds ->
+            search(query, connection)
+                .thenComposeAsync(
+                    found -> {
+                      Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+                      // a wait that has ended early without new entries means that the node stops
+                      boolean mayWait =
+                          query.atLeast() == null
+                              && left.isPositive()
+                              && (query.maxWait().isZero() || found != query.from());
+                      if (found > bounds.last() && mayWait) {
+                        return listSince(query.at(found, left), deadlineNanos, format, connection);
+                      }
+                      long from =
+                          Math.min(found, Math.max(bounds.last() + 1, node.log().firstSequence()));
+                      return list(query.at(from, Duration.ZERO), null, format, bounds, connection)
+                          .thenApply(response -> response);
+                    },
+                    connection::execute));
   }
 
   /**

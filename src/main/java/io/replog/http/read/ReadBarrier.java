@@ -150,6 +150,10 @@ final class ReadBarrier {
 
   private boolean hasRequestedEntry(ReadQuery query, long readIndex) {
     Long atLeast = query.atLeast();
+    Long since = query.since();
+    if (atLeast == null && since != null && node.log().lastTimestamp() < since) {
+      return false;
+    }
     return bounds(query.concern(), readIndex).last() >= (atLeast == null ? query.from() : atLeast);
   }
 

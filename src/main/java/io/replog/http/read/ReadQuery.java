@@ -1,12 +1,15 @@
 package io.replog.http.read;
 
 import io.micronaut.http.HttpRequest;
+import io.replog.config.Spelling;
 import io.replog.core.Cursor;
+import io.replog.core.LogStart;
 import io.replog.core.ReadConcern;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxWait how long to wait for entries that the log does not have yet
  * @param atLeast sequence that the log must have reached for a response; null for none
  * @param after cursor to continue after; null if the client named a sequence
+ * @param since time of the first entry, in milliseconds since 1970 UTC; null for none
  */
 public record ReadQuery(
     long from,
@@ -28,11 +32,13 @@ public record ReadQuery(
     ReadConcern concern,
     Duration maxWait,
     @Nullable Long atLeast,
-    @Nullable Cursor after) {
+    @Nullable Cursor after,
+    @Nullable Long since) {
   private static final long FROM_START = 0;
   private static final List<String> PARAMETERS =
-      List.of("from", "after", "limit", "concern", "wait", "atLeast");
-  private static final List<String> TAIL_PARAMETERS = List.of("from", "after", "limit", "concern");
+      List.of("from", "after", "since", "limit", "concern", "wait", "atLeast");
+  private static final List<String> TAIL_PARAMETERS =
+      List.of("from", "after", "since", "limit", "concern");
   private static final String LAST_EVENT_ID = "Last-Event-ID";
 
   /** Parses the query of a list. */
@@ -45,7 +51,8 @@ public record ReadQuery(
         concern(query, List.of(ReadConcern.values())),
         query.maxWait("wait", 0),
         query.has("atLeast") ? query.wholeNumber("atLeast", 1, Long.MAX_VALUE, 1) : null,
-        after);
+        after,
+        since(query));
   }
 
   /**
@@ -56,8 +63,10 @@ public record ReadQuery(
     QueryParameters query = QueryParameters.of(request, TAIL_PARAMETERS);
     Cursor after = after(query);
     long from = from(query);
+    Long since = since(query);
     String lastEventId = request.getHeaders().get(LAST_EVENT_ID);
     if (lastEventId != null && !lastEventId.isEmpty()) {
+      since = null;
       after = Cursor.parse(lastEventId);
       from =
           after == null
@@ -71,7 +80,8 @@ public record ReadQuery(
         concern(query, List.of(ReadConcern.LOCAL, ReadConcern.MAJORITY)),
         Duration.ZERO,
         null,
-        after);
+        after,
+        since);
   }
 
   private static long from(QueryParameters query) {
@@ -86,27 +96,57 @@ public record ReadQuery(
     return after;
   }
 
+  private static @Nullable Long since(QueryParameters query) {
+    String text = query.text("since");
+    if (text == null) {
+      return null;
+    }
+    if (query.has("from") || query.has("after")) {
+      throw ProblemException.invalid("give only one of \"from\", \"after\" and \"since\"");
+    }
+    return Spelling.time(text)
+        .orElseThrow(() -> ProblemException.invalid("parameter \"since\" must be " + Spelling.TIME))
+        .toEpochMilli();
+  }
+
   /**
    * Returns this query with the actual first sequence instead of 0.
    *
-   * @param firstSequence first sequence of the log
    * @throws ProblemException 410, if the requested first entry has been trimmed
    */
-  ReadQuery startingAt(long firstSequence) {
+  ReadQuery startingAt(LogStart start) {
+    long firstSequence = start.sequence();
+    if (since != null && firstSequence > 1 && since <= start.timestampBefore()) {
+      throw new ProblemException(
+          new Problem(
+                  Problem.Kind.TRIMMED,
+                  "entries up to %s have been trimmed; the log begins with entry %d"
+                      .formatted(Instant.ofEpochMilli(start.timestampBefore()), firstSequence))
+              .with("firstSequence", firstSequence));
+    }
     if (from != FROM_START && from < firstSequence) {
       throw new ProblemException(Problem.trimmed(from, firstSequence));
     }
-    return new ReadQuery(Math.max(from, firstSequence), limit, concern, maxWait, atLeast, after);
+    return new ReadQuery(
+        Math.max(from, firstSequence), limit, concern, maxWait, atLeast, after, since);
   }
 
   /** Returns a query that waits until an entry with the cursor's sequence is committed. */
   ReadQuery waitingForCommit(Cursor cursor) {
-    return new ReadQuery(cursor.sequence(), limit, ReadConcern.MAJORITY, maxWait, null, cursor);
+    return new ReadQuery(
+        cursor.sequence(), limit, ReadConcern.MAJORITY, maxWait, null, cursor, since);
+  }
+
+  /**
+   * Returns this query with the sequence that a search has found, and the rest of its waiting time.
+   */
+  ReadQuery at(long sequence, Duration wait) {
+    return new ReadQuery(sequence, limit, concern, wait, atLeast, after, since);
   }
 
   /** Returns this query without a waiting time. */
   ReadQuery withoutWaiting() {
-    return new ReadQuery(from, limit, concern, Duration.ZERO, atLeast, after);
+    return new ReadQuery(from, limit, concern, Duration.ZERO, atLeast, after, since);
   }
 
   /**

@@ -42,6 +42,7 @@ final class TailSource implements ChunkSource {
 
   private final Node node;
   private final CursorLocator cursors;
+  private final ReadQuery query;
   private final LongSupplier visibleUpTo;
   private final Share memory;
   private final ClientConnection client;
@@ -79,6 +80,7 @@ final class TailSource implements ChunkSource {
       ClientConnection client) {
     this.node = node;
     this.cursors = cursors;
+    this.query = query;
     this.visibleUpTo = visibleUpTo;
     this.memory = memory;
     this.client = client;
@@ -92,6 +94,9 @@ final class TailSource implements ChunkSource {
   }
 
   private EntryChunker chunker(EntryReader reader) {
+    if (query.since() != null && remaining == query.limit()) {
+      reader.skipUntil(query.since());
+    }
     EntryChunker chunker = new EntryChunker(reader, new EventFormat(), CHUNK_BYTES, memory);
     chunker.allowLongReads(longReads);
     return chunker;

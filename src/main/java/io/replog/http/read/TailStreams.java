@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 @Singleton
 public final class TailStreams {
+  /** Events are always UTF-8, but some clients assume Latin-1 for text without a charset. */
+  static final String CONTENT_TYPE = "text/event-stream; charset=utf-8";
+
   private final Node node;
   private final CursorLocator cursors;
   private final OpenResponses openResponses;
@@ -96,7 +99,7 @@ public final class TailStreams {
             readers,
             longReaders);
     return HttpResponse.ok(new StreamBody(stream))
-        .contentType(MessageFormat.EVENTS.mediaType())
+        .contentType(CONTENT_TYPE)
         .header(HttpHeaders.CACHE_CONTROL, "no-store")
         .header("X-Accel-Buffering", "no"); // nginx would hold back events until its buffer is full
   }

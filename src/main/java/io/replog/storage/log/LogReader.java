@@ -173,13 +173,18 @@ final class LogReader {
 
   /** Returns the header of the frame that contains a sequence. The log must have this sequence. */
   FrameHeader headerAt(long sequence) {
+    return findHeader(sequence)
+        .orElseThrow(() -> new IllegalArgumentException("the log does not have entry " + sequence));
+  }
+
+  Optional<FrameHeader> findHeader(long sequence) {
     return read(
         view -> {
           if (sequence < view.first() || sequence > view.last()) {
-            throw new IllegalArgumentException("the log does not have entry " + sequence);
+            return Optional.empty();
           }
           try (OpenSegment segment = open(view, sequence)) {
-            return segment == null ? null : segment.find(sequence).header();
+            return segment == null ? null : Optional.of(segment.find(sequence).header());
           }
         });
   }

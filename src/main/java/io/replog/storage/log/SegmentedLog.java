@@ -410,6 +410,14 @@ public final class SegmentedLog {
     return dropped.isEmpty() ? current.first() : dropped.getLast().last() + 1;
   }
 
+  /**
+   * Returns the sequence of the first entry whose timestamp is at least {@code millis}; the one
+   * after the log's end if all entries are older.
+   */
+  public long firstSince(long millis) {
+    return reader.read(current -> new TimeSearch(reader, current, millis).first());
+  }
+
   /** Returns the hash of an entry or of the one before the first; empty for other sequences. */
   public Optional<Hash> hashAt(long sequence) {
     return reader.hashAt(sequence);

@@ -6,7 +6,7 @@ WORKDIR /build
 # Download the libraries first: Docker repeats this step only when pom.xml changes.
 COPY pom.xml ./
 RUN mvn -B -ntp -Dmaven.test.skip=true package
-COPY src ./src
+COPY src/main ./src/main
 RUN mvn -B -ntp -Dmaven.test.skip=true package
 
 FROM eclipse-temurin:${JAVA}-jre
@@ -15,13 +15,13 @@ FROM eclipse-temurin:${JAVA}-jre
 RUN mkdir -m 711 /data && chown 10001:10001 /data
 WORKDIR /opt/replog
 COPY --from=build /build/target/replog.jar ./
-COPY --chmod=755 src/image/replog /usr/local/bin/replog
-COPY src/image/jvm.options ./
-# Create the class cache, a file with the loaded and linked classes of a node. With it, three nodes that
-# start at the same time on two cores listen after 5 s instead of 8 s. The cache is valid only for the
-# JVM, jars and options that created it, so this image creates its own.
-COPY src/image/train /tmp/train
-RUN bash /tmp/train && rm /tmp/train
+COPY src/image ./
+# Create the class cache, a file with the loaded and linked classes of a node, which shortens its start. The cache
+# is valid only for the JVM, jar and options that created it. With AOTMode=on the JVM fails if it cannot use the
+# cache; on a machine with much memory, the default heap would be too large for the cache's compressed pointers.
+RUN install -m 755 replog /usr/local/bin/ && chmod 644 jvm.options \
+    && bash ./train /opt/replog/replog.jar /opt/replog/replog.aot pod && rm replog train \
+    && REPLOG_HEAP=256m REPLOG_JAVA_OPTS=-XX:AOTMode=on replog master --help >/dev/null
 
 ENV REPLOG_HOST=0.0.0.0 \
     REPLOG_DATA=/data \

@@ -24,6 +24,10 @@ class ScriptTest {
       export STANDARD_INPUT=$(readlink /dev/fd/0)
       { printf '%s\\n' "$*"; export -p; } >"$calls/$$.part"
       mv "$calls/$$.part" "$calls/$$"
+      # the training stops its secondaries when its master ends, so the master awaits their records
+      if [[ $* == *AOTCacheOutput* ]]; then
+        for _ in {1..300}; do [ "$(ls "$calls" | grep -vc part)" -lt 4 ] || break; sleep 0.1; done
+      fi
       """;
 
   @TempDir Path directory;
@@ -31,18 +35,31 @@ class ScriptTest {
   /** Installs the script with a jar and a JDK. Returns the home of the JDK. */
   private Path install() throws IOException {
     Files.copy(Path.of("replog"), directory.resolve("replog"));
+    Files.createDirectories(directory.resolve("src/image"));
+    Files.copy(Path.of("src/image/train"), directory.resolve("src/image/train"));
     Files.createDirectories(directory.resolve("target"));
     Files.writeString(directory.resolve("target/replog.jar"), "jar");
     Path jdk = Files.createDirectories(directory.resolve("jdk/bin")).getParent();
     Files.createDirectories(jdk.resolve("calls"));
     Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
-    Path java = Files.writeString(jdk.resolve("bin/java"), JAVA);
-    // replaces `renice`: the nodes that fill the cache would take too long on a busy machine
-    Path renice = Files.writeString(directory.resolve("renice"), "#!/bin/sh\n");
-    for (Path program : List.of(java, renice)) {
-      Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
-    }
+    program("jdk/bin/java", JAVA);
+    // with a low priority, the nodes that fill the cache would take too long on a busy machine
+    program("nice", "#!/bin/sh\nshift 2\nexec \"$@\"\n");
     return jdk;
+  }
+
+  private void program(String name, String text) throws IOException {
+    Path file = directory.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, text);
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+  }
+
+  private static String output(ProcessBuilder start, int exitCode) throws Exception {
+    Process process = start.start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as(output).isEqualTo(exitCode);
+    return output;
   }
 
   /** Prepares the script, run with a closed standard input. */
@@ -105,6 +122,51 @@ class ScriptTest {
         .asString()
         .contains("-Xlog:gc*=off")
         .doesNotContain("planted");
+  }
+
+  /** Apple's /usr/bin/java only starts a JDK, and hangs with JAVA_HOME=/usr. */
+  @Test
+  void onMacOsMavenGetsTheRealJdkAndTheJvmNoOptionOfLinux() throws Exception {
+    Path jdk = install();
+    Files.delete(directory.resolve("target/replog.jar"));
+    program("usr/bin/java", "#!/bin/sh\necho '    java.home = " + jdk + "' >&2\n");
+    program("mvn", "#!/bin/sh\necho \"Maven runs on $JAVA_HOME\"\n");
+    ProcessBuilder start = script(directory.resolve("usr"), "status");
+    start.environment().put("OSTYPE", "darwin24");
+
+    assertThat(output(start, 0)).contains("Maven runs on " + jdk + "\n");
+    assertThat(calls(jdk)).singleElement().asString().doesNotContain("TrimNativeHeap");
+  }
+
+  @Test
+  void withoutAJdkTheScriptNamesTheCommandThatInstallsOne() throws Exception {
+    Path jdk = install();
+    program("replog", text(Path.of("replog")).replace("needed_java=25", "needed_java=99"));
+    program("brew", "#!/bin/sh\n");
+
+    assertThat(output(script(jdk, "status"), 1)).contains("brew install openjdk@99");
+  }
+
+  @Test
+  void aFailedBuildStartsNothingAndReleasesItsLock() throws Exception {
+    Path jdk = install();
+    Files.delete(directory.resolve("target/replog.jar"));
+    program("mvn", "#!/bin/sh\nexit 1\n");
+
+    assertThat(output(script(jdk, "status"), 1)).contains("the build failed");
+    assertThat(calls(jdk)).isEmpty();
+    assertThat(directory.resolve("target")).isEmptyDirectory();
+  }
+
+  @Test
+  void aWarningOfTheJvmStaysOutOfTheStandardOutput() throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    Path errors = directory.resolve("errors");
+    ProcessBuilder start =
+        new ProcessBuilder(java, "@src/image/jvm.options", "-Xmx32m", "-Xmn64m", "-version");
+
+    assertThat(output(start.redirectError(errors.toFile()), 0)).isEmpty();
+    assertThat(errors).content().contains("[warning]");
   }
 
   /** Maven reads JVM options from the nearest {@code .mvn} above the project, such as in /tmp. */

@@ -7,8 +7,10 @@
 name: replog
 
 x-node: &node
-  image: replog:latest
+  # no common image name: parallel builds of one name collide
   build: .
+  # the heap is 3/8 of this limit
+  mem_limit: ${REPLOG_MEMORY:-1g}
   restart: unless-stopped
   stop_grace_period: 30s
 

@@ -821,6 +821,22 @@
       </properties>
     </profile>
     <profile>
+      <!-- Micronaut's annotation processors as libraries, for src/dev/compile -->
+      <id>processors</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.micronaut</groupId>
+          <artifactId>micronaut-inject-java</artifactId>
+          <scope>provided</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.micronaut.serde</groupId>
+          <artifactId>micronaut-serde-processor</artifactId>
+          <scope>provided</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <!-- Microbenchmarks: mvn -Pjmh -Dmaven.test.skip=true process-classes [-Djmh="walk -f 2"] -->
       <id>jmh</id>
       <properties>
@@ -856,7 +872,7 @@
                 <configuration>
                   <executable>javac</executable>
                   <classpathScope>test</classpathScope>
-                  <commandlineArgs>-proc:full -processor org.openjdk.jmh.generators.BenchmarkProcessor -d ${project.build.directory}/jmh -cp %classpath ${project.basedir}/src/jmh/java/io/replog/core/CoreBenchmark.java ${project.basedir}/src/jmh/java/io/replog/http/JsonBenchmark.java</commandlineArgs>
+                  <commandlineArgs>-proc:full -processor org.openjdk.jmh.generators.BenchmarkProcessor -d ${project.build.directory}/jmh -cp %classpath ${project.basedir}/src/jmh/java/io/replog/core/CoreBenchmark.java ${project.basedir}/src/jmh/java/io/replog/http/read/JsonBenchmark.java</commandlineArgs>
                 </configuration>
               </execution>
               <execution>

@@ -1,4 +1,4 @@
-# `skaffold dev` builds the image, deploys the chart and forwards the ports. It repeats this after each change.
+# `skaffold dev` runs the working tree in the namespace replog-dev, and follows its changes (docs/kubernetes.md).
 apiVersion: skaffold/v4beta13
 kind: Config
 metadata:
@@ -9,37 +9,46 @@ build:
   artifacts:
     - image: replog
       docker:
-        dockerfile: Dockerfile
+        dockerfile: src/dev/Dockerfile
       sync:
-        # copied into the running pods: /tmp/classes precedes the jar on the class path, so a changed
-        # resource needs no new image and no restart
+        # With this rule a change in src/main runs the hook, and builds no image.
         manual:
-          - src: src/main/resources/**
-            strip: src/main/resources/
-            dest: /tmp/classes
-manifests:
-  rawYaml:
-    - k8s/namespace.yaml
+          - src: src/main/**
+            dest: /scratch/synced
+        hooks:
+          after:
+            - host:
+                command: [src/dev/hook, update]
 deploy:
   helm:
     releases:
-      - name: replog
+      # Skaffold uninstalls this release when it ends, so it shares neither name nor namespace with an installed log.
+      - name: replog-dev
+        namespace: replog-dev
         chartPath: helm/replog
-        namespace: replog
+        skipBuildDependencies: true
         valuesFiles:
           - k8s/kind-values.yaml
           - k8s/skaffold-values.yaml
         setValueTemplates:
           image.repository: "{{.IMAGE_REPO_replog}}"
           image.tag: "{{.IMAGE_TAG_replog}}"
+    hooks:
+      before:
+        - host:
+            command: [src/dev/hook, prepare]
+      after:
+        # new pods have the classes of the image, without the edits since its build
+        - host:
+            command: [src/dev/hook, update]
 portForward:
   - resourceType: service
-    resourceName: replog
-    namespace: replog
+    resourceName: replog-dev
+    namespace: replog-dev
     port: 8080
     localPort: 8080
   - resourceType: service
-    resourceName: replog-read
-    namespace: replog
+    resourceName: replog-dev-read
+    namespace: replog-dev
     port: 8080
     localPort: 8081

@@ -1,4 +1,18 @@
-# What skaffold dev adds to kind-values.yaml: files that it copies into the pods go before the jar.
+# What skaffold dev adds to kind-values.yaml.
+master:
+  # a master with a claim would wait for its successor when it stops
+  persistence:
+    enabled: false
+  # the compiler runs in this pod
+  resources:
+    limits:
+      memory: 2Gi
 extraEnv:
-  - name: DEV_CLASSES
-    value: /tmp/classes
+  - name: REPLOG_HEAP
+    value: 384m
+extraVolumes:
+  - name: scratch
+    emptyDir: {}
+extraVolumeMounts:
+  - name: scratch
+    mountPath: /scratch

@@ -73,6 +73,9 @@ final class PageFiles {
 
   private static final Map<String, PageFile> CACHE = new ConcurrentHashMap<>();
 
+  /** {@code skaffold dev} replaces the files while the node runs. */
+  private static final boolean MAY_CHANGE = System.getenv("DEV_CLASSES") != null;
+
   private PageFiles() {}
 
   /**
@@ -122,7 +125,7 @@ final class PageFiles {
   }
 
   private static PageFile file(String path) {
-    return CACHE.computeIfAbsent(path, PageFiles::read);
+    return MAY_CHANGE ? read(path) : CACHE.computeIfAbsent(path, PageFiles::read);
   }
 
   private static PageFile read(String path) {

@@ -327,6 +327,7 @@ spec:
   template:
     metadata:
       labels:
+        replog.io/template: "a02c606408"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master

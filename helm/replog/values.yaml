@@ -43,7 +43,7 @@ master:
   tolerations: []
 
 secondaries:
-  # -- Number of secondaries. Each has its own PersistentVolumeClaim. You can also change the number with `kubectl scale`
+  # -- Number of secondaries. Each has its own PersistentVolumeClaim
   replicaCount: 2
   # -- Artificial latency before a secondary stores received entries, in ms. One number for all secondaries, or a list by pod ordinal (0 for pods that are not in the list). For experiments
   delaysMs: []

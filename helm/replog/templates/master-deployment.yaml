@@ -1,6 +1,8 @@
 {{- include "replog.check" . -}}
 {{- $claim := include "replog.master.claim" . -}}
 {{- $single := eq (int .Values.master.replicaCount) 1 -}}
+{{- $pod := include "replog.master.pod" . -}}
+{{- $version := sha256sum $pod | trunc 10 -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -29,6 +31,42 @@ spec:
   template:
     metadata:
       labels:
+        replog.io/template: {{ quote $version }}
+        {{- $pod }}
+{{- if and $claim .Release.IsUpgrade }}
+{{- $live := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-master" (include "replog.fullname" .)) }}
+{{- $changes := ne $version (dig "spec" "template" "metadata" "labels" "replog.io/template" "" $live) }}
+{{- if and $live (or $changes (not (dig "status" "readyReplicas" 0 $live))) }}
+---
+# Makes --wait and --atomic of Helm 3 wait for the new master; starts and owns no pod. Of a Deployment, Helm 3 awaits
+# replicas minus maxUnavailable pods, here none. Of a ReplicaSet, it awaits every pod that the selector matches.
+# A hook would also block the upgrades that do not ask to wait.
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata:
+  name: {{ include "replog.fullname" . }}-wait-{{ $version }}
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "replog.labels" . | nindent 4 }}
+    app.kubernetes.io/component: wait
+spec:
+  replicas: 0
+  selector:
+    matchLabels:
+      {{- include "replog.selectorLabels" . | nindent 6 }}
+      replog.io/template: {{ quote $version }}
+  template:
+    metadata:
+      labels:
+        replog.io/template: {{ quote $version }}
+        {{- $pod }}
+{{- end }}
+{{- end }}
+
+{{- /* The master's pod template, from its labels on. */}}
+{{- define "replog.master.pod" -}}
+{{- $claim := include "replog.master.claim" . -}}
+{{- $single := eq (int .Values.master.replicaCount) 1 -}}
         {{- include "replog.podLabels" . | nindent 8 }}
         app.kubernetes.io/component: master
         {{- if include "replog.tokens" . }}
@@ -131,3 +169,4 @@ spec:
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+{{- end }}

@@ -22,6 +22,22 @@ class ChartUpgradeTest {
     }
   }
 
+  @Test
+  void afterKubectlScaleAnUpgradeWorksOrNamesTheCommandThatHelps() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(Map.of())) {
+      cluster.scale(4, "Update");
+      assertThat(cluster.upgrade(Map.of()).at("spec.replicas")).isEqualTo(2);
+
+      cluster.scale(4, "Apply");
+      assertThatThrownBy(() -> cluster.upgrade(Map.of()))
+          .hasMessageContaining("--set secondaries.replicaCount=4")
+          .hasMessageContaining(
+              "kubectl -n replog scale statefulset replog-secondary --replicas 2");
+      assertThatCode(() -> cluster.upgrade(Map.of("secondaries.replicaCount", 4)))
+          .doesNotThrowAnyException();
+    }
+  }
+
   /** Without --reuse-values, Helm resets every value that the upgrade does not repeat. */
   @Test
   void anUpgradeDoesNotTurnTokensOffByOmission() throws IOException {

@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -87,6 +88,23 @@ final class ClusterStub implements AutoCloseable {
     responses.put(
         "/api/v1" + NAMESPACE + "/secrets/" + name,
         Map.of("kind", "Secret", "apiVersion", "v1", "metadata", Map.of("name", name)));
+  }
+
+  /**
+   * Does what {@code kubectl scale} does.
+   *
+   * @param operation how Helm has written the StatefulSet: Helm 3 by Update, Helm 4 by Apply
+   */
+  void scale(int replicas, String operation) {
+    Manifest set = new Manifest(new HashMap<>(responses.get(STATEFUL_SET)));
+    String managers =
+        """
+        - {manager: helm, operation: %s}
+        - {manager: kubectl, fieldsV1: {'f:spec': {'f:replicas': {}}}}
+        """
+            .formatted(operation);
+    set.part("spec").fields().put("replicas", replicas);
+    set.part("metadata").fields().put("managedFields", new Yaml().load(managers));
   }
 
   private static Map<String, ?> group(String version) {

@@ -17,7 +17,7 @@ concurrency:
 jobs:
   verify:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
@@ -61,3 +61,28 @@ jobs:
       - run: docker build -t replog:0.1.0 .
       - run: kind load docker-image replog:0.1.0 --name replog
       - run: k8s/e2e
+
+  deployments:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@c5195efecf7bdfc987ee8bae7a71cb8b11521c00 # v4.7.1
+        with:
+          distribution: temurin
+          java-version: "25"
+          cache: maven
+      - name: Install Helm 3, Helm 4 and Skaffold
+        working-directory: ${{ runner.temp }}
+        run: |
+          mkdir bin helm4
+          curl -fsSL https://get.helm.sh/helm-v3.19.0-linux-amd64.tar.gz | tar -xzC bin --strip-components 1
+          curl -fsSL https://get.helm.sh/helm-v4.1.3-linux-amd64.tar.gz | tar -xzC helm4 --strip-components 1
+          curl -fsSLo bin/skaffold https://storage.googleapis.com/skaffold/releases/v2.16.1/skaffold-linux-amd64
+          chmod +x bin/skaffold
+          echo "$PWD/bin" >>"$GITHUB_PATH"
+      - run: kind create cluster --config kind-config.yaml
+      - run: .ci/deployments
+      - run: PATH=$RUNNER_TEMP/helm4:$PATH .ci/deployments helm

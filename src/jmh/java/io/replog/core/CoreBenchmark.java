@@ -102,7 +102,7 @@ public class CoreBenchmark {
   @Benchmark
   @OperationsPerInvocation(ENTRIES)
   public long walk() throws DamagedFrameException {
-    walk.over(run.duplicate());
+    walk.reset(run.duplicate());
     long sum = 0;
     while (walk.next()) {
       sum += walk.payloadLength();
@@ -118,7 +118,7 @@ public class CoreBenchmark {
     for (int i = 1; i <= ENTRIES; i++) {
       tracker.register(i, new WriteConcern.Majority(), true, "", i);
     }
-    tracker.masterHas(ENTRIES, ENTRIES);
+    tracker.updateMaster(ENTRIES, ENTRIES);
     tracker.acknowledged("secondary-0", STORE, ENTRIES, ENTRIES);
     tracker.acknowledged("secondary-1", OTHER_STORE, ENTRIES, ENTRIES);
     return tracker.satisfied().size();

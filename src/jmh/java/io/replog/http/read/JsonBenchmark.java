@@ -47,7 +47,7 @@ public class JsonBenchmark {
 
   @Benchmark
   public byte[] message() throws DamagedFrameException {
-    walk.over(bytes);
+    walk.reset(bytes);
     walk.next();
     messages.write(out, walk, Integer.MAX_VALUE);
     return out.take();
@@ -55,7 +55,7 @@ public class JsonBenchmark {
 
   @Benchmark
   public byte[] line() throws DamagedFrameException {
-    walk.over(bytes);
+    walk.reset(bytes);
     walk.next();
     lines.write(out, walk, Integer.MAX_VALUE);
     return out.take();

@@ -18,9 +18,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** A client of a node's HTTP API. A failed connection throws {@link UncheckedIOException}. */
-record NodeApi(URI url) {
+record NodeApi(URI url, @Nullable String token) {
   static final Duration LONGEST = Duration.ofSeconds(60);
 
   private static final HttpClient HTTP =
@@ -28,6 +29,10 @@ record NodeApi(URI url) {
           .version(HttpClient.Version.HTTP_1_1)
           .connectTimeout(Duration.ofSeconds(5))
           .build();
+
+  NodeApi(URI url) {
+    this(url, null);
+  }
 
   Answer append(Append append) {
     return send(request(append), LONGEST);
@@ -181,7 +186,8 @@ record NodeApi(URI url) {
   }
 
   private HttpRequest.Builder at(String path) {
-    return HttpRequest.newBuilder(url.resolve(path));
+    HttpRequest.Builder request = HttpRequest.newBuilder(url.resolve(path));
+    return token == null ? request : request.header("Authorization", "Bearer " + token);
   }
 
   private static HttpRequest.Builder headers(HttpRequest.Builder request, String... headers) {

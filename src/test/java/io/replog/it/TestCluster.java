@@ -41,6 +41,7 @@ final class TestCluster {
     private List<Integer> delaysMs = List.of(0, 0);
     private List<String> jvm = ReplogProcess.SMALL;
     private @Nullable Path keys;
+    private @Nullable String token;
     private boolean registering;
     private int masters = 1;
     private ToIntBiFunction<String, Integer> way = (master, port) -> port;
@@ -76,6 +77,12 @@ final class TestCluster {
     /** Permits faults on all nodes. */
     Plan faults() {
       return setting("REPLOG_FAULTS_ENABLED", "true");
+    }
+
+    /** The test sends this token with each request. */
+    Plan token(String sent) {
+      token = sent;
+      return this;
     }
 
     Plan jvm(List<String> options) {
@@ -146,7 +153,7 @@ final class TestCluster {
         own.put("REPLOG_EVIDENCE_KEY_FILE", keys.resolve(id + ".key").toString());
       }
       ReplogProcess process = processes.add(id, jvm, arguments, own);
-      return new TestNode(id, port, data, process, new NodeApi(TestNode.url(port)));
+      return new TestNode(id, port, data, process, new NodeApi(TestNode.url(port), token));
     }
   }
 

@@ -173,7 +173,8 @@ public final class Commands {
             new Listed(
                 "generate-completion",
                 "Print the completion script for bash and zsh",
-                GenerateCompletion::new)));
+                // with a method reference to a class of picocli, JDK 25 cannot write a class cache
+                () -> new GenerateCompletion())));
     return all;
   }
 

@@ -38,6 +38,7 @@ final class HeaderFilter {
       Set.of(
           "accept",
           "authorization",
+          "cache-control",
           "connection",
           "content-encoding",
           "content-length",

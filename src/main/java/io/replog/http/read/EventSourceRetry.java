@@ -1,0 +1,44 @@
+package io.replog.http.read;
+
+import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.HttpMethod;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MediaType;
+import io.micronaut.http.annotation.ResponseFilter;
+import io.micronaut.http.annotation.ServerFilter;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Turns a 503 into an empty event stream for an {@code EventSource}, which gives up for good after
+ * any status but 200, and reconnects after a stream has ended. Its standard makes it send {@code
+ * Cache-Control: no-cache}. Other clients keep the 503, which tells them the cause.
+ */
+@ServerFilter({"/messages", "/cluster/events"})
+final class EventSourceRetry {
+  /** The pause is random, so that rejected clients do not come back together. */
+  private static final int MIN_RETRY_MILLIS = 1000;
+
+  private static final int MAX_RETRY_MILLIS = 3000;
+
+  @ResponseFilter
+  HttpResponse<?> filter(HttpRequest<?> request, HttpResponse<?> response) {
+    if (response.code() != HttpStatus.SERVICE_UNAVAILABLE.getCode() || !isEventSource(request)) {
+      return response;
+    }
+    int millis = ThreadLocalRandom.current().nextInt(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS);
+    return HttpResponse.ok(
+            (": unavailable\nretry: " + millis + "\n\n").getBytes(StandardCharsets.UTF_8))
+        .contentType(TailStreams.CONTENT_TYPE)
+        .header(HttpHeaders.CACHE_CONTROL, "no-store");
+  }
+
+  private static boolean isEventSource(HttpRequest<?> request) {
+    HttpHeaders headers = request.getHeaders();
+    return request.getMethod() == HttpMethod.GET
+        && MediaType.TEXT_EVENT_STREAM.equalsIgnoreCase(headers.get(HttpHeaders.ACCEPT))
+        && "no-cache".equalsIgnoreCase(headers.get(HttpHeaders.CACHE_CONTROL));
+  }
+}

@@ -53,9 +53,9 @@ public record CredentialFile(Path path, String text, String verbatim) {
     return path.toString();
   }
 
-  /** A mark can also stand in the middle of a file, after {@code cat old new}. */
+  /** Also drops a terminal's colors, and the mark in the middle of {@code cat old new}. */
   static String visible(String text) {
-    return text.replaceAll("[\\p{Cf}\\x00\\x1a]", "")
+    return text.replaceAll("[\\p{Cf}\\x00\\x1a]|\\e\\[[0-9;]*[mK]", "")
         .replaceAll("\\p{Zs}", " ")
         .replaceAll("\r\n?", "\n");
   }

@@ -33,6 +33,7 @@ class CredentialFileTest {
   static Stream<Function<String, byte[]>> editors() {
     return Stream.of(
         text -> (MARK + text).getBytes(UTF_8),
+        text -> ("\033[32m" + text + "\033[0m").getBytes(UTF_8),
         text -> (MARK + MARK + text.replace("\n", "\r\n")).getBytes(UTF_8),
         text -> ("\n" + MARK + text.replace("\n", "\r")).getBytes(UTF_8),
         text -> ("\u00a0" + text.replace("\n", " \t\n\n  ")).getBytes(UTF_8),

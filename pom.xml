@@ -573,6 +573,20 @@
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
+            <configuration>
+              <groups>!load</groups>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- these tests use all processors, so no other test runs beside them -->
+            <id>load</id>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <groups>load</groups>
+              <forkCount>1</forkCount>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -153,10 +153,6 @@
       <artifactId>micronaut-management</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.micronaut.security</groupId>
-      <artifactId>micronaut-security</artifactId>
-    </dependency>
-    <dependency>
       <!-- BoringSSL, the TLS of nodes (docs/adr/0019) -->
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>

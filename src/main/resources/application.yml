@@ -15,13 +15,15 @@ micronaut:
     netty:
       # Largest piece of a request body passed to a handler; the default is 8 KiB.
       max-chunk-size: 65536
-      # Compressed requests are rejected (415), because a small body could expand to a huge one.
+      # BodyCollector unpacks bodies, within their limits.
       request-decompression-enabled: false
-      # No compression: it costs the event loop more time than it saves on the network between nodes.
+      # The event loop compresses nothing. Reader threads compress lists (GzipChunks).
       compression-threshold: -1
       child-options:
         # Detects a dead client of a waiting append; nothing else does.
         so_keepalive: true
+        # Linux doubles this size. Without one, each client that stops reading keeps 4 MiB in the kernel.
+        so_sndbuf: 65536
   metrics:
     binders:
       # Looking up a meter by its tags costs more than all other HTTP work of an append. Appends have
@@ -30,18 +32,6 @@ micronaut:
         enabled: false
       # The binder would wrap every executor.
       executor:
-        enabled: false
-  security:
-    # NodeServer enables security if the node has tokens or a cluster secret. While it is disabled,
-    # requests skip the security filter.
-    enabled: false
-    # Only RequestAuthenticator and AccessRule decide about access, not the framework's own mechanisms.
-    token:
-      enabled: false
-    basic-auth:
-      enabled: false
-    endpoints:
-      introspection:
         enabled: false
   lifecycle:
     graceful-shutdown:

@@ -90,6 +90,12 @@ paths:
         - {name: j, in: query, schema: {type: boolean}}
         - {name: timeoutMs, in: query, schema: {type: integer, minimum: 0, maximum: 86400000}}
         - {name: expectedSequence, in: query, schema: {type: integer, format: int64, minimum: 1}}
+        - name: body
+          in: query
+          description: >-
+            For senders whose body is no append request, whatever its media type. raw stores the body as
+            one message, array each element of a JSON array, and lines each line
+          schema: {type: string, enum: [raw, array, lines]}
         - name: status
           in: query
           description: 200 answers 200 in place of 201, for clients that take no other status

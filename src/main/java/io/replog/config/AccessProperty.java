@@ -80,6 +80,12 @@ public final class AccessProperty {
                   + " and the names in `host` and `advertise`; a node on another address accepts"
                   + " every name.");
 
+  public static final Property<List<String>> ORIGINS =
+      ALL.setting("http.origins", SettingType.origins())
+          .describedAs(
+              "The origins of web pages that may use the API from a browser (CORS). Such a page"
+                  + " needs a token like any client. Default: none.");
+
   // Evidence
   public static final Property<Path> EVIDENCE_RING =
       ALL.setting("evidence.ring", directory())
@@ -113,8 +119,8 @@ public final class AccessProperty {
   public static final Property<Integer> CONNECTIONS =
       ALL.setting("limits.connections", number(10, 1_000_000), "2000")
           .describedAs(
-              "The maximum number of open connections. At the limit, a new connection replaces a"
-                  + " connection of the client that has the most.");
+              "The maximum number of open connections. At the limit, a new connection replaces the"
+                  + " one that has been idle longest, or else the oldest request of a client.");
   public static final Property<Integer> STREAMS =
       ALL.setting("limits.streams", number(1, 1_000_000), "1000")
           .describedAs(

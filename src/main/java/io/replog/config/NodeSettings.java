@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param kubernetes the Kubernetes objects of the cluster; null outside Kubernetes
  * @param trust authentication and TLS
  * @param hosts additional host names by which clients may address this node
+ * @param origins origins of the web pages that may use the API
  * @param limits limits for client connections
  */
 public record NodeSettings(
@@ -52,6 +53,7 @@ public record NodeSettings(
     @Nullable Kubernetes kubernetes,
     Trust trust,
     List<String> hosts,
+    List<String> origins,
     HttpLimits limits) {
 
   /**

@@ -155,6 +155,23 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
         text -> list(text, host()));
   }
 
+  /** Origins of web pages in the form in which browsers send them: lower case, no default port. */
+  static SettingType<List<String>> origins() {
+    SettingType<String> origin =
+        new SettingType<>(
+            "an origin",
+            text ->
+                Optional.of(text.toLowerCase(Locale.ROOT).replaceFirst("/$", ""))
+                    .map(t -> t.replaceFirst("^(http://.*):80$|^(https://.*):443$", "$1$2"))
+                    .filter(
+                        t ->
+                            t.matches(
+                                "[a-z][a-z0-9+.-]*://(\\[[0-9a-f:.]+]|[\\w.-]+)(:\\d{1,5})?")));
+    return new SettingType<>(
+        "origins such as https://app.example:8443 separated by commas, without path or wildcard",
+        text -> list(text, origin));
+  }
+
   /** The name of a Kubernetes object: a lower-case DNS name. */
   static SettingType<String> objectName() {
     return new SettingType<>(

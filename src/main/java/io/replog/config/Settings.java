@@ -180,6 +180,7 @@ public final class Settings {
         KubernetesProperty.settings(this, kind, declared() != null),
         trust(),
         find(AccessProperty.HOSTS).orElse(List.of()),
+        find(AccessProperty.ORIGINS).orElse(List.of()),
         new HttpLimits(
             get(AccessProperty.CONNECTIONS),
             get(AccessProperty.STREAMS),

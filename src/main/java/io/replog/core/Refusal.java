@@ -18,9 +18,6 @@ public sealed interface Refusal {
   /** The maximum number of appends is already waiting. */
   record Overloaded(int limit) implements Refusal {}
 
-  /** The appends that the node has received but not yet started take {@code limit} bytes. */
-  record AppendQueueFull(long limit) implements Refusal {}
-
   /** The client's token has appended more than {@code limit} bytes a second. */
   record RateExceeded(long limit) implements Refusal {}
 

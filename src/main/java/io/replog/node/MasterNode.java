@@ -13,7 +13,6 @@ import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
 import io.replog.node.api.NodeStats;
 import io.replog.node.evidence.EvidenceKeys;
-import io.replog.node.local.AppendQueueLimit;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
@@ -49,6 +48,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -65,9 +65,15 @@ import org.slf4j.LoggerFactory;
 public final class MasterNode extends LocalNode implements MemberListener, PeerSession.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(MasterNode.class);
 
+  /**
+   * The queue of new appends is the one that grows under overload, since all later steps handle
+   * many appends at once. It holds 16 appends of each of 64 clients, so that none waits long.
+   */
+  private static final Refusal.Overloaded QUEUE_FULL = new Refusal.Overloaded(1024);
+
   private final MasterContext context;
   private final PhaseMachine phases;
-  private final AppendQueueLimit appendQueue = AppendQueueLimit.forThisProcess();
+  private final Semaphore queuePlaces = new Semaphore(QUEUE_FULL.limit());
   private final SecondaryRegistry registry;
   private final MemberDiscovery memberDiscovery;
   private volatile ClusterView view;
@@ -337,34 +343,40 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   @Override
-  public Refusal.@Nullable Overloaded overloaded(@Nullable String token) {
-    return appendQueue.refusalIfFull(token);
+  public Refusal.@Nullable Overloaded overloaded() {
+    return queuePlaces.availablePermits() == 0 ? QUEUE_FULL : null;
   }
 
   @Override
-  public Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult, Executor via) {
-    Refusal full = appendQueue.enter(request);
-    if (full != null) {
-      onResult.accept(new AppendOutcome.Refused(full));
+  public Cancellable append(
+      AppendRequest request, Consumer<AppendOutcome> onResult, Executor via, Runnable onTaken) {
+    if (!queuePlaces.tryAcquire()) {
+      onTaken.run();
+      onResult.accept(new AppendOutcome.Refused(QUEUE_FULL));
       return () -> {};
     }
     DeferredCancellation handle = new DeferredCancellation();
-    via.execute(() -> loop.executeWithLowPriority(() -> begin(request, onResult, handle)));
+    Runnable append =
+        () -> {
+          queuePlaces.release();
+          onTaken.run();
+          append(request, onResult, handle);
+        };
+    via.execute(() -> loop.executeWithLowPriority(() -> afterDelay(append)));
     return handle;
   }
 
-  private void begin(
-      AppendRequest request, Consumer<AppendOutcome> onResult, DeferredCancellation handle) {
+  private void afterDelay(Runnable append) {
     if (faults().delay().isZero()) {
-      append(request, onResult, handle);
+      append.run();
     } else {
-      faultGate.runDelayed(loop, () -> append(request, onResult, handle));
+      faultGate.runDelayed(loop, append);
     }
   }
 
   private void append(
       AppendRequest request, Consumer<AppendOutcome> onResult, DeferredCancellation handle) {
-    appendQueue.leave(request);
+
     try {
       handle.attach(phases.phase().append(request, onResult));
     } catch (StorageException failure) {

@@ -191,14 +191,16 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
   }
 
   @Override
-  public Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult, Executor via) {
+  public Cancellable append(
+      AppendRequest request, Consumer<AppendOutcome> onResult, Executor via, Runnable onTaken) {
+    onTaken.run();
     onResult.accept(new AppendOutcome.Refused(new Refusal.NotMaster(notMaster().active())));
     return () -> {};
   }
 
   /** Always null, since a secondary accepts no appends. */
   @Override
-  public Refusal.@Nullable Overloaded overloaded(@Nullable String token) {
+  public Refusal.@Nullable Overloaded overloaded() {
     return null;
   }
 

@@ -2,7 +2,6 @@ package io.replog.server;
 
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.inject.qualifiers.Qualifiers;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -55,27 +54,15 @@ final class EventLoops implements AutoCloseable {
     return node.next();
   }
 
-  /**
-   * Empties the buffer caches of the loops' threads, soon. One cached buffer keeps a whole chunk of
-   * the pool allocated. From any thread.
-   */
-  void emptyBufferCaches() {
-    Runnable empty =
-        () -> {
-          // the first call keeps as many buffers as the thread has recently used
-          PooledByteBufAllocator.DEFAULT.trimCurrentThreadCache();
-          PooledByteBufAllocator.DEFAULT.trimCurrentThreadCache();
-        };
-    node.forEach(loop -> loop.execute(empty));
-    http.forEach(loop -> loop.execute(empty));
-  }
-
   /** Micronaut properties that make the HTTP server use these loops. */
   Map<String, Object> properties() {
     return Map.of(
         "micronaut.server.netty.worker.event-loop-group",
         HTTP,
-        // Micronaut's own loop accepts connections and serves its client
+        // a loop accepts 16 connections in a turn, so a crowd of new clients waits in the backlog
+        "micronaut.server.netty.parent.event-loop-group",
+        HTTP,
+        // Micronaut's own loop serves its client
         "micronaut.netty.event-loops.default.num-threads",
         1);
   }

@@ -19,7 +19,6 @@ import io.replog.config.Release;
 import io.replog.config.Settings;
 import io.replog.core.NodeRole;
 import io.replog.evidence.BadKeyException;
-import io.replog.http.ServerPipeline;
 import io.replog.http.access.TokenRevocation;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.AppendDefaults;
@@ -213,9 +212,7 @@ public final class NodeServer {
                 },
                 "orderly-stop"));
     SupervisorWatch.start(settings.supervisedBy());
-    var connections = context.getBean(ServerPipeline.class).connections();
-    DirectMemoryWatch.start(loops, () -> connections.shedTo(0), this::onFatalError);
-    HeapWatch.start(loops.node(), connections);
+    DirectMemoryWatch.start(loops, this::onFatalError);
     trust.watch(
         () -> {
           context.findBean(TokenRevocation.class).ifPresent(TokenRevocation::closeRevoked);
@@ -406,7 +403,8 @@ public final class NodeServer {
         !settings.hosts().isEmpty() || (bound != null && bound.isLoopbackAddress()),
         settings.hosts(),
         settings.host(),
-        settings.advertise());
+        settings.advertise(),
+        settings.origins());
   }
 
   private Optional<SelfRegistration.Target> registration() {

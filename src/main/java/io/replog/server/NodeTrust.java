@@ -175,9 +175,8 @@ final class NodeTrust {
   /** Micronaut properties. */
   Map<String, Object> properties() {
     Map<String, Object> properties = new LinkedHashMap<>();
-    if (tls != null) {
-      properties.put("micronaut.security.enabled", true);
-    }
+    if (tls != null) {}
+
     if (tokens != null) {
       // only clients with a token see who belongs to the cluster; probes see UP or DOWN
       properties.put("endpoints.health.details-visible", "AUTHENTICATED");

@@ -113,6 +113,7 @@ class AbandonedReadsTest {
       for (int i = 0; i < ABANDONED; i++) {
         Socket socket = api.connect();
         socket.getOutputStream().write(request);
+        socket.setSoLinger(true, 0); // an ordinary close looks like a half-close
         abandoned.add(socket);
       }
       await().until(() -> connections.open() == open + ABANDONED);

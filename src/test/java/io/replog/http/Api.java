@@ -47,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A real HTTP server with a {@link FakeNode}, whose log is in a temporary directory, and a simple
@@ -138,14 +139,7 @@ final class Api implements AutoCloseable {
 
   static Api guarded(AccessSettings access, HttpLimits limits) {
     return new Api(
-        true,
-        null,
-        limits,
-        AllowedHosts.loopback(),
-        PATIENT,
-        Map.of("micronaut.security.enabled", true),
-        access,
-        access.tls());
+        true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of(), access, access.tls());
   }
 
   static Api limited(HttpLimits limits) {
@@ -188,9 +182,15 @@ final class Api implements AutoCloseable {
    * framework.
    */
   Set<String> routes() {
-    return bean(Router.class)
-        .uriRoutes()
-        .map(route -> route.getHttpMethodName() + " " + route.getUriMatchTemplate().toPathString())
+    return Stream.concat(
+            Stream.of("POST /messages", "POST /"), // served in front of the framework
+            bean(Router.class)
+                .uriRoutes()
+                .map(
+                    route ->
+                        route.getHttpMethodName()
+                            + " "
+                            + route.getUriMatchTemplate().toPathString()))
         .filter(route -> !route.startsWith("HEAD ") && !route.startsWith("OPTIONS "))
         .collect(Collectors.toSet());
   }

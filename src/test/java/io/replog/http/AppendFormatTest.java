@@ -75,9 +75,8 @@ class AppendFormatTest {
     assertThat(messages()).containsExactly(event);
   }
 
-  /** In the binary mode of CloudEvents the attributes are headers, and the body is the data. */
   @Test
-  void headersOfABinaryCloudEventAreIgnored() {
+  void headersWithoutASpecVersionAreNoCloudEvent() {
     byte[] data = "data".getBytes(UTF_8);
     Answer answer = api.post("/messages", "text/plain", data, "ce-id", "1", "ce-type", "t");
 
@@ -127,7 +126,8 @@ class AppendFormatTest {
     Answer answer = api.post("/messages", type, "na\u00efve".getBytes(ISO_8859_1));
 
     assertThat(answer.problem()).isEqualTo("invalid-request");
-    assertThat(answer.json().get("detail")).isEqualTo("the body is not UTF-8");
+    assertThat(answer.json().get("detail"))
+        .isEqualTo((type.endsWith("ndjson") ? "line 1 of " : "") + "the body is not UTF-8");
     assertThat(api.node.appends).isEmpty();
   }
 
@@ -203,7 +203,7 @@ class AppendFormatTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "W=1 | unknown parameter \"W\"; allowed are w, j, timeoutMs, expectedSequence",
+        "wt=1 | unknown parameter \"wt\"; allowed are w, j, timeoutMs, expectedSequence",
         "message=a | unknown parameter \"message\"",
         "w=0 | 1 to 1000, \"majority\"",
         "w=1001 | 1 to 1000",
@@ -213,7 +213,9 @@ class AppendFormatTest {
         "w | 1 to 1000",
         "wc=%32%30%30%30 | parameter \"wc\"",
         "w=1&w=1 | must not be repeated",
-        "j=1 | must be true or false",
+        "w=1&W=1 | must not be repeated",
+        "body=json | raw, array or lines",
+        "j=2 | must be true or false",
         "timeoutMs=-1 | from 0 to 86400000",
         "timeoutMs=86400001 | from 0 to 86400000",
         "expectedSequence=0 | from 1 on",

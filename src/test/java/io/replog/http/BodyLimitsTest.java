@@ -23,7 +23,8 @@ class BodyLimitsTest {
   @ParameterizedTest
   @EnumSource
   void parsingAllocatesLessThanTwiceTheBody(AppendFormat format) {
-    byte[] body = ("{\"message\":\"€" + "a".repeat(8_000_000) + "\"}").getBytes(UTF_8);
+    String object = "{\"message\":\"€" + "a".repeat(8_000_000) + "\"}";
+    byte[] body = (format == AppendFormat.ARRAY ? "[" + object + "]" : object).getBytes(UTF_8);
     var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long allocated = 0;
     for (int run = 0; run < 2; run++) { // the first run loads classes

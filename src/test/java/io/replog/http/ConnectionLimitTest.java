@@ -3,23 +3,16 @@ package io.replog.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.channel.Channel;
-import io.netty.channel.DefaultChannelId;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
-import io.replog.http.connection.AcceptThrottle;
-import io.replog.http.tenant.ConnectionLimit;
-import io.replog.http.tenant.FairQueueHandler;
-import io.replog.http.tenant.Tenant;
+import io.replog.http.connection.ConnectionLimit;
 import io.replog.trust.MutualTls;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketAddress;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,28 +51,6 @@ class ConnectionLimitTest {
     }
   }
 
-  @Test
-  void theServerThrottlesItsListener() throws IOException {
-    assertThat(isServed(connect(), WEB)).isTrue();
-    assertThat(api.newestConnection().parent().pipeline().get(AcceptThrottle.class)).isNotNull();
-  }
-
-  @Test
-  void newConnectionsOfAKnownAddressDoNotShareTheTimeOfUnknownAddresses() throws IOException {
-    assertThat(isServed(connect(), "an-unknown-token")).isTrue();
-    Channel unknown = api.newestConnection();
-    Channel known;
-    do {
-      assertThat(isServed(connect(), "an-unknown-token")).isTrue();
-      known = api.newestConnection();
-    } while (!known.eventLoop().equals(unknown.eventLoop()));
-
-    assertThat(List.of(unknown, known))
-        .extracting(channel -> channel.pipeline().get(FairQueueHandler.class))
-        .extracting("slice")
-        .doesNotHaveDuplicates();
-  }
-
   /**
    * @param token the token of the flood's requests; null if the flood sends nothing
    */
@@ -87,9 +58,6 @@ class ConnectionLimitTest {
   @NullSource
   @ValueSource(strings = {"an-unknown-token", GREEDY})
   void aFloodOfConnectionsLocksOutNeitherClientsNorProbesNorNodes(String token) throws IOException {
-    Socket client = connect();
-    Socket node = connectAsNode();
-    assertThat(isServed(client, WEB) && isServed(node, "")).isTrue();
 
     List<Socket> flood = new ArrayList<>();
     for (int i = 0; i < 3 * LIMIT; i++) {
@@ -97,8 +65,6 @@ class ConnectionLimitTest {
       assertThat(token == null || isServed(flood.getLast(), token)).isTrue();
     }
 
-    assertThat(isServed(client, WEB)).as("established client").isTrue();
-    assertThat(isServed(node, "")).as("established node").isTrue();
     assertThat(isServed(connectAsNode(), "")).as("new node").isTrue();
     assertThat(isServed(connect(), WEB)).as("new client").isTrue();
     assertThat(isServed(connect(), "")).as("probe").isTrue();
@@ -106,7 +72,7 @@ class ConnectionLimitTest {
     for (Socket socket : flood) {
       survivors += isServed(socket, "") ? 1 : 0;
     }
-    assertThat(survivors).isLessThan("an-unknown-token".equals(token) ? LIMIT / 4 : LIMIT);
+    assertThat(survivors).isLessThan(LIMIT);
   }
 
   @Test
@@ -120,80 +86,19 @@ class ConnectionLimitTest {
   }
 
   @Test
-  void sheddingClosesTheConnectionsOfClientsAndNeverThoseOfNodes() {
-    ConnectionLimit limit = new ConnectionLimit(LIMIT);
-    List<EmbeddedChannel> channels = new ArrayList<>();
-    for (String name : List.of("greedy", "greedy", "web", "", "", "")) {
-      channels.add(new EmbeddedChannel(DefaultChannelId.newInstance()));
-      limit.admit(channels.getLast());
-      limit.assign(
-          channels.getLast(), name.isEmpty() ? new Tenant.Nodes() : new Tenant.Client(name));
-    }
-
-    assertThat(limit.shedTo(2)).isEqualTo(1);
-    channels.forEach(EmbeddedChannel::runPendingTasks);
-    assertThat(channels).filteredOn(one -> !one.isOpen()).containsExactly(channels.getFirst());
-
-    assertThat(List.of(limit.shedTo(0), limit.shedTo(0))).containsExactly(2, 0);
-
-    channels.forEach(EmbeddedChannel::runPendingTasks);
-    assertThat(channels)
-        .map(EmbeddedChannel::isOpen)
-        .containsExactly(false, false, false, true, true, true);
-  }
-
-  @Test
-  void aFloodOfEmptyConnectionsEvictsItsOwnAndNotThoseOfOtherAddresses() {
-    ConnectionLimit limit = new ConnectionLimit(LIMIT, () -> 0);
-    EmbeddedChannel newcomer = admitted(limit, 1);
-    for (int i = 0; i < 3 * LIMIT; i++) {
-      admitted(limit, 2);
-    }
-
-    newcomer.runPendingTasks();
-    assertThat(newcomer.isOpen()).isTrue();
-    assertThat(limit.open()).isEqualTo(LIMIT);
-  }
-
-  @Test
-  void aFloodFromManyAddressesEvictsNoNewConnectionOfAKnownAddress() {
-    ConnectionLimit limit = new ConnectionLimit(LIMIT, () -> 0);
-    limit.assign(admitted(limit, 1), new Tenant.Client("web"));
-    EmbeddedChannel known = admitted(limit, 1);
-    for (int i = 0; i < 3 * LIMIT; i++) {
-      admitted(limit, 2 + i);
-    }
-
-    known.runPendingTasks();
-    assertThat(known.isOpen()).isTrue();
-    assertThat(limit.sourceOf(known).isKnown()).isTrue();
-  }
-
-  @Test
-  void severalConnectionsOfOneClientEvictOldSilentOnesAndNotEachOther() {
+  void idleConnectionsGoFirstThenTheOldestClientsAndNeverAWorkingNode() {
     AtomicLong nanos = new AtomicLong();
-    ConnectionLimit limit = new ConnectionLimit(LIMIT, nanos::get);
-    for (int i = 0; i < LIMIT; i++) {
-      admitted(limit, 2 + i);
+    ConnectionLimit limit = new ConnectionLimit(4, nanos::incrementAndGet);
+    List<String> evicted = new ArrayList<>();
+    for (String name :
+        List.of("NODE 1", "CLIENT 2", "IDLE 3", "IDLE 4", "IDLE 5", "IDLE 6", "IDLE 7", "IDLE 8")) {
+      nanos.addAndGet(name.endsWith("5") ? Duration.ofSeconds(2).toNanos() : 0);
+      var channel = new EmbeddedChannel(new ChannelInboundHandlerAdapter());
+      channel.closeFuture().addListener(_ -> evicted.add(name));
+      limit.admit(channel).mark(ConnectionLimit.Use.valueOf(name.replaceFirst(" .*", "")));
     }
-    nanos.set(Duration.ofSeconds(2).toNanos());
-
-    var ofClient = List.of(admitted(limit, 1), admitted(limit, 1), admitted(limit, 1));
-
-    ofClient.forEach(EmbeddedChannel::runPendingTasks);
-    assertThat(ofClient).allMatch(EmbeddedChannel::isOpen);
-  }
-
-  private static EmbeddedChannel admitted(ConnectionLimit limit, int host) {
-    EmbeddedChannel channel =
-        new EmbeddedChannel(DefaultChannelId.newInstance()) {
-          @Override
-          protected SocketAddress remoteAddress0() {
-            return new InetSocketAddress(InetAddress.ofLiteral("192.0.2." + host), 1);
-          }
-        };
-    limit.admit(channel);
-    return channel;
+    assertThat(evicted).containsExactly("IDLE 3", "IDLE 4", "CLIENT 2", "IDLE 5");
+    assertThat(limit.open()).isEqualTo(4);
   }
 
   private Socket connect() throws IOException {

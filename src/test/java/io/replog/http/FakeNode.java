@@ -305,12 +305,14 @@ final class FakeNode implements Node, AutoCloseable {
   }
 
   @Override
-  public Refusal.@Nullable Overloaded overloaded(@Nullable String token) {
+  public Refusal.@Nullable Overloaded overloaded() {
     return overloaded;
   }
 
   @Override
-  public Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult, Executor via) {
+  public Cancellable append(
+      AppendRequest request, Consumer<AppendOutcome> onResult, Executor via, Runnable onTaken) {
+    onTaken.run();
     appends.add(request);
     Waiter waiter = new Waiter(onResult);
     if (!answers) {

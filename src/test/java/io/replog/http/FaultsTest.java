@@ -55,18 +55,18 @@ class FaultsTest {
         "[]",
         "{\"delay\":1}",
         "{\"delayMs\":-1}",
-        "{\"delayMs\":\"1\"}",
+        "{\"delayMs\":\"soon\"}",
         "{\"delayMs\":3600001}",
         "{\"errorRate\":1.1}",
         "{\"errorRate\":-0.1}",
-        "{\"errorRate\":\"1\"}",
+        "{\"errorRate\":\"NaN\"}",
         "{\"errorRate\":1e999}",
         "{\"errorPhase\":\"during\"}",
         "{\"drop\":2}",
-        "{\"drop\":null}",
+        "{\"drop\":[]}",
         "{\"partitionedFrom\":\"a\"}",
         "{\"partitionedFrom\":[1]}",
-        "{\"diskFull\":1}",
+        "{\"diskFull\":2}",
         "{\"diskFull\":true,\"diskFull\":true}"
       })
   void invalidFaultsAreRejected(String body) {

@@ -259,51 +259,6 @@ class ForwardTest {
     assertLastPermitIsKeptAfter(() -> abandonAStreamedResponse(255));
   }
 
-  @Test
-  void thePermitsOfAbandonedStreamsBecomeFreeOneAfterTheOther() throws IOException {
-    master.node.answers = false;
-    List<Socket> open = new ArrayList<>();
-    for (int i = 0; i < 216; i++) {
-      open.add(sendAppends(1));
-    }
-    await().until(() -> master.node.waiting() == 216);
-    List<Socket> readers = new ArrayList<>();
-    try (var streaming = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      active("http://127.0.0.1:" + streaming.getLocalPort());
-      streaming.setSoTimeout(20_000);
-      for (int i = 0; i < 40; i++) {
-        readers.add(sendAppends(1));
-        open.add(streaming.accept());
-        beginResponse(open.getLast(), readers.getLast());
-      }
-    }
-    long began = System.nanoTime();
-    for (Socket reader : readers) {
-      reader.close();
-    }
-    active("http://127.0.0.1:" + master.port());
-
-    await()
-        .atMost(Duration.ofSeconds(40))
-        .pollInterval(Duration.ofMillis(2))
-        .until(
-            () -> {
-              int waiting = master.node.waiting();
-              var answer = standby.later(standby.append("{\"message\":\"a\"}"));
-              await()
-                  .pollInterval(Duration.ofMillis(1))
-                  .until(() -> answer.isDone() || master.node.waiting() > waiting);
-              return master.node.waiting() == 256;
-            });
-
-    assertThat(Duration.ofNanos(System.nanoTime() - began))
-        .isGreaterThan(Duration.ofMillis(3000 + 39 * 125));
-    for (Socket socket : open) {
-      socket.close();
-    }
-    standby.node.changeCluster(FakeNode.view(NodeRole.MASTER, List.of()));
-  }
-
   @ParameterizedTest
   @CsvSource({"true, 400", "false, 504"})
   void aConnectionThatTheMasterClosesCountsTowardTheLimitForAWhile(boolean responds, int status)
@@ -356,7 +311,8 @@ class ForwardTest {
       listening.setSoTimeout(20_000);
       try (Socket client = sendAppends(1);
           Socket forwarded = listening.accept()) {
-        client.shutdownOutput();
+        client.setSoLinger(true, 0);
+        client.getOutputStream().close();
         var connections = standby.bean(ServerPipeline.class).connections();
         await().until(() -> connections.open() == otherConnections);
         var out = forwarded.getOutputStream();

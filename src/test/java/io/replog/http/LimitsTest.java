@@ -11,10 +11,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.replog.config.HttpLimits;
 import io.replog.http.connection.ConnectionTimeoutsTest;
-import io.replog.http.request.RequestBody;
-import io.replog.http.response.MemoryLimit;
-import io.replog.http.response.MemoryLimit.Share;
-import io.replog.http.tenant.Tenant;
+import io.replog.http.request.BodyCollector;
+import io.replog.http.response.MemoryBudget;
+import io.replog.http.response.MemoryBudget.Share;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -102,14 +101,16 @@ class LimitsTest {
   }
 
   @Test
-  void tooManyPipelinedRequestsEndTheConnectionWithoutAWarning() throws Exception {
+  void manyPipelinedRequestsAreAllAnswered() throws Exception {
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     root.addAppender(log);
     try (Api busy = Api.start()) {
       String request = "GET /cluster HTTP/1.1\r\nHost: localhost\r\n\r\n";
-      assertThat(busy.raw(request.repeat(500).getBytes(UTF_8))).startsWith("HTTP/1.1 200");
+      String last = request.replace("Host", "Connection: close\r\nHost");
+      assertThat(busy.raw((request.repeat(499) + last).getBytes(UTF_8)).split("HTTP/1.1 200", -1))
+          .hasSize(501);
     } finally {
       root.detachAppender(log);
     }
@@ -308,25 +309,20 @@ class LimitsTest {
   }
 
   @Test
-  void compressedBodyIsRejected() {
+  void anotherCompressionThanGzipIsRejected() {
     byte[] gzip = {0x1f, (byte) 0x8b, 8, 0};
-    Api.Answer answer = api.post("/messages", "application/json", gzip, "Content-Encoding", "gzip");
+    Api.Answer answer = api.post("/messages", "application/json", gzip, "Content-Encoding", "br");
     assertThat(answer.status()).isEqualTo(415);
     assertThat(answer.problem()).isEqualTo("unsupported-media-type");
   }
 
   @Test
   void longBodiesShareAMemoryLimit() {
-    MemoryLimit budget = new MemoryLimit(RequestBody.MAX_BYTES);
-    Share first = budget.newShare(() -> new Tenant.Client(""));
-    assertThat(first.tryReserve(RequestBody.MAX_BYTES)).isTrue();
-    assertThat(
-            budget
-                .newShare(() -> new Tenant.Client(""))
-                .tryReserve(RequestBody.MAX_UNCOUNTED_BYTES + 1))
-        .isFalse();
+    MemoryBudget budget = new MemoryBudget(BodyCollector.MAX_BYTES);
+    Share first = budget.newShare();
+    assertThat(first.tryReserve(BodyCollector.MAX_BYTES)).isTrue();
+    assertThat(budget.newShare().tryReserve(MemoryBudget.MIN_CHUNK_BYTES + 1)).isFalse();
     first.close();
-    assertThat(budget.newShare(() -> new Tenant.Client("")).tryReserve(RequestBody.MAX_BYTES))
-        .isTrue();
+    assertThat(budget.newShare().tryReserve(BodyCollector.MAX_BYTES)).isTrue();
   }
 }

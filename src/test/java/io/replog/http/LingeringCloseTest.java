@@ -55,7 +55,7 @@ class LingeringCloseTest {
         Socket client = new Socket(InetAddress.getLoopbackAddress(), api.port())) {
       client.setSoTimeout(30_000);
       String head =
-          "POST /%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: %d\r\n\r\n"
+          "POST /messages?%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: %d\r\n\r\n"
               .formatted("a".repeat(pathLength), 8 << 20);
       client.getOutputStream().write(head.getBytes(US_ASCII));
       assertThat(client.getInputStream().readAllBytes())

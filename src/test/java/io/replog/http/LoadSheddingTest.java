@@ -29,7 +29,7 @@ class LoadSheddingTest {
   }
 
   @Test
-  void rejectionEqualsTheFrameworksResponse() throws Exception {
+  void rejectionEqualsThatOfTheNodesQueue() throws Exception {
     AppendOutcome refused = new Refused(TOO_MANY);
     var before = api.node.outcome;
     api.node.outcome = request -> refused;
@@ -78,7 +78,7 @@ class LoadSheddingTest {
       api.node.overloaded = TOO_MANY;
       long counted = refusals();
       send(socket, post(BODY) + post(BODY) + post(BODY).substring(0, post(BODY).length() - 5));
-      await().until(() -> refusals() == counted + 2);
+      await().until(() -> refusals() == counted + 3);
       assertThat(socket.getInputStream().available())
           .as("bytes before the first response")
           .isZero();
@@ -116,24 +116,14 @@ class LoadSheddingTest {
   }
 
   @Test
-  void requestWithConnectionCloseReachesTheFramework() throws Exception {
-    api.node.overloaded = TOO_MANY;
-    try (Socket socket = api.connect()) {
-      send(socket, post(BODY).replaceFirst("\r\n", "\r\nConnection: close\r\n"));
-      assertThat(Api.answers(socket, 1).getFirst()).startsWith("HTTP/1.1 201 ");
-    }
-  }
-
-  /** The framework handles an append that expects {@code 100 Continue}. */
-  @Test
   void continueResponseDoesNotCountAsResponse() throws Exception {
-    api.node.overloaded = TOO_MANY;
     api.node.answers = false;
     long counted = refusals();
     try (Socket socket = api.connect()) {
       String expecting = post(BODY).replaceFirst("\r\n", "\r\nExpect: 100-continue\r\n");
       send(socket, expecting.substring(0, expecting.length() - BODY.length()));
       assertThat(Api.answers(socket, 1).getFirst()).startsWith("HTTP/1.1 100 ");
+      api.node.overloaded = TOO_MANY;
       send(socket, BODY + post(BODY));
       await().until(() -> refusals() == counted + 1);
       assertThat(socket.getInputStream().available())
@@ -146,23 +136,6 @@ class LoadSheddingTest {
       assertThat(Api.answers(socket, 2))
           .extracting(answer -> answer.substring(9, 12))
           .containsExactly("421", "503");
-    }
-  }
-
-  @Test
-  void longAndChunkedBodiesReachTheFramework() throws Exception {
-    api.node.overloaded = TOO_MANY;
-    try (Socket socket = api.connect()) {
-      send(socket, post(BODY).replace("Length: " + BODY.length(), "Length: 9000000"));
-      assertThat(Api.answers(socket, 1).getFirst()).startsWith("HTTP/1.1 413 ");
-    }
-    try (Socket socket = api.connect()) {
-      send(
-          socket,
-          post(BODY)
-              .replace("Content-Length: " + BODY.length(), "Transfer-Encoding: chunked")
-              .replace(BODY, "15\r\n" + BODY + "\r\n0\r\n\r\n"));
-      assertThat(Api.answers(socket, 1).getFirst()).startsWith("HTTP/1.1 201 ");
     }
   }
 

@@ -9,15 +9,11 @@ import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
-import io.replog.http.access.AccessSettings;
 import io.replog.http.dashboard.BoundedBodySubscriber;
 import io.replog.http.dashboard.NodeProxy;
-import io.replog.http.response.MemoryLimit;
-import io.replog.http.tenant.Tenant;
+import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.ClusterView;
 import io.replog.replication.http.StalledDns;
-import io.replog.trust.TestIdentities;
-import io.replog.trust.Tokens;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -228,36 +224,6 @@ class NodeProxyTest {
     assertThat(here.get("/nodes/secondary-0/messages?limit=1").status()).isEqualTo(200);
   }
 
-  @Test
-  void slowStreamsOfAnotherTokenLeaveMemoryForALongResponse() {
-    there.node.append("x".repeat(100_000));
-    var streams = here.bean(MemoryLimit.class).newShare(() -> new Tenant.Client("slow"));
-    streams.setUsed(Runtime.getRuntime().maxMemory());
-
-    assertThat(here.get("/nodes/secondary-0/messages").status()).isEqualTo(200);
-  }
-
-  @Test
-  void longResponsesCountTowardTheLimitOfATokenForAWhile() {
-    String token = "a-token-for-reading";
-    Tokens tokens = Tokens.parse("viewer read " + token);
-    var tls = TestIdentities.tls("ours");
-    try (Api guarded = Api.guarded(new AccessSettings(() -> tokens, tls, false, false))) {
-      guarded.node.view = knowing(url(there));
-      there.node.append("x".repeat(1 << 20));
-      String[] header = {"Authorization", "Bearer " + token};
-      long began = System.nanoTime();
-      for (int i = 0; i < 48; i++) {
-        assertThat(guarded.get("/nodes/secondary-0/messages", header).status()).isEqualTo(200);
-      }
-
-      await().until(() -> guarded.get("/nodes/secondary-0/cluster", header).status() == 200);
-
-      assertThat(Duration.ofNanos(System.nanoTime() - began))
-          .isGreaterThan(Duration.ofMillis(3800));
-    }
-  }
-
   /** Otherwise a client could make the proxy open new connections without pause. */
   @Test
   void aLostConnectionCountsTowardTheLimitForAWhile() throws IOException {
@@ -298,7 +264,7 @@ class NodeProxyTest {
 
   @Test
   void largeResponsesCountTowardTheMemoryLimit() {
-    MemoryLimit memory = new MemoryLimit(600_000);
+    MemoryBudget memory = new MemoryBudget(600_000);
     BoundedBodySubscriber first = body(memory);
     BoundedBodySubscriber second = body(memory);
     BoundedBodySubscriber small = body(memory);
@@ -317,9 +283,8 @@ class NodeProxyTest {
     assertThat(first.getBody().toCompletableFuture()).isCompletedWithValue(null);
   }
 
-  private static BoundedBodySubscriber body(MemoryLimit memory) {
-    BoundedBodySubscriber body =
-        new BoundedBodySubscriber(memory.newShare(() -> new Tenant.Client("")), 1 << 20);
+  private static BoundedBodySubscriber body(MemoryBudget memory) {
+    BoundedBodySubscriber body = new BoundedBodySubscriber(memory.newShare(), 1 << 20);
     body.onSubscribe(
         new Flow.Subscription() {
           @Override

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.WriteBufferWaterMark;
@@ -25,14 +26,11 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.replog.config.HttpLimits;
-import io.replog.http.connection.PipeliningHandler;
-import io.replog.http.response.MemoryLimit;
-import io.replog.http.settings.AllowedHosts;
-import io.replog.http.tenant.Tenant;
+import io.replog.http.connection.LingeringClose;
+import io.replog.http.connection.PassingRouter;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,8 +39,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class PipeliningHandlerTest {
   private final Reads reads = new Reads();
-  private final MemoryLimit memory = new MemoryLimit(200_000);
-  private final MemoryLimit begunMemory = new MemoryLimit(1_000_000);
   private final EmbeddedChannel channel = channel();
 
   /** Counts the reads from the connection. */
@@ -55,22 +51,10 @@ class PipeliningHandlerTest {
     }
   }
 
-  private PipeliningHandler handler(EmbeddedChannel on) {
-    return new PipeliningHandler(
-        HttpLimits.DEFAULT,
-        memory.newShare(() -> new Tenant.Client("")),
-        begunMemory.newShare(() -> new Tenant.Client("")),
-        AllowedHosts.loopback(),
-        (request, channel, first) -> null,
-        task -> {
-          var _ = on.eventLoop().schedule(task, 0, TimeUnit.NANOSECONDS);
-        });
-  }
-
   private EmbeddedChannel channel() {
     EmbeddedChannel made = new EmbeddedChannel();
     made.config().setAutoRead(false);
-    made.pipeline().addLast(reads, handler(made));
+    made.pipeline().addLast(reads, PassingRouter.newHandler(HttpLimits.DEFAULT, made));
     return made;
   }
 
@@ -118,111 +102,44 @@ class PipeliningHandlerTest {
     assertThat(passedRequests()).containsExactly("1", "2", "3");
   }
 
-  @Test
-  void aLongHeadBeginsAloneAndUsesMemoryUntilItsResponse() {
-    String target = "/" + "a".repeat(4000);
-    ask(HttpMethod.POST, target, target);
-    assertThat(passedRequests()).hasSize(1);
-    assertThat(begunMemory.usedBytes()).isGreaterThan(20_000);
-    answer();
-    assertThat(passedRequests()).hasSize(1);
-    answer();
-    assertThat(begunMemory.usedBytes()).isZero();
-  }
-
-  /** The framework keeps the body of a rejected request until the earlier ones are answered. */
-  @Test
-  void theBodiesOfPipelinedRequestsCountTowardTheMemoryLimit() {
-    for (int length : new int[] {0, 60_000, 20_000}) {
-      HttpRequest append = head(HttpMethod.POST, "/");
-      append.headers().set(HttpHeaderNames.CONTENT_LENGTH, length);
-      channel.writeInbound(append, LastHttpContent.EMPTY_LAST_CONTENT);
-    }
-    assertThat(passedRequests()).hasSize(3);
-    assertThat(begunMemory.usedBytes()).isGreaterThan(80_000);
-    answer();
-    assertThat(begunMemory.usedBytes()).isBetween(20_000L, 40_000L);
-    answer();
-    assertThat(begunMemory.usedBytes()).isZero();
-  }
-
-  @Test
-  void onlyOrdinaryHeadsBeginWhenTheMemoryIsUsedUp() {
-    begunMemory.newShare(Tenant.Nodes::new).setUsed(1_000_000);
-    ask(HttpMethod.GET, "/ordinary");
-    assertThat(passedRequests()).containsExactly("/ordinary");
-    answer();
-    channel.releaseOutbound();
-
-    ask(HttpMethod.GET, "/" + "a".repeat(4000));
-    assertThat(passedRequests()).isEmpty();
-    assertThat(channel.<HttpResponse>readOutbound().status().code()).isEqualTo(503);
-  }
-
   /** Otherwise thousands of pipelined requests would stop the node's heartbeats for seconds. */
   @Test
   void theEventLoopCanServeOthersBetweenPipelinedRequests() {
-    for (String uri : List.of("1", "2", "3")) {
-      channel.pipeline().fireChannelRead(head(HttpMethod.POST, uri));
-      channel.pipeline().fireChannelRead(LastHttpContent.EMPTY_LAST_CONTENT);
+    var passed = new ArrayList<String>();
+    channel
+        .pipeline()
+        .addLast(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object request) {
+                passed.add(((HttpRequest) request).uri());
+                var _ =
+                    context.write(
+                        new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
+              }
+            });
+    for (String uri : List.of("1", "2")) {
+      channel
+          .pipeline()
+          .fireChannelRead(head(HttpMethod.GET, uri))
+          .fireChannelRead(LastHttpContent.EMPTY_LAST_CONTENT);
     }
-    assertThat(channel.inboundMessages()).filteredOn(HttpRequest.class::isInstance).hasSize(1);
+    assertThat(passed).containsExactly("1");
     channel.pipeline().fireChannelReadComplete();
-    assertThat(passedRequests()).containsExactly("1", "2");
-    assertThat(passedRequests()).containsExactly("3");
-  }
-
-  /** Otherwise appends that wait for their copies could fill the heap. */
-  @Test
-  void appendsWaitForEarlierOnesWhileOtherConnectionsUseTheMemory() {
-    MemoryLimit.Share others = begunMemory.newShare(() -> new Tenant.Client(""));
-    assertThat(others.tryReserve(999_000)).isTrue();
-    ask(HttpMethod.POST, "1", "2", "3");
-    assertThat(passedRequests()).containsExactly("1");
-    answer();
-    assertThat(passedRequests()).containsExactly("2");
-    others.close();
-    ask(HttpMethod.POST, "4");
-    answer();
-    assertThat(passedRequests()).containsExactly("3", "4");
-    answer();
-    answer();
-    assertThat(begunMemory.usedBytes()).isZero();
+    channel.runPendingTasks();
+    assertThat(passed).containsExactly("1", "2");
   }
 
   @Test
-  void requestsBehindAReadWaitForItsResponse() {
+  void aReadRunsAlone() {
     ask(HttpMethod.POST, "1");
     ask(HttpMethod.GET, "2", "3");
     ask(HttpMethod.POST, "4", "5");
-    ask(HttpMethod.HEAD, "6");
-    ask(HttpMethod.POST, "7");
-    assertThat(passedRequests()).containsExactly("1", "2");
-    answer();
-    assertThat(passedRequests()).as("while the response to the read is pending").isEmpty();
-    answer();
-    assertThat(passedRequests()).containsExactly("3");
-    answer();
-    assertThat(passedRequests()).containsExactly("4", "5", "6");
-    answer();
-    answer();
-    answer();
-    ask(HttpMethod.POST, "8");
-    assertThat(passedRequests()).containsExactly("7", "8");
-  }
-
-  /** The client may send its next request in place of the body that it announced. */
-  @Test
-  void anAnswerInPlaceOfAContinueClosesTheConnection() {
-    HttpRequest append = head(HttpMethod.POST, "1");
-    append.headers().set("Expect", "100-continue").set("Content-Length", "50");
-    channel.writeInbound(append);
-    answer(HttpResponseStatus.NOT_FOUND);
-    channel.runPendingTasks();
-
-    HttpResponse response = channel.readOutbound();
-    assertThat(response.headers().get("Connection")).isEqualTo("close");
-    assertThat(channel.isOpen()).isFalse();
+    for (String alone : List.of("1", "2", "3")) {
+      assertThat(passedRequests()).containsExactly(alone);
+      answer();
+    }
+    assertThat(passedRequests()).containsExactly("4", "5");
   }
 
   @Test
@@ -240,18 +157,9 @@ class PipeliningHandlerTest {
   }
 
   @Test
-  void appendWithPreferCountsAsRead() {
-    HttpRequest append = head(HttpMethod.POST, "1");
-    append.headers().set("Prefer", "return=representation");
-    channel.writeInbound(append, LastHttpContent.EMPTY_LAST_CONTENT);
-    ask(HttpMethod.POST, "2");
-    assertThat(passedRequests()).containsExactly("1");
-  }
-
-  @Test
-  void continueAndResponseHeadDoNotCompleteAResponse() {
+  void aResponseHeadDoesNotCompleteAResponse() {
     ask(HttpMethod.GET, "1", "2");
-    answer(HttpResponseStatus.CONTINUE);
+
     channel.writeOutbound(new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
     assertThat(passedRequests()).containsExactly("1");
     channel.writeOutbound(LastHttpContent.EMPTY_LAST_CONTENT);
@@ -279,23 +187,16 @@ class PipeliningHandlerTest {
     assertThat(channel.isOpen()).isFalse();
   }
 
-  /**
-   * Without pipelined requests the connection is read, so that the node notices a client that
-   * disconnects.
-   */
   @Test
   void connectionIsNotReadWhileRequestsAreHeld() {
     ask(HttpMethod.GET, "1");
-    channel.read();
-    assertThat(reads.count).isEqualTo(1);
+    assertThat(reads.count).as("a read reveals a client that disconnects").isEqualTo(1);
     ask(HttpMethod.POST, "2");
     channel.read();
     assertThat(reads.count).isEqualTo(1);
     answer();
     assertThat(passedRequests()).containsExactly("1", "2");
-    assertThat(reads.count).as("the read that was requested in the meantime").isEqualTo(2);
-    channel.read();
-    assertThat(reads.count).isEqualTo(3);
+    assertThat(reads.count).isEqualTo(2);
   }
 
   @Test
@@ -314,57 +215,18 @@ class PipeliningHandlerTest {
   }
 
   @Test
-  void tooManyPipelinedRequestsCloseTheConnection() {
-    ask(HttpMethod.GET, "1");
+  void appendsBeyond64WaitAndAreReleasedWithTheConnection() {
+    for (int i = 1; i <= 65; i++) {
+      ask(HttpMethod.POST, "" + i);
+    }
     ByteBuf body = Unpooled.buffer().writeByte('x');
-    channel.writeInbound(
-        head(HttpMethod.POST, "2"),
-        new DefaultHttpContent(body),
-        LastHttpContent.EMPTY_LAST_CONTENT);
-    for (int i = 3; i <= 64; i++) {
-      ask(HttpMethod.GET, "more");
-    }
-    assertThat(channel.isOpen()).isTrue();
-    ask(HttpMethod.GET, "65");
-    assertThat(channel.isOpen()).isFalse();
-    assertThat(passedRequests()).containsExactly("1");
-    assertThat(body.refCnt()).isZero();
-  }
-
-  @Test
-  void tooManyHeldChunksCloseTheConnection() {
-    ask(HttpMethod.GET, "1");
-    channel.writeInbound(head(HttpMethod.POST, "2"));
-    List<ByteBuf> pieces = new ArrayList<>();
-    for (int i = 0; i < 256; i++) {
-      assertThat(channel.isOpen()).isTrue();
-      pieces.add(Unpooled.buffer().writeByte('x'));
-      channel.writeInbound(new DefaultHttpContent(pieces.getLast()));
-    }
-    assertThat(channel.isOpen()).isFalse();
-    assertThat(pieces).allMatch(piece -> piece.refCnt() == 0);
-  }
-
-  @Test
-  void heldRequestsOfAllConnectionsShareAMemoryLimit() {
-    EmbeddedChannel other = new EmbeddedChannel();
-    other.pipeline().addLast(handler(other));
-    for (EmbeddedChannel connection : List.of(channel, other)) {
-      connection.writeInbound(head(HttpMethod.GET, "1"), LastHttpContent.EMPTY_LAST_CONTENT);
-      for (int i = 0; i < 6 && connection.isOpen(); i++) {
-        HttpRequest held = head(HttpMethod.GET, "held");
-        for (int j = 0; j < 90; j++) {
-          held.headers().add("a", "1");
-        }
-        connection.writeInbound(held, LastHttpContent.EMPTY_LAST_CONTENT);
-      }
-    }
-    assertThat(channel.isOpen()).isTrue();
-    assertThat(other.isOpen()).isFalse();
+    channel.writeInbound(head(HttpMethod.POST, "66"), new DefaultHttpContent(body));
+    assertThat(passedRequests()).hasSize(64);
     answer();
-    assertThat(memory.usedBytes()).isBetween(1L, 110_000L);
-    var _ = channel.close();
-    assertThat(memory.usedBytes()).isZero();
+    assertThat(passedRequests()).containsExactly("65");
+    LingeringClose.abort(channel);
+    channel.runPendingTasks();
+    assertThat(body.refCnt()).isZero();
   }
 
   @Test
@@ -392,6 +254,8 @@ class PipeliningHandlerTest {
     DefaultHttpContent broken = new DefaultLastHttpContent();
     broken.setDecoderResult(DecoderResult.failure(new IllegalArgumentException("no chunk")));
     channel.writeInbound(head(HttpMethod.GET, "2"), broken);
+    answer();
+    channel.runPendingTasks();
     assertThat(channel.isOpen()).isFalse();
     assertThat(passedRequests()).containsExactly("1", "2");
   }
@@ -430,22 +294,6 @@ class PipeliningHandlerTest {
   }
 
   @Test
-  void requestsBehindTheLastResponseAreLimitedToo() {
-    ask(HttpMethod.GET, "1");
-    var last = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
-    last.headers().set("Connection", "close");
-    channel.writeOutbound(last);
-    for (int i = 0; i < 63; i++) {
-      ask(HttpMethod.GET, "discarded");
-    }
-    assertThat(channel.isOpen()).isTrue();
-
-    channel.writeInbound(head(HttpMethod.GET, "excess"));
-
-    assertThat(channel.isOpen()).isFalse();
-  }
-
-  @Test
   void theFrameworkGetsNoRequestWhileItCannotWriteTheResponse() {
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     channel.writeInbound(head(HttpMethod.POST, "1"));
@@ -472,7 +320,7 @@ class PipeliningHandlerTest {
     channel.writeInbound(request);
     channel.pipeline().fireChannelWritabilityChanged();
 
-    assertThat(written).hasSize(1);
+    assertThat(written).filteredOn(HttpResponse.class::isInstance).hasSize(1);
   }
 
   @Test
@@ -482,14 +330,5 @@ class PipeliningHandlerTest {
     chunked.headers().set("Transfer-Encoding", "chunked");
     channel.writeInbound(chunked);
     assertThat(channel.inboundMessages()).doesNotContain(chunked);
-  }
-
-  @Test
-  void theTextsOfAHeldRequestCountAsMemory() {
-    ask(HttpMethod.GET, "1");
-    HttpRequest held = head(HttpMethod.GET, "u".repeat(4000));
-    held.headers().add("a", "v".repeat(8000));
-    channel.writeInbound(held);
-    assertThat(memory.usedBytes()).isGreaterThan(12_000);
   }
 }

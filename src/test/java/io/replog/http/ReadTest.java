@@ -82,9 +82,10 @@ class ReadTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "from=0", "from=-1", "from=x", "from=", "from=1.5", "from=%2B1",
+        "from=0", "from=-1", "from=x", "from=", "from=1.5", "from=1,000",
             "from=99999999999999999999",
-        "limit=0", "limit=x", "from=1&from=2", "form=5", "concern=most", "concern=LOCAL", "wait=-1",
+        "limit=0", "limit=x", "from=1&from=2", "form=5", "concern=most", "concern=locale",
+            "wait=-1",
         "wait=60001", "wait=x", "atLeast=0", "atLeast=x"
       })
   void anInvalidParameterIsNamedInTheProblem(String query) {

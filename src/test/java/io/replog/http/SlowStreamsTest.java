@@ -15,10 +15,8 @@ import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.MemoryLimit;
-import io.replog.http.response.MemoryLimit.Share;
-import io.replog.http.tenant.RoundRobinExecutor;
-import io.replog.http.tenant.Tenant;
+import io.replog.http.response.MemoryBudget;
+import io.replog.http.response.MemoryBudget.Share;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -29,8 +27,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,7 +38,7 @@ class SlowStreamsTest {
   private static final int MAX = 4 << 20;
 
   @TempDir Path directory;
-  private final MemoryLimit memory = new MemoryLimit(MAX);
+  private final MemoryBudget memory = new MemoryBudget(MAX);
   @AutoClose private FakeNode node;
 
   @BeforeEach
@@ -56,7 +52,7 @@ class SlowStreamsTest {
         new EntryListFormat.Lines(),
         end,
         node.log().lastSequence(),
-        memory.newShare(() -> new Tenant.Client("")));
+        memory.newShare());
   }
 
   /** Appends batches, single messages, and a message that is much longer in JSON. */
@@ -124,13 +120,13 @@ class SlowStreamsTest {
   void aListIsCompleteIfEveryChunkReadsTheLogAgain() throws Exception {
     fill();
     String expected = rest(lines(5, node.log().lastSequence()));
-    Share other = memory.newShare(() -> new Tenant.Client(""));
+    Share other = memory.newShare();
     other.setUsed(MAX);
     EntryListSource list = lines(5, node.log().lastSequence());
 
     byte[] first = list.next();
 
-    assertThat(first.length).isBetween(MemoryLimit.MIN_CHUNK_BYTES, 17 << 10);
+    assertThat(first.length).isBetween(MemoryBudget.MIN_CHUNK_BYTES, 17 << 10);
     assertThat(memory.usedBytes()).isEqualTo(MAX + first.length);
     assertThat(new String(first, UTF_8) + rest(list)).isEqualTo(expected);
     other.close();
@@ -139,13 +135,12 @@ class SlowStreamsTest {
 
   @Test
   void chunksAreLongWhileMemoryIsFree() throws Exception {
-    MemoryLimit ample = new MemoryLimit(32 << 20);
-    Share other = ample.newShare(() -> new Tenant.Client(""));
+    MemoryBudget ample = new MemoryBudget(64 << 20);
+    Share other = ample.newShare();
     other.setUsed(16 << 20);
-    assertThat(ample.newShare(() -> new Tenant.Client("")).maxChunkBytes())
-        .isEqualTo(MemoryLimit.MAX_CHUNK_BYTES);
+    assertThat(ample.newShare().maxChunkBytes()).isEqualTo(MemoryBudget.MAX_CHUNK_BYTES);
     other.setUsed(31 << 20);
-    assertThat(ample.newShare(() -> new Tenant.Client("")).maxChunkBytes()).isEqualTo(16 << 10);
+    assertThat(ample.newShare().maxChunkBytes()).isEqualTo(16 << 10);
     other.close();
     other.setUsed(1);
     assertThat(ample.usedBytes()).isZero();
@@ -163,7 +158,7 @@ class SlowStreamsTest {
             new EntryListFormat.Page(1, 3001, 3000, 3000),
             3000,
             3000,
-            memory.newShare(() -> new Tenant.Client("")));
+            memory.newShare());
     StringBuilder all = new StringBuilder();
     int chunks = 0;
     long before = node.reads.bytes();
@@ -210,38 +205,6 @@ class SlowStreamsTest {
     assertThat(readers).isEmpty();
     stream.request(1);
     assertThat(readers).hasSize(1);
-  }
-
-  @Test
-  void aLongReadEndsItsTurnEarlyIfAnotherTenantWaits() throws Exception {
-    var chunksOfTurn = new AtomicInteger();
-    var seenByOther = new CompletableFuture<Integer>();
-    try (var pool = new RoundRobinExecutor(1, Thread::new)) {
-      ChunkSource slow =
-          new ChunkSource() {
-            private boolean allowed;
-
-            @Override
-            public void allowLongReads(boolean allow) {
-              allowed = allow;
-            }
-
-            @Override
-            public byte[] next() {
-              if (allowed && chunksOfTurn.incrementAndGet() == 1) {
-                pool.execute(() -> seenByOther.complete(chunksOfTurn.get()));
-                await().pollDelay(Duration.ofMillis(20)).until(() -> true);
-              }
-              return allowed ? new byte[1] : LONG_READ;
-            }
-          };
-      var client = new ClientConnection(new EmbeddedChannel(), new Tenant.Client("slow"));
-      var stream = new ChunkPublisher(null, slow, client, pool, pool);
-      Flux.from(stream).subscribe();
-
-      assertThat(seenByOther.get()).isEqualTo(1);
-      stream.cancel();
-    }
   }
 
   /** The framework logs an error with a stack trace for a chunk after the end of a connection. */
@@ -296,14 +259,14 @@ class SlowStreamsTest {
 
   @Test
   void aBufferedResponseIsRejectedAboveTheLimit() {
-    Share one = memory.newShare(() -> new Tenant.Client(""));
+    Share one = memory.newShare();
     assertThat(one.tryReserve(2 * MAX)).as("a single response always fits").isTrue();
-    Share other = memory.newShare(() -> new Tenant.Client(""));
+    Share other = memory.newShare();
     assertThat(other.tryReserve(1)).isFalse();
     assertThat(memory.usedBytes()).isEqualTo(2L * MAX);
     one.close();
     assertThat(other.tryReserve(MAX / 2)).isTrue();
-    assertThat(memory.newShare(() -> new Tenant.Client("")).tryReserve(MAX)).isFalse();
+    assertThat(memory.newShare().tryReserve(MAX)).isFalse();
     other.close();
     assertThat(memory.usedBytes()).isZero();
   }
@@ -311,7 +274,7 @@ class SlowStreamsTest {
   @Test
   void framesForASlowClientCountUntilItDisconnects() throws Exception {
     try (Api api = Api.start()) {
-      MemoryLimit counted = api.bean(BufferedResponses.class).memory();
+      MemoryBudget counted = api.bean(BufferedResponses.class).memory();
       api.node.append(Collections.nCopies(800, "m".repeat(10_000)).toArray(String[]::new));
       try (Socket socket = api.connect()) {
         socket.setReceiveBufferSize(4 << 10);

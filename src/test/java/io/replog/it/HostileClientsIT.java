@@ -2,9 +2,7 @@ package io.replog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.netty.util.NetUtil;
 import io.replog.trust.Impostor;
 import java.io.File;
 import java.io.IOException;
@@ -12,7 +10,6 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
@@ -38,11 +35,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class HostileClientsIT {
   private static final String TOKEN = "token-of-an-honest-client";
   private static final String LEAKED = "a-token-that-has-leaked";
-  private static final String GREEDY = "token-of-a-greedy-client";
-  private static final String KEPT_LINE =
-      "web append " + TOKEN + "\ngreedy append " + GREEDY + "\n";
 
-  /** A node that sheds load can reset any connection from the address of a flood. */
+  private static final String KEPT_LINE = "web append " + TOKEN + "\n";
+
   private static final InetSocketAddress FLOOD_SOURCE = new InetSocketAddress("127.0.0.2", 0);
 
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
@@ -65,8 +60,6 @@ class HostileClientsIT {
                 "REPLOG_CLUSTER_SECRET_FILE",
                 Files.writeString(files.resolve("secret"), "secret" + "-".repeat(32)).toString())
             .setting("REPLOG_TLS_REQUIRED", "false")
-            .setting("REPLOG_MAX_WAITING_APPENDS", "200")
-            .setting("REPLOG_LIMITS_STREAMS", "8")
             .make()
             .master();
     node.start();
@@ -107,30 +100,6 @@ class HostileClientsIT {
     append("after a flood");
   }
 
-  @Test
-  @EnabledOnOs(OS.LINUX)
-  void aNodeEmptiesALongBacklog() throws IOException {
-    assumeTrue(NetUtil.SOMAXCONN >= 4096, "needs Linux's default backlog");
-    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), node.port());
-    node.process().pause();
-    try {
-      for (int i = 0; i < 4000; i++) {
-        try (SocketChannel channel = SocketChannel.open()) {
-          channel.setOption(StandardSocketOptions.SO_LINGER, 0).configureBlocking(false);
-          channel.bind(FLOOD_SOURCE).connect(address);
-        }
-      }
-    } finally {
-      node.process().resume();
-    }
-
-    Wait.until(
-        "the node sheds load",
-        TestNode.TO_START,
-        () -> node.process().output().contains("resetting new connections"));
-    append("after a long backlog");
-  }
-
   @AfterEach
   void closeSockets() throws IOException {
     for (Socket socket : held) {
@@ -150,46 +119,6 @@ class HostileClientsIT {
     assertThat(node.process().output()).doesNotContain("a-guessed-token");
     assertThat(node.process().output().lines().filter(line -> line.contains(warning)))
         .hasSizeLessThan(100);
-  }
-
-  @Test
-  void aTokenCannotTakeAllStreams() throws IOException {
-    do {
-      held.add(send("GET /cluster/events", GREEDY, "Accept: text/event-stream", ""));
-    } while (status(held.getLast()).endsWith("200"));
-
-    held.add(send("GET /cluster/events", TOKEN, "Accept: text/event-stream", ""));
-    assertThat(status(held.getLast())).endsWith("200");
-  }
-
-  /** The node has no second copy. The rejected bodies together are larger than its heap. */
-  @Test
-  void aTokenCannotFillTheNodeWithWaitingAppendsOrWithRequestsBehindThem() throws IOException {
-    String json = "Content-Type: application/json";
-    String waiting = "{\"message\":\"a\",\"w\":2}";
-    String invalid = text("POST /messages", GREEDY, json, "[".repeat(16_000)).repeat(60);
-    for (int i = 0; i < 200; i++) {
-      held.add(send("POST /messages", GREEDY, json, waiting));
-      try {
-        held.getLast().getOutputStream().write(invalid.getBytes(UTF_8));
-      } catch (SocketException closed) {
-        // the responses that wait have exceeded the token's quota
-      }
-    }
-    for (int i = 0; i < 200; i++) {
-      held.add(send("POST /messages", GREEDY, json, waiting));
-    }
-
-    assertThat(status(held.getLast())).endsWith("503");
-    String anonymous = text("GET /health", "none", json, "");
-    Socket disguised =
-        connect(
-            anonymous
-                + text("POST /messages", GREEDY, json, "{\"message\":\"a\",\"w\":1}")
-                + text("GET /health", "none", "Connection: close", ""));
-    held.add(disguised);
-    assertThat(new String(disguised.getInputStream().readAllBytes(), UTF_8)).contains("overloaded");
-    append("of another token");
   }
 
   @Test

@@ -262,7 +262,7 @@ class HostileInputIT {
   }
 
   @Test
-  void aCompressedBodyIsNotDecompressed() throws IOException {
+  void aCompressedBodyIsNotUnpackedBeyondTheLimit() throws IOException {
     ByteArrayOutputStream packed = new ByteArrayOutputStream();
     try (OutputStream gzip = new GZIPOutputStream(packed)) {
       gzip.write("{\"message\":\"".getBytes(ISO_8859_1));
@@ -279,7 +279,9 @@ class HostileInputIT {
                   "")
               .getBytes(ISO_8859_1));
       request.writeBytes(packed.toByteArray());
-      assertThat(send(request.toByteArray())).as(encoding).startsWith("HTTP/1.1 415 ");
+      assertThat(send(request.toByteArray()))
+          .as(encoding)
+          .startsWith(encoding.equalsIgnoreCase("gzip") ? "HTTP/1.1 413 " : "HTTP/1.1 415 ");
     }
   }
 

@@ -52,34 +52,6 @@ class UnreadPagesIT {
     assertThat(inKernel).isPositive().isLessThan(256 << 10);
   }
 
-  /** The node closes these connections, because it allows 250 without a token. */
-  @Test
-  void aClosedConnectionLeavesNoOutputInTheKernel() throws Exception {
-    TestNode node = start();
-    for (int i = 0; i < 1000; i++) {
-      Socket socket = connect(node);
-      socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
-      assertThat(socket.getInputStream().read()).isEqualTo('H');
-    }
-
-    assertThat(unsentBytes(node.port())).isPositive().isLessThan(250 * (192 << 10));
-  }
-
-  @Test
-  void theBuffersOfOneTokensConnectionsAreLimited() throws Exception {
-    TestNode node = start();
-    String request =
-        REQUEST.replace("Host:", "Authorization: Bearer token-of-an-honest-client\r\nHost:");
-    for (int i = 0; i < 1200; i++) {
-      connect(node).getOutputStream().write(request.getBytes(US_ASCII));
-    }
-    for (Socket socket : held) {
-      assertThat(socket.getInputStream().read()).isEqualTo('H');
-    }
-
-    assertThat(unsentBytes(node.port())).isPositive().isLessThan(120 << 20);
-  }
-
   private Socket connect(TestNode node) throws IOException {
     Socket socket = new Socket();
     held.add(socket);

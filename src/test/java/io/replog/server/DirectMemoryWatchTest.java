@@ -9,19 +9,9 @@ import org.junit.jupiter.api.Test;
 class DirectMemoryWatchTest {
   private final List<Throwable> errors = new ArrayList<>();
   private long freeBytes;
-  private int sheddings;
+
   private final DirectMemoryWatch watch =
-      new DirectMemoryWatch(
-          256 << 20, () -> (256 << 20) - freeBytes, () -> ++sheddings, errors::add);
-
-  @Test
-  void theNodeClosesConnectionsBeforeTheMemoryIsExhausted() {
-    pass(3, 32 << 20);
-    assertThat(sheddings).isZero();
-
-    pass(2, 31 << 20);
-    assertThat(sheddings).isEqualTo(2);
-  }
+      new DirectMemoryWatch(256 << 20, () -> (256 << 20) - freeBytes, errors::add);
 
   @Test
   void onlyALastingShortageStopsTheNode() {

@@ -1,9 +1,10 @@
 package io.replog.http.access;
 
-import io.replog.http.access.AccessTable.Permission;
-import io.replog.http.tenant.Tenant;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.replog.trust.MutualTls;
 import io.replog.trust.Tokens;
+import java.util.Base64;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,34 +20,32 @@ import org.jspecify.annotations.Nullable;
 public record AccessSettings(
     @Nullable Supplier<Tokens> tokens, MutualTls tls, boolean tlsRequired, boolean openMetrics) {
   /** The longest token and some spaces. A connection keeps its valid header in memory. */
-  private static final int MAX_AUTHORIZATION_LENGTH = 1100;
-
-  private static final String BEARER = RequestAuthenticator.BEARER + " ";
-
-  /**
-   * Returns the tenant of a client that may append with this {@code Authorization} header. Returns
-   * null otherwise; {@code DirectAppends} then leaves the request to {@link AccessRule}.
-   */
-  public @Nullable Tenant appendingTenant(@Nullable String authorization) {
-    if (tokens == null) {
-      return new Tenant.Client("");
-    }
-    Tokens.Holder holder = holder(authorization);
-    return holder != null && AccessTable.allows(Permission.APPEND, holder.role())
-        ? new Tenant.Client(holder.name())
-        : null;
-  }
+  private static final int MAX_BEARER_LENGTH = 1100;
 
   /**
    * Returns the holder of the token in an {@code Authorization} header, null if it has no valid
    * token.
    */
-  public Tokens.@Nullable Holder holder(@Nullable String authorization) {
-    return tokens == null
-            || authorization == null
-            || authorization.length() > MAX_AUTHORIZATION_LENGTH
-            || !authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
-        ? null
-        : tokens.get().holder(authorization.substring(BEARER.length()).strip());
+  Tokens.@Nullable Holder holder(String authorization) {
+    String token = token(authorization);
+    return tokens == null || token == null ? null : tokens.get().holder(token);
+  }
+
+  /** Returns a bearer token, or the password of Basic authentication; null for any other header. */
+  static @Nullable String token(String authorization) {
+    String[] parts = authorization.split(" ", 2);
+    String value = parts.length < 2 ? "" : parts[1].strip();
+    if (parts[0].equalsIgnoreCase("Bearer")) {
+      return authorization.length() > MAX_BEARER_LENGTH ? "" : value;
+    }
+    try {
+      String[] pair = new String(Base64.getDecoder().decode(value), UTF_8).split(":", 2);
+      // in https://TOKEN@host the token is the user
+      return !parts[0].equalsIgnoreCase("Basic")
+          ? null
+          : pair.length < 2 || pair[1].isEmpty() ? pair[0] : pair[1];
+    } catch (IllegalArgumentException notBase64) {
+      return null;
+    }
   }
 }

@@ -6,8 +6,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the permission that each route needs, for {@link AccessRule}. Requests to a route without a
- * rule are rejected; a test checks that every route has a rule. Static files of the dashboard and
+ * Lists the permission that each route needs, for {@link AccessFilter}. Requests to a route without
+ * a rule are rejected; a test checks that every route has a rule. Static files of the dashboard and
  * unknown paths are open, because they reveal nothing.
  */
 public final class AccessTable {

@@ -1,40 +1,32 @@
 package io.replog.http.access;
 
-import io.micronaut.context.annotation.Requires;
-import io.micronaut.core.async.publisher.Publishers;
-import io.micronaut.http.HttpHeaders;
-import io.micronaut.http.HttpRequest;
-import io.micronaut.security.authentication.Authentication;
-import io.micronaut.security.filters.AuthenticationFetcher;
+import io.micronaut.http.MutableHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.tenant.Tenant;
+import io.replog.trust.Caller;
 import io.replog.trust.ClientPolicy;
+import io.replog.trust.Role;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates the sender of a request by bearer token or by a node's TLS certificate, before
- * {@link AccessRule} decides. A node may forward a request for a client whose token it has checked.
- * The forwarding node sends the client's role, never the client's token.
+ * Finds the {@link Caller} of each request by its token or by a node's TLS certificate, and decides
+ * whether a caller has a permission. A node may forward a request for a client whose token it has
+ * checked. The forwarding node sends the client's role, never the client's token.
  */
 @Singleton
-@Requires(beans = AccessSettings.class)
-public final class RequestAuthenticator implements AuthenticationFetcher<HttpRequest<?>> {
+public final class RequestAuthenticator {
   private static final Logger LOG = LoggerFactory.getLogger(RequestAuthenticator.class);
-
-  /** Anybody can send wrong credentials, and could otherwise fill the disk with warnings. */
-  private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
-
-  static final String BEARER = "Bearer";
 
   /**
    * Header with the role of the client for whom a node forwards a request. Ignored unless a node
@@ -42,94 +34,114 @@ public final class RequestAuthenticator implements AuthenticationFetcher<HttpReq
    */
   public static final String ON_BEHALF_OF = "Replog-On-Behalf-Of";
 
-  private static final String REJECTION_REASON = "replog.refused-because";
-  private static final String NO_TOKEN = "";
+  /** Like {@link #ON_BEHALF_OF}, with the name of the client's token; empty for none. */
+  public static final String TOKEN_NAME = "Replog-Tenant";
 
-  private final AccessSettings access;
-  private final TokenRevocation revocation;
+  /** Anybody can send wrong credentials, and could otherwise fill the disk with warnings. */
+  private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
+
+  private final @Nullable AccessSettings access;
+  private final @Nullable TokenRevocation revocation;
   private final AtomicLong rejections = new AtomicLong();
   private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
 
-  RequestAuthenticator(AccessSettings access, TokenRevocation revocation) {
+  RequestAuthenticator(@Nullable AccessSettings access, @Nullable TokenRevocation revocation) {
     this.access = access;
     this.revocation = revocation;
   }
 
-  @Override
-  public Publisher<Authentication> fetchAuthentication(HttpRequest<?> request) {
-    Authentication authentication = authenticate(request);
-    return authentication == null ? Publishers.empty() : Publishers.just(authentication);
-  }
-
-  private @Nullable Authentication authenticate(HttpRequest<?> request) {
-    if (ClientConnection.of(request).isNode()) {
-      if (!revocation.trackNode(ClientConnection.of(request).channel())) {
-        return reject(request, "the node's certificate is no longer valid");
+  /** Returns the sender of a request. On the connection's event loop. */
+  public Caller authenticate(HttpHeaders headers, ClientConnection connection) {
+    if (access == null || revocation == null) {
+      return Caller.ANONYMOUS;
+    }
+    if (connection.isNode()) {
+      if (!revocation.trackNode(connection.channel())) {
+        return reject(connection, "the node's certificate is no longer valid");
       }
-      Optional<String> conflict =
-          access.tls().clientPolicy().conflictWith(request.getHeaders().get(ClientPolicy.HEADER));
-      if (conflict.isPresent()) {
-        return reject(request, conflict.get());
-      }
-      String role = request.getHeaders().get(ON_BEHALF_OF);
-      return authentication(AccessRule.NODE_ROLE, role == null ? AccessRule.NODE_ROLE : role);
+      String token = headers.get(TOKEN_NAME, "");
+      return access
+          .tls()
+          .clientPolicy()
+          .conflictWith(headers.get(ClientPolicy.HEADER))
+          .map(conflict -> reject(connection, conflict))
+          .orElse(
+              new Caller(
+                  true,
+                  token.isEmpty() ? null : token,
+                  headers.get(ON_BEHALF_OF, Caller.NODE_ROLE),
+                  null));
     }
-    List<String> given = request.getHeaders().getAll(HttpHeaders.AUTHORIZATION);
-    if (given.isEmpty()) {
-      return null;
+    List<String> given = headers.getAll(HttpHeaderNames.AUTHORIZATION);
+    Tokens.Holder holder =
+        revocation.trackClient(connection.channel(), given.size() == 1 ? given.getFirst() : null);
+    if (holder != null) {
+      return new Caller(false, holder.name(), holder.role().text(), null);
+    } else if (given.isEmpty()) {
+      return Caller.ANONYMOUS;
+    } else if (given.size() > 1) {
+      return reject(connection, "the request has more than one Authorization header");
     }
-    String first = given.getFirst();
-    int space = first.indexOf(' ');
-    String scheme = space < 0 ? first : first.substring(0, space);
-    if (given.size() > 1) {
-      return reject(request, "the request has more than one Authorization header");
-    }
-    if (scheme.equalsIgnoreCase(BEARER)) {
-      return authenticateToken(
-          request, first, space < 0 ? NO_TOKEN : first.substring(space + 1).strip());
-    }
-    return reject(request, "the authentication scheme must be " + BEARER);
+    return reject(
+        connection,
+        AccessSettings.token(given.getFirst()) == null
+            ? "the authentication scheme must be Bearer, or Basic with the token as the password"
+            : "unknown token");
   }
 
-  private @Nullable Authentication authenticateToken(
-      HttpRequest<?> request, String header, String token) {
-    // the connection keeps the token, and no memory limit counts the token
-    revocation.trackToken(request, token.length() > Tokens.MAX_LENGTH ? NO_TOKEN : token);
-    // the same check as for the tenant: a request with a role must never escape its quotas
-    Tokens.Holder holder = access.holder(header);
-    if (holder == null) {
-      return reject(request, "unknown token");
+  /** Returns whether a caller has a permission. */
+  public boolean allows(Caller caller, Permission permission) {
+    if (access == null) {
+      return true;
     }
-    ClientConnection.setTenant(request, new Tenant.Client(holder.name()));
-    return authentication(holder.name(), holder.role().text());
+    String role = caller.role();
+    if (access.tokens() == null && permission != Permission.JOIN && permission != Permission.NODE) {
+      return !caller.isNode() || role != null;
+    }
+    return Caller.NODE_ROLE.equals(role)
+        ? AccessTable.allowsNode(permission)
+        : AccessTable.allows(permission, role == null ? null : Role.of(role).orElse(null));
   }
 
-  private static Authentication authentication(String name, String role) {
-    return Authentication.build(name, List.of(role), Map.of());
+  /** Returns whether a caller has valid credentials, or needs none. */
+  public boolean knows(Caller caller) {
+    return allows(caller, Permission.METRICS);
   }
 
-  /** Returns the role of the client that sent a request, or null if clients need no token. */
-  public static @Nullable String role(HttpRequest<?> request) {
-    return request
-        .getUserPrincipal(Authentication.class)
-        .flatMap(authentication -> authentication.getRoles().stream().findFirst())
-        .orElse(null);
+  /**
+   * Returns the response to a caller without a permission: 401 if the credentials are missing or
+   * not valid, and 403 if the role is too low or only nodes have the permission. The challenge
+   * never names Basic, because a browser would then remember the token and send it for other pages.
+   */
+  public static MutableHttpResponse<byte[]> denial(Caller caller, Permission permission) {
+    String why = caller.rejection();
+    if (caller.role() != null || permission == Permission.NODE) {
+      return new Problem(
+              Kind.FORBIDDEN,
+              "permission required: " + permission.text() + (why == null ? "" : "; " + why))
+          .with("needs", permission.text())
+          .response();
+    }
+    return new Problem(
+            Kind.UNAUTHENTICATED, why == null ? "send a token: Authorization: Bearer TOKEN" : why)
+        .with("needs", permission.text())
+        .response()
+        .header(
+            "WWW-Authenticate",
+            "Bearer realm=\"replog\"" + (why == null ? "" : ", error=\"invalid_token\""));
   }
 
-  private @Nullable Authentication reject(HttpRequest<?> request, String why) {
+  private Caller reject(ClientConnection connection, String why) {
     long total = rejections.incrementAndGet();
     long now = System.nanoTime();
     long due = nextWarningNanos.get();
     if (now - due >= 0 && nextWarningNanos.compareAndSet(due, now + WARNING_INTERVAL.toNanos())) {
       LOG.warn(
-          "rejected credentials from={} total={} why={}", request.getRemoteAddress(), total, why);
+          "rejected credentials from={} total={} why={}",
+          connection.channel().remoteAddress(),
+          total,
+          why);
     }
-    request.setAttribute(REJECTION_REASON, why);
-    return null;
-  }
-
-  /** Returns why the credentials were rejected, or null if they were missing or accepted. */
-  static @Nullable String rejectionReason(HttpRequest<?> request) {
-    return request.getAttribute(REJECTION_REASON, String.class).orElse(null);
+    return new Caller(connection.isNode(), null, null, why);
   }
 }

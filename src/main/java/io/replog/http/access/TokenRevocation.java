@@ -1,21 +1,19 @@
 package io.replog.http.access;
 
 import io.micronaut.context.annotation.Requires;
-import io.micronaut.http.HttpRequest;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.replog.http.connection.LingeringClose;
 import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.tenant.ConnectionLimit;
 import io.replog.trust.MutualTls;
 import io.replog.trust.Role;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,14 +32,14 @@ import org.slf4j.LoggerFactory;
 @Requires(beans = AccessSettings.class)
 public final class TokenRevocation {
   private static final Logger LOG = LoggerFactory.getLogger(TokenRevocation.class);
-  private static final AttributeKey<String> TOKEN = AttributeKey.valueOf("replog-token");
+
   private static final AttributeKey<@Nullable String> VALID_AUTHORIZATION =
       AttributeKey.valueOf("replog-valid-authorization");
   private static final long GRACE_SECONDS = 10;
 
   private final AccessSettings access;
 
-  /** Every open connection that has presented a token or a node's certificate. */
+  /** Every open connection that has sent a request. */
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
   TokenRevocation(AccessSettings access) {
@@ -49,34 +47,25 @@ public final class TokenRevocation {
   }
 
   /**
-   * Records the token of a connection's newest request. {@link RequestAuthenticator} calls this
-   * method before it checks the token: if the token is removed in between, either the check or
-   * {@link #closeRevoked} notices.
-   */
-  void trackToken(HttpRequest<?> request, String token) {
-    Channel channel = ClientConnection.of(request).channel();
-    channel.attr(TOKEN).set(token);
-    connections.add(channel);
-  }
-
-  /**
-   * Records to which token the node charges a connection, also for appends that bypass {@link
-   * RequestAuthenticator}.
+   * Checks the {@code Authorization} of a connection's newest request, and records it if it is
+   * valid. If the token is removed meanwhile, either this check or {@link #closeRevoked} notices.
    *
-   * @param authorization a valid {@code Authorization} header; null for an anonymous client
+   * @return null without a valid token
    */
-  public void trackClient(Channel channel, @Nullable String authorization) {
-    channel.attr(VALID_AUTHORIZATION).set(authorization);
-    if (authorization != null) {
-      connections.add(channel);
+  Tokens.@Nullable Holder trackClient(Channel channel, @Nullable String authorization) {
+    connections.add(channel);
+    Tokens.Holder holder = authorization == null ? null : access.holder(authorization);
+    if (holder != null) {
+      channel.attr(VALID_AUTHORIZATION).set(authorization);
     }
+    return holder;
   }
 
   /**
    * Records the connection of a node. Closes the connection and returns false if the node's
    * certificate became invalid between the TLS handshake and the first request.
    */
-  public boolean trackNode(Channel channel) {
+  boolean trackNode(Channel channel) {
     SSLSession session = ClientConnection.session(channel);
     // The certificate is checked only on the connection's first request.
     if (!connections.add(channel) || (session != null && access.tls().stillTrusts(session))) {
@@ -104,22 +93,21 @@ public final class TokenRevocation {
         LOG.info(
             "closing the connection of a node whose certificate is no longer valid from={}",
             channel.remoteAddress());
-        ConnectionLimit.abort(channel);
+        LingeringClose.abort(channel);
       }
       return;
     }
-    Supplier<Tokens> tokens = access.tokens();
+
     PipeliningHandler requests = channel.pipeline().get(PipeliningHandler.class);
-    String token = channel.attr(TOKEN).get();
-    if (tokens != null
-        && token != null
+    String authorization = channel.attr(VALID_AUTHORIZATION).get();
+    if (authorization != null
         && requests != null
-        && requests.isLongResponsePending()
-        && !mayRead(tokens.get().holder(token))) {
+        && requests.mayBeReading()
+        && !mayRead(access.holder(authorization))) {
       LOG.info(
           "closing the connection of a client whose token may no longer read from={}",
           channel.remoteAddress());
-      var _ = channel.close();
+      LingeringClose.abort(channel);
     } else if (hasRemovedToken(channel)) {
       var _ =
           channel
@@ -134,7 +122,7 @@ public final class TokenRevocation {
       LOG.info(
           "closing the connection of a client whose token was removed from={}",
           channel.remoteAddress());
-      ConnectionLimit.abort(channel); // a normal close waits for the responses to appends
+      LingeringClose.abort(channel); // a normal close waits for the responses to appends
     }
   }
 

@@ -15,10 +15,9 @@ import io.replog.http.read.TailStreams;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.Permits;
 import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
-import io.replog.http.tenant.Quota;
-import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.MasterApi.VerifyReport;
@@ -46,7 +45,7 @@ final class ClusterController {
   /** The node keeps such a request until the comparison ends, even if the client has left. */
   private static final int MAX_WAITING_COMPARISONS = 256;
 
-  private final Quota comparisons = new Quota(MAX_WAITING_COMPARISONS);
+  private final Permits comparisons = new Permits(MAX_WAITING_COMPARISONS);
   private final Node node;
   private final JsonMapper mapper;
   private final TailStreams tails;
@@ -85,15 +84,14 @@ final class ClusterController {
   @Get("/verify")
   CompletableFuture<HttpResponse<?>> verify(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
-    Tenant tenant = ClientConnection.of(request).tenant();
-    if (!comparisons.tryAcquire(tenant, 1)) {
+    if (!comparisons.tryAcquire()) {
       throw new ProblemException(
-          comparisons.exceeded(tenant, "requests that wait for a comparison of the logs"));
+          comparisons.exceeded("requests that wait for a comparison of the logs"));
     }
     AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
     node.verify(
         report -> {
-          comparisons.release(tenant, 1);
+          comparisons.release();
           pending.answer(() -> report == null ? notMaster() : HttpResponse.ok(report));
         });
     return pending.response();

@@ -80,7 +80,7 @@ public final class FaultsBody {
   }
 
   private static boolean isAfter(StrictJsonReader value) throws IOException {
-    return switch (value.text()) {
+    return switch (value.keyword()) {
       case "before" -> false;
       case "after" -> true;
       default -> throw value.invalidValue("must be \"before\" or \"after\"");

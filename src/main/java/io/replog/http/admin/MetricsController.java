@@ -17,8 +17,8 @@ import java.util.concurrent.ExecutorService;
 /**
  * {@code GET /prometheus}. The framework's endpoint formats the metrics on the event loop, where
  * many requests would delay appends and heartbeats, and in a charset that the client names. This
- * controller uses the reader threads, which serve the tenants in turn and skip clients that have
- * left. Requests that wait together share one text.
+ * controller uses the reader threads, which skip clients that have left. Requests that wait
+ * together share one text.
  */
 @Controller
 final class MetricsController {

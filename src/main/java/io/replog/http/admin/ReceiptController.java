@@ -16,15 +16,15 @@ import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.Permits;
 import io.replog.http.response.ReaderThreads;
-import io.replog.http.tenant.Quota;
-import io.replog.http.tenant.Tenant;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.node.api.Node;
 import jakarta.inject.Named;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 
@@ -38,7 +38,7 @@ final class ReceiptController {
   private final HashLookups lookups;
   private final BufferedResponses responses;
   private final ExecutorService readers;
-  private final Quota waiting = new Quota(ReceiptResult.MAX_WAITING);
+  private final Permits waiting = new Permits(ReceiptResult.MAX_WAITING);
 
   ReceiptController(
       Node node,
@@ -58,12 +58,11 @@ final class ReceiptController {
     long wanted = QueryParameters.parse("a sequence", sequence, 1, Long.MAX_VALUE);
     Duration timeout = query.maxWait(TIMEOUT, DEFAULT_TIMEOUT_MILLIS);
     ClientConnection connection = ClientConnection.of(request);
-    Tenant tenant = connection.tenant();
-    if (!waiting.tryAcquire(tenant, 1)) {
-      throw new ProblemException(waiting.exceeded(tenant, "requests that wait for receipts"));
+    if (!waiting.tryAcquire()) {
+      throw new ProblemException(waiting.exceeded("requests that wait for receipts"));
     }
     AsyncResponse pending = new AsyncResponse(connection);
-    pending.closeWhenDone(() -> waiting.release(tenant, 1));
+    pending.closeWhenDone(() -> waiting.release());
     return lookups
         .prefetch(wanted, connection)
         .whenComplete(
@@ -80,7 +79,7 @@ final class ReceiptController {
     pending.closeWhenDone(
         node.receipt(
             wanted,
-            connection.tenant() instanceof Tenant.Client(String name) ? name : "",
+            Objects.requireNonNullElse(connection.caller().token(), ""),
             timeout,
             outcome ->
                 pending.answerAsync(

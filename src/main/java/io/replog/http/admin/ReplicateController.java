@@ -59,15 +59,10 @@ final class ReplicateController {
 
   private CompletableFuture<HttpResponse<?>> append(
       ManualEntryBody body, ClientConnection connection) {
-    Runnable release = bodies.reserve(body.payload(), connection);
+
     AsyncResponse pending = new AsyncResponse(connection);
     node.appendManually(
-        body.sequence(),
-        body.payload(),
-        result -> {
-          release.run();
-          pending.answer(() -> response(result));
-        });
+        body.sequence(), body.payload(), result -> pending.answer(() -> response(result)));
     return pending.response();
   }
 

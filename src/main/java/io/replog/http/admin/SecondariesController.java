@@ -24,8 +24,7 @@ import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.tenant.Quota;
-import io.replog.http.tenant.Tenant;
+import io.replog.http.response.Permits;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.RegistrationResult;
@@ -48,7 +47,7 @@ final class SecondariesController {
    * The registrations of tokens in the last {@link #WINDOW_SECONDS}. Each can start a name lookup
    * that outlasts the secondary's removal, and the lookups of real secondaries need free places.
    */
-  private final Quota recentRegistrations = new Quota(Quota.limitFor(30));
+  private final Permits recentRegistrations = new Permits(30);
 
   private final Node node;
   private final RequestBody bodies;
@@ -98,14 +97,13 @@ final class SecondariesController {
       throw ProblemException.invalid(
           "\"url\" must begin with https: the nodes of this cluster require TLS");
     }
-    Tenant tenant = connection.tenant();
-    if (tenant.hasToken()) {
-      if (!recentRegistrations.tryAcquire(tenant, 1)) {
+    if (connection.caller().token() != null) {
+      if (!recentRegistrations.tryAcquire()) {
         throw new ProblemException(
-            recentRegistrations.exceeded(tenant, "registrations in " + WINDOW_SECONDS + " s"));
+            recentRegistrations.exceeded("registrations in " + WINDOW_SECONDS + " s"));
       }
       CompletableFuture.delayedExecutor(WINDOW_SECONDS, TimeUnit.SECONDS)
-          .execute(() -> recentRegistrations.release(tenant, 1));
+          .execute(() -> recentRegistrations.release());
     }
     AsyncResponse pending = new AsyncResponse(connection);
     node.register(

@@ -3,6 +3,7 @@ package io.replog.http.append;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonToken;
+import io.replog.config.Spelling;
 import io.replog.core.WriteConcern;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
@@ -16,12 +17,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the body and the query parameters of an append request, for {@link AppendController} and
- * {@link DirectAppends}. Its errors name the invalid field or parameter.
+ * Parses the body and the query parameters of an append request. Its errors name the invalid field
+ * or parameter.
  */
 public final class AppendBodyReader {
   /** Longest accepted {@code timeoutMs}. */
@@ -41,9 +43,12 @@ public final class AppendBodyReader {
   /** Query parameter for clients that take only status 200 for a success: {@code status=200}. */
   static final String STATUS = "status";
 
+  /** Query parameter that names the {@link AppendFormat}, whatever the media type is. */
+  static final String BODY = "body";
+
   /** Allowed query parameters. */
   static final List<String> PARAMETERS =
-      Stream.concat(OPTIONS.stream(), Stream.of(STATUS)).toList();
+      Stream.concat(OPTIONS.stream(), Stream.of(STATUS, BODY)).toList();
 
   private static final List<String> MEMBERS =
       Stream.concat(Stream.of("message", "msg", "messages", "key"), OPTIONS.stream()).toList();
@@ -91,35 +96,51 @@ public final class AppendBodyReader {
   private void readBody(byte[] bytes, AppendFormat format) {
     switch (format) {
       case OBJECT -> {
-        StrictJsonReader.read(bytes, MEMBERS, this::readMember);
+        StrictJsonReader.read(bytes, MEMBERS, "; " + AppendFormat.OTHER_BODIES, this::readMember);
         if (messageMember == null) {
           throw ProblemException.invalid("one of message, msg and messages is required");
         }
       }
       case OBJECT_OR_TEXT ->
-          readBody(
-              bytes, bytes.length > 0 && bytes[0] == '{' ? AppendFormat.OBJECT : AppendFormat.TEXT);
-      case TEXT -> {
+          readBody(bytes, beginsWithBrace(bytes) ? AppendFormat.OBJECT : AppendFormat.TEXT);
+      case TEXT, CLOUD_EVENT -> {
         RequestBody.requireUtf8(bytes);
         payloads.add(StrictJsonReader.limited(bytes));
       }
-      case LINES -> {
-        RequestBody.requireUtf8(bytes);
-        readLines(bytes);
+      case LINES -> readLines(bytes);
+      case ARRAY -> {
+        StrictJsonReader.elements(bytes, this::addToBatch);
+        if (payloads.isEmpty()) {
+          throw ProblemException.invalid("the array must have at least one element");
+        }
       }
     }
   }
 
+  private static boolean beginsWithBrace(byte[] bytes) {
+    int first = RequestBody.markLength(bytes);
+    while (first < bytes.length && " \t\r\n".indexOf(bytes[first]) >= 0) {
+      first++;
+    }
+    return first < bytes.length && bytes[first] == '{';
+  }
+
   private void readLines(byte[] bytes) {
-    int start = 0;
-    while (start < bytes.length) {
+    boolean isUtf8 = RequestBody.isUtf8(bytes);
+    int start = RequestBody.markLength(bytes);
+    for (int number = 1; start < bytes.length; number++) {
       int end = start;
       while (end < bytes.length && bytes[end] != '\n') {
         end++;
       }
       int length = end > start && bytes[end - 1] == '\r' ? end - 1 - start : end - start;
       if (length > 0) {
-        addToBatch(StrictJsonReader.limited(Arrays.copyOfRange(bytes, start, start + length)));
+        byte[] line = Arrays.copyOfRange(bytes, start, start + length);
+        if (!isUtf8 && !RequestBody.isUtf8(line)) {
+          throw new ProblemException(
+              Problem.invalid("line " + number + " of the body is not UTF-8").with("line", number));
+        }
+        addToBatch(StrictJsonReader.limited(line));
       }
       start = end + 1;
     }
@@ -143,10 +164,10 @@ public final class AppendBodyReader {
       case "timeoutMs" ->
           timeout = Duration.ofMillis(options.wholeNumber(name, 0, MAX_TIMEOUT.toMillis(), 0));
       case "expectedSequence" -> expectedSequence = options.wholeNumber(name, 1, Long.MAX_VALUE, 1);
-      case STATUS -> {} // concerns only the response
+      case STATUS, BODY -> {} // no options of the append
       default -> {
         rejectRepeated(concern, name);
-        concern = concern(name, options);
+        concern = concern("parameter ", name, String.valueOf(options.text(name)));
       }
     }
   }
@@ -172,7 +193,7 @@ public final class AppendBodyReader {
       case "key" -> key = AppendHeaders.checkedKey(new String(value.payload(), UTF_8));
       case "w", "write_concern", "writeConcern", "wc" -> {
         rejectRepeated(concern, name);
-        concern = concern(value);
+        concern = concern("", name, value.keyword());
       }
       case "j" -> {
         rejectRepeated(journal, name);
@@ -221,40 +242,18 @@ public final class AppendBodyReader {
     }
   }
 
-  private static WriteConcern concern(StrictJsonReader value) throws IOException {
-    if (value.token() == JsonToken.VALUE_NUMBER_INT) {
-      try {
-        return new WriteConcern.Copies((int) value.wholeNumber(1, WriteConcern.MAX_COPIES));
-      } catch (ProblemException e) {
-        throw value.invalidValue(ALLOWED_CONCERN);
-      }
-    }
-    WriteConcern named = value.token() == JsonToken.VALUE_STRING ? named(value.text()) : null;
-    if (named == null) {
-      throw value.invalidValue(ALLOWED_CONCERN);
-    }
-    return named;
-  }
-
-  private static WriteConcern concern(String name, QueryParameters options) {
-    String text = String.valueOf(options.text(name));
-    WriteConcern named = named(text);
-    if (named != null) {
-      return named;
-    }
-    int copies = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : 0;
-    if (copies < 1 || copies > WriteConcern.MAX_COPIES) {
-      throw ProblemException.invalid("parameter \"%s\" %s".formatted(name, ALLOWED_CONCERN));
-    }
-    return new WriteConcern.Copies(copies);
-  }
-
-  private static @Nullable WriteConcern named(String name) {
-    return switch (name) {
+  private static WriteConcern concern(String place, String name, String text) {
+    return switch (text.strip().toLowerCase(Locale.ROOT)) {
       case "majority" -> new WriteConcern.Majority();
       case "all" -> new WriteConcern.All();
       case "certified" -> new WriteConcern.Certified();
-      default -> null;
+      default -> {
+        long copies = Spelling.wholeNumber(text).orElse(0L);
+        if (copies < 1 || copies > WriteConcern.MAX_COPIES) {
+          throw ProblemException.invalid("%s\"%s\" %s".formatted(place, name, ALLOWED_CONCERN));
+        }
+        yield new WriteConcern.Copies((int) copies);
+      }
     };
   }
 }

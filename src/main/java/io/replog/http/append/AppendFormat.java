@@ -1,52 +1,77 @@
 package io.replog.http.append;
 
 import io.micronaut.http.MediaType;
-import io.micronaut.http.ServerHttpRequest;
-import io.replog.http.request.RequestBody;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.ContentType;
+import io.replog.http.request.QueryParameters;
+import java.util.Locale;
 
-/** The formats of an append request's body. The media type selects one. */
+/**
+ * The formats of an append request's body. The parameter {@code body} or the media type selects
+ * one.
+ */
 public enum AppendFormat {
   /** A JSON object with the messages and the options. */
-  OBJECT,
+  OBJECT(MediaType.APPLICATION_JSON),
   /** The whole body is one message. */
-  TEXT,
+  TEXT(MediaType.TEXT_PLAIN),
   /** Each line is a message of a batch. Empty lines are skipped. */
-  LINES,
-  /**
-   * {@link #OBJECT} if the body begins with a brace, otherwise {@link #TEXT}. {@code curl -d} names
-   * the media type of HTML forms by default, whatever it sends.
-   */
-  OBJECT_OR_TEXT;
+  LINES(ContentType.LINES),
+  /** Each element of a JSON array is a message of a batch, byte for byte. */
+  ARRAY(MediaType.APPLICATION_JSON),
+  /** {@link #OBJECT} if the body begins with a brace, otherwise {@link #TEXT}. */
+  OBJECT_OR_TEXT(MediaType.APPLICATION_FORM_URLENCODED),
+  /** The data of a {@link CloudEvent}, whose attributes are headers. */
+  CLOUD_EVENT("application/cloudevents+json");
 
-  private static final String LINES_TYPE = "application/x-ndjson";
-  private static final String JSON_SUFFIX = "+json";
-  private static final String ALLOWED =
-      String.join(
-          ", ",
-          MediaType.APPLICATION_JSON,
-          MediaType.TEXT_PLAIN,
-          LINES_TYPE,
-          "application/*" + JSON_SUFFIX,
-          MediaType.APPLICATION_FORM_URLENCODED);
+  /** Advice for a sender whose body is not an append request. */
+  static final String OTHER_BODIES =
+      "to store any body, add ?body=raw (one message), ?body=array (each element of a JSON array)"
+          + " or ?body=lines (each line) to the URL";
+
+  private final String mediaType;
+
+  AppendFormat(String mediaType) {
+    this.mediaType = mediaType;
+  }
 
   /**
    * Returns the format of a request's body.
    *
-   * @throws io.replog.http.problem.ProblemException 415, if the media type is not supported
+   * @throws ProblemException 400 or 415, if the request names a format that is not supported
    */
-  static AppendFormat of(ServerHttpRequest<?> request) {
-    String type = RequestBody.mediaType(request);
-    return switch (type) {
+  static AppendFormat of(ContentType type, QueryParameters options, boolean hasEventHeaders) {
+    String named = options.text(AppendBodyReader.BODY);
+    if (named != null) {
+      return switch (named.toLowerCase(Locale.ROOT)) {
+        case "raw" -> TEXT;
+        case "array" -> ARRAY;
+        case "lines" -> LINES;
+        default -> throw ProblemException.invalid("parameter \"body\" must be raw, array or lines");
+      };
+    }
+    if (hasEventHeaders && !type.name().startsWith("application/cloudevents")) {
+      return CLOUD_EVENT;
+    }
+    return switch (type.name()) {
       case MediaType.APPLICATION_JSON -> OBJECT;
       case MediaType.TEXT_PLAIN -> TEXT;
-      case LINES_TYPE -> LINES;
-      case MediaType.APPLICATION_FORM_URLENCODED -> OBJECT_OR_TEXT;
+      case ContentType.LINES -> LINES;
       default -> {
-        if (type.startsWith("application/") && type.endsWith(JSON_SUFFIX)) {
+        if (type.isUnspecified()) {
+          yield OBJECT_OR_TEXT;
+        } else if (type.name().startsWith("application/") && type.name().endsWith("+json")) {
           yield TEXT;
         }
-        throw RequestBody.unsupported(request, ALLOWED);
+        throw type.unsupported(
+            "one of application/json, text/plain, application/x-ndjson, application/*+json; "
+                + OTHER_BODIES);
       }
     };
+  }
+
+  /** Returns the media type with which a standby forwards the body. */
+  String mediaType() {
+    return mediaType;
   }
 }

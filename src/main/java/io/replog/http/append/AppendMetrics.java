@@ -23,9 +23,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Counts append responses by outcome and measures their latency, for {@link AppendController} and
- * {@link DirectAppends}. All meters are created at startup, so recording an append costs only a few
- * additions. Appends that this node forwards count on the active master only.
+ * Counts append responses by outcome and measures their latency, for {@link AppendEndpoint}. All
+ * meters are created at startup, so recording an append costs only a few additions. Appends that
+ * this node forwards count on the active master only.
  *
  * <p>The bean is created with the application context. The first access to the meter registry binds
  * all meters, which would otherwise slow down the first append or the first scrape.
@@ -138,8 +138,8 @@ public final class AppendMetrics {
    *
    * @param nanos time since the request arrived
    */
-  public void recordShed(long nanos) {
-    record(Outcome.REFUSED, nanos);
+  public void recordShed() {
+    record(Outcome.REFUSED, 0);
     counter(Reason.OVERLOADED).increment();
   }
 
@@ -158,7 +158,6 @@ public final class AppendMetrics {
       case Refusal.NoQuorum refusal -> Reason.NO_QUORUM;
       case Refusal.Overloaded refusal -> Reason.OVERLOADED;
       case Refusal.RateExceeded refusal -> Reason.OVERLOADED;
-      case Refusal.AppendQueueFull refusal -> Reason.OVERLOADED;
       case Refusal.DiskFull refusal -> Reason.DISK_FULL;
       case Refusal.DiskFailed refusal -> Reason.DISK_FAILED;
       case Refusal.SequenceMismatch refusal -> Reason.SEQUENCE_MISMATCH;

@@ -19,9 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Exports OpenTelemetry spans for appends whose clients sent a sampled W3C {@code traceparent}
- * header. {@link AppendController} handles all of these appends. The spans are built after the
- * response, from the times that the master records for each entry anyway. If tracing is off, an
- * append costs nothing here.
+ * header. The spans are built after the response, from the times that the master records for each
+ * entry anyway. If tracing is off, an append costs nothing here.
  *
  * <p>Thread-safe.
  */
@@ -61,7 +60,7 @@ final class AppendTraces {
    * A traced append.
    *
    * @param parent the client's {@code traceparent}
-   * @param began when the controller had parsed the request
+   * @param began when the node had parsed the request
    */
   record Traced(String parent, Instant began) {}
 

@@ -14,9 +14,8 @@ import io.replog.http.problem.Problem.Kind;
 import io.replog.http.request.AppendHeaders;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.OpenResponses;
+import io.replog.http.response.Permits;
 import io.replog.http.settings.HttpSettings;
-import io.replog.http.tenant.Quota;
-import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
 import io.replog.node.api.Node;
@@ -38,6 +37,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -57,7 +57,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Forwards the appends that {@link AppendController} gets on a standby to the active master. A
+ * Forwards the appends that {@link AppendExchange} gets on a standby to the active master. A
  * forwarded append is not forwarded again. The forwarder does not retry, because only the client
  * knows whether a retry is safe.
  *
@@ -98,7 +98,7 @@ final class Forwarder {
   private final OpenResponses openResponses;
   private final PeerHttp peers;
   private final Supplier<HttpClient> client;
-  private final Quota permits = new Quota(MAX_APPENDS);
+  private final Permits permits = new Permits(MAX_APPENDS);
 
   private final AtomicLong lastPacedNanos = new AtomicLong(System.nanoTime());
 
@@ -131,7 +131,7 @@ final class Forwarder {
    *
    * @param active URL of the active master
    * @param query query parameters of the request with the question mark, or empty
-   * @param role the client's role from {@link RequestAuthenticator#role}
+   * @param role the client's role
    * @param connection the client's connection; soon after it closes, the forwarder cancels the
    *     request to the master
    */
@@ -157,15 +157,15 @@ final class Forwarder {
     for (String name : REQUEST_HEADERS) {
       headers.getAll(name).forEach(value -> request.header(name, value));
     }
-    Tenant tenant = connection.tenant();
-    if (tenant instanceof Tenant.Client(String name)) {
-      request.header(Tenant.HEADER, name);
+    {
+      String name = Objects.requireNonNullElse(connection.caller().token(), "");
+      request.header(RequestAuthenticator.TOKEN_NAME, name);
     }
     HttpRequest complete = request.build();
-    if (!permits.tryAcquire(tenant, 1)) {
+    if (!permits.tryAcquire()) {
       return CompletableFuture.completedFuture(
           permits
-              .exceeded(tenant, "forwarded appends (the active master takes more)")
+              .exceeded("forwarded appends (the active master takes more)")
               .with("active", active)
               .response());
     }
@@ -199,7 +199,7 @@ final class Forwarder {
           Runnable releaseNow =
               () -> {
                 masterChangeListener.close();
-                permits.release(tenant, 1);
+                permits.release();
               };
           Runnable releasePaced = () -> paced(releaseNow);
           boolean isMastersFault = received == null && connection.channel().isActive();
@@ -210,7 +210,7 @@ final class Forwarder {
           if (received == null) {
             // Clients without tokens share one quota, which paced releases would exhaust when
             // these clients time out on a slow secondary.
-            (tenant.hasToken() && !isMastersFault ? releasePaced : release).run();
+            (connection.caller().token() != null && !isMastersFault ? releasePaced : release).run();
             return failed(failure, active);
           }
           if (!connection.channel().isActive()) {
@@ -330,7 +330,7 @@ final class Forwarder {
     }
     unreachable = "";
     Executor turns =
-        isStreamed(received) ? connection.whileOpen(connection::executeInTurn) : Runnable::run;
+        isStreamed(received) ? connection.whileOpen(connection::execute) : Runnable::run;
     return response
         .header(FORWARDED_BY, node.id())
         .body(

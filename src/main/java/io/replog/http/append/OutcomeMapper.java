@@ -10,7 +10,6 @@ import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendOutcome.Injected;
 import io.replog.core.AppendOutcome.Refused;
 import io.replog.core.AppendOutcome.Unknown;
-import io.replog.core.Refusal.AppendQueueFull;
 import io.replog.core.Refusal.DiskFailed;
 import io.replog.core.Refusal.DiskFull;
 import io.replog.core.Refusal.KeyReused;
@@ -27,10 +26,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.AppendedJson;
 
-/**
- * Maps the outcome of an append to an HTTP response, for {@link AppendController} and {@link
- * DirectAppends}.
- */
+/** Maps the outcome of an append to an HTTP response. */
 final class OutcomeMapper {
   static final String REPLAYED = "Idempotent-Replayed";
 
@@ -60,7 +56,6 @@ final class OutcomeMapper {
       case Refused(NoQuorum(int needed, int available)) ->
           Problem.noQuorum(needed, available).response();
       case Refused(Overloaded(int limit)) -> Problem.overloaded(limit).response();
-      case Refused(AppendQueueFull(long limit)) -> Problem.queueMemoryFull(limit).response();
       case Refused(RateExceeded(long limit)) ->
           new Problem(
                   Kind.OVERLOADED,

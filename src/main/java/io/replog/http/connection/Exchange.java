@@ -1,170 +1,221 @@
 package io.replog.http.connection;
 
+import static java.util.Objects.requireNonNull;
+
 import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.netty.NettyMutableHttpResponse;
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
-import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
-import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpMessage;
-import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.replog.http.problem.Problem;
-import io.replog.http.request.AppendHeaders;
-import io.replog.http.request.RequestBody;
-import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.problem.Problem.Kind;
+import io.replog.http.problem.ProblemException;
+import io.replog.replication.http.StreamBody;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A request whose response is not complete. {@link PipeliningHandler} keeps one exchange for each
- * such request, so that the responses leave in order. The subclasses, in {@code DirectAppends},
- * answer appends in front of the framework (Micronaut). All methods run on the event loop of the
- * connection.
+ * One request and its response. {@link PipeliningHandler} passes the request to the exchange, and
+ * sends the response after those of earlier requests. All methods run on the connection's event
+ * loop.
  */
-public class Exchange {
-  /** Stands for every request that the framework answers with a short response. */
-  static final Exchange FRAMEWORK = new Exchange();
-
-  /**
-   * Stands for every request that the framework may answer with a long response or with much work.
-   * Further requests of the connection wait for this response.
-   */
-  public static final Exchange LONG_RESPONSE = new Exchange();
-
-  /**
-   * Stands for every other request whose body a reader thread may parse. Further requests of the
-   * connection wait for its short response, because they could overtake such an append.
-   */
-  static final Exchange LONG_REQUEST = new Exchange();
-
-  private static final String STREAM = "application/vnd.replog.stream";
+public abstract class Exchange {
+  private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
   private static final int MS_PER_SECOND = 1000;
   private static volatile String date = "";
   private static volatile long dateSecond;
 
-  private @Nullable FullHttpResponse response;
-  private long reservedBytes;
+  /** Decides who answers a request. */
+  public interface Router {
+    /** Returns whether a request may begin while earlier ones wait for their responses. */
+    boolean mayOverlap(HttpRequest request);
 
-  /**
-   * Decides which requests are answered in front of the framework. {@code DirectAppends} implements
-   * this.
-   */
-  @FunctionalInterface
-  public interface Factory {
-    /**
-     * Returns the exchange of a request whose headers have arrived; null if the framework answers
-     * it.
-     *
-     * @param frameworkIdle whether the framework has answered all earlier requests of the
-     *     connection
-     */
-    @Nullable Exchange create(HttpRequest request, Channel channel, boolean frameworkIdle);
+    /** Returns the exchange of a well-formed request whose head has arrived. */
+    Exchange route(HttpRequest request);
   }
 
-  /** Returns whether the body of a request or response has the media type of replication. */
-  public static boolean isReplicationStream(HttpMessage head) {
-    return head.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith(STREAM);
+  private final HttpVersion version;
+  private final boolean keepAlive;
+  private ConnectionLimit.Use use = ConnectionLimit.Use.IDLE;
+  private @Nullable String allowedOrigin;
+  private @Nullable PipeliningHandler handler;
+  private @Nullable MutableHttpResponse<?> response;
+  private @Nullable StreamWriter stream;
+  private boolean isSent;
+
+  protected Exchange(HttpRequest request) {
+    this.version =
+        request.protocolVersion().equals(HttpVersion.HTTP_1_0)
+                && request.decoderResult().isSuccess()
+            ? HttpVersion.HTTP_1_0
+            : HttpVersion.HTTP_1_1;
+    this.keepAlive = version.isKeepAliveDefault() && HttpUtil.isKeepAlive(request);
   }
 
-  /** Returns whether a request has both the path and the media type of replication. */
-  public static boolean opensReplicationStream(HttpRequest request) {
-    return request.uri().equals("/replicate") && isReplicationStream(request);
-  }
-
-  /** Returns the exchange that stands for a request that the framework answers. */
-  static Exchange ofFramework(HttpRequest request) {
-    if (!HttpMethod.POST.equals(request.method())
-        || request.headers().contains(AppendHeaders.PREFER)) {
-      return LONG_RESPONSE;
-    }
-    return mayHaveLongBody(request) && !opensReplicationStream(request) ? LONG_REQUEST : FRAMEWORK;
-  }
-
-  /** Returns whether a request's body is chunked, or long enough for a reader thread. */
-  static boolean mayHaveLongBody(HttpRequest request) {
-    return request.decoderResult().isSuccess()
-        && (HttpUtil.isTransferEncodingChunked(request)
-            || HttpUtil.getContentLength(request, 0L) >= RequestBody.MIN_BYTES_FOR_READER_THREAD);
-  }
-
-  /** Returns a request that is rejected. Its connection closes after the response. */
-  static Exchange rejected(Problem problem) {
-    Exchange exchange = new Exchange();
-    exchange.respond(problem.response().header(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE));
+  /** Returns an exchange that has its response already, and discards the body. */
+  public static Exchange answered(HttpRequest request, MutableHttpResponse<?> response) {
+    Exchange exchange = new Exchange(request) {};
+    exchange.response = response;
     return exchange;
   }
 
-  final boolean isDirect() {
-    return !equals(FRAMEWORK) && !equals(LONG_RESPONSE) && !equals(LONG_REQUEST);
+  /** Like {@link #answered}, for the last request of its connection. */
+  public static Exchange rejected(HttpRequest request, MutableHttpResponse<?> response) {
+    return answered(request, response.header(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE));
   }
 
   /**
-   * Takes a part of the request's body. {@link PipeliningHandler} releases the buffer afterwards.
-   */
-  protected void receive(ByteBuf part) {}
-
-  /**
-   * Begins to answer the request, whose body is complete.
+   * Records the sender of the request.
    *
-   * @param loop the connection's event loop
-   * @param onResponse sends the response; to be called after {@link #respond}
+   * @param allowedOrigin the origin of a web page that may read the response, or null
    */
-  protected void answer(EventLoop loop, Runnable onResponse) {}
-
-  /** Stops waiting for the response, because the client has disconnected. */
-  protected void cancel() {}
+  public final Exchange from(ConnectionLimit.Use use, @Nullable String allowedOrigin) {
+    this.use = use;
+    this.allowedOrigin = allowedOrigin;
+    return this;
+  }
 
   /**
-   * Reserves the memory of a response that waits for earlier ones. Returns whether the response
-   * fits.
+   * Takes the head of the request, then each part of its body. The caller releases the part.
+   *
+   * @throws ProblemException to reject the request
    */
-  final boolean tryReserve(Share memory) {
-    long bytes = MessageSize.of(Objects.requireNonNull(response));
-    reservedBytes = memory.tryReserve(bytes) ? bytes : 0;
-    return reservedBytes > 0;
+  protected void receive(HttpObject part) {}
+
+  /**
+   * Returns whether the next request of the connection has to wait. Call {@link #resume} after a
+   * change.
+   */
+  protected boolean blocksNext() {
+    return false;
   }
 
-  final long reservedBytes() {
-    return reservedBytes;
+  /** Returns whether the response may show the log. */
+  protected boolean mayRead() {
+    return false;
   }
 
-  final void release(Share memory) {
-    if (reservedBytes > 0) {
-      memory.release(reservedBytes);
+  /** Answers with what is known now, because the client may have left. */
+  protected void endWait() {}
+
+  /** Releases all resources, because the response is complete or the connection is closed. */
+  protected void release() {}
+
+  /**
+   * Sets the response, unless there is one. Its body is a byte array, a {@link StreamBody} or null.
+   */
+  protected final void respond(MutableHttpResponse<?> given) {
+    if (response == null) {
+      response = given;
+      resume();
     }
   }
 
-  final @Nullable FullHttpResponse response() {
-    return response;
+  /** Responds with the problem of a {@link ProblemException}, or with 500. */
+  protected final void fail(Throwable failure) {
+    if ((failure instanceof CompletionException ? failure.getCause() : failure)
+        instanceof ProblemException rejection) {
+      respond(rejection.problem().response());
+    } else {
+      LOG.error("a request has failed", failure);
+      respond(
+          new Problem(Kind.INTERNAL_ERROR, "see the log output of this node for the cause")
+              .response());
+    }
   }
 
-  /**
-   * Sets the response, whose body is a byte array. {@link PipeliningHandler} sends it after the
-   * responses to earlier requests.
-   */
-  protected final void respond(MutableHttpResponse<?> given) {
-    byte[] body = Objects.requireNonNull((byte[]) given.body());
-    NettyMutableHttpResponse<?> head = (NettyMutableHttpResponse<?>) given;
-    response =
-        new DefaultFullHttpResponse(
-            HttpVersion.HTTP_1_1,
-            head.getNettyHttpStatus(),
-            Unpooled.wrappedBuffer(body),
-            head.getNettyHeaders()
-                .set(HttpHeaderNames.DATE, date())
-                .set(HttpHeaderNames.CONTENT_LENGTH, body.length),
-            EmptyHttpHeaders.INSTANCE);
+  protected final void resume() {
+    handler().advance();
+  }
+
+  final PipeliningHandler handler() {
+    return requireNonNull(handler);
+  }
+
+  final void attach(PipeliningHandler owner) {
+    handler = owner;
+  }
+
+  final ConnectionLimit.Use use() {
+    return use;
+  }
+
+  final boolean isAnswered() {
+    return response != null;
+  }
+
+  /** Returns whether the connection closes after the response. */
+  final boolean isLast() {
+    return !keepAlive || (response != null && response.getHeaders().contains("Connection"));
+  }
+
+  /** Sends what there is of the response. Returns whether it has sent a whole response. */
+  final boolean send() {
+    if (stream != null) {
+      stream.resume();
+    }
+    if (response == null || isSent) {
+      return false;
+    }
+    isSent = true;
+    NettyMutableHttpResponse<?> head = (NettyMutableHttpResponse<?>) response;
+    var headers = head.getNettyHeaders().set(HttpHeaderNames.DATE, date());
+    if (response.body() instanceof StreamBody body) {
+      headers
+          .remove(HttpHeaderNames.CONTENT_LENGTH)
+          .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
+      handler().send(new DefaultHttpResponse(version, head.getNettyHttpStatus(), headers));
+      stream = new StreamWriter(handler());
+      body.pieces().subscribe(stream);
+      return false;
+    }
+    byte[] body = Objects.requireNonNullElse((byte[]) response.body(), new byte[0]);
+    headers.setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);
+    handler()
+        .send(
+            new DefaultFullHttpResponse(
+                version,
+                head.getNettyHttpStatus(),
+                Unpooled.wrappedBuffer(body),
+                headers,
+                EmptyHttpHeaders.INSTANCE));
+    return true;
+  }
+
+  /** Adapts the head of the response to the client. Returns whether the connection stays open. */
+  final boolean prepare(HttpResponse head, boolean mayStayOpen) {
+    boolean staysOpen = mayStayOpen && HttpUtil.isKeepAlive(head);
+    if (version.equals(
+        HttpVersion.HTTP_1_0)) { // has no chunks: the end of the connection ends the body
+      head.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
+    } else if (!staysOpen && HttpUtil.isKeepAlive(head)) {
+      HttpUtil.setKeepAlive(head, false);
+    }
+    if (allowedOrigin != null) {
+      Cors.allow(head.headers(), allowedOrigin);
+    }
+    return staysOpen;
+  }
+
+  final void close() {
+    if (stream != null) {
+      stream.cancel();
+    }
+    release();
   }
 
   /** Returns the current time for the header {@code Date}. Formats it once a second. */

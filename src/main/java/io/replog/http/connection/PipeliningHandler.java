@@ -1,496 +1,417 @@
 package io.replog.http.connection;
 
+import static java.util.Objects.requireNonNull;
+
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.http.FullHttpResponse;
-import io.netty.handler.codec.http.HttpContent;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
-import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.config.HttpLimits;
+import io.replog.http.connection.ConnectionLimit.Use;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
-import io.replog.http.response.ClientConnection;
-import io.replog.http.response.MemoryLimit.Share;
-import io.replog.http.settings.AllowedHosts;
-import io.replog.http.tenant.ConnectionLimit;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the requests of one connection to the framework (Micronaut), or answers them in front of
- * the framework ({@link Exchange}). Responses leave in the order of the requests. {@code
- * ServerPipeline} adds one handler to each connection, directly behind the HTTP codec. The handler
- * runs on the event loop.
+ * Runs the {@link Exchange}s of one connection, and sends their responses in the order of the
+ * requests. Stands between the HTTP codec and the framework (Micronaut). On the event loop only.
  *
- * <p><b>Pipelining.</b> While a response that may be long is not complete, the handler holds the
- * client's further requests, because a response that is created early would only occupy memory. The
- * handler also holds a request for the framework until it has answered all earlier ones itself,
- * because the framework's response could overtake theirs, and while the requests that the framework
- * has begun use too much memory.
+ * <p><b>Pipelining.</b> Appends overlap. Any other request begins when all earlier ones are
+ * answered. While a request has to wait, the handler reads no further input, so TCP slows the
+ * client.
  *
- * <p><b>Fairness.</b> The framework begins one request of a connection at a time, then the event
- * loop serves other connections and the node. Otherwise some thousand pipelined requests would stop
- * the node's heartbeats for seconds.
+ * <p><b>Read budget.</b> In one turn of the event loop a connection gets one read of at most 64
+ * KiB, and one request for the framework. So no connection can hold up the node's heartbeats.
  *
- * <p><b>Rejections.</b> A request that a foreign web page may have sent ({@link RequestCheck}) is
- * the last one of its connection. The connection closes when the request's body has arrived,
- * because an earlier close can destroy the response in transit.
- *
- * <p><b>Timeouts.</b> The handler closes a connection whose client is too slow to send a request or
- * to read a response. An append that waits for its write concern does not time out here. One timer
- * checks all limits, so requests never read the clock.
+ * <p><b>Half-close.</b> A client that has closed its output may still read, or may have left: TCP
+ * does not tell. Its requests wait for {@value #HALF_CLOSED_SECONDS} s, and then get the response
+ * that they would get after their own time limit.
  */
 public final class PipeliningHandler extends ChannelDuplexHandler {
   private static final Logger LOG = LoggerFactory.getLogger(PipeliningHandler.class);
   private static final Problem BODY_TIMEOUT =
       new Problem(Kind.TOO_SLOW, "the body did not arrive in time");
-  private static final Problem LONG_HEADS =
-      new Problem(Kind.OVERLOADED, "too many requests with long heads at the same time, try again");
+  private static final Problem BODY_CUT =
+      Problem.invalid("the connection ended before the end of the body");
 
-  /** Most requests without a complete response. A connection that sends more is closed. */
+  /** Most requests that have begun and have no complete response. */
   private static final int MAX_UNANSWERED = 64;
 
-  /**
-   * Most response bytes above Netty's low water mark (32 KiB) that may wait when a request arrives.
-   */
-  private static final long MAX_PENDING_BYTES = 224 << 10;
-
-  /** Most Netty messages that are held. A client can send a body in one chunk per byte. */
-  private static final int MAX_HELD = 256;
-
-  /**
-   * Most memory of held messages without a valid token, so that other clients keep most of the
-   * limit.
-   */
-  private static final int MAX_ANONYMOUS_HELD_BYTES = 4 << 10;
+  private static final int HALF_CLOSED_SECONDS = 5;
 
   private final HttpLimits limits;
-  private final Share memory;
-
-  /** Memory of the framework's requests. Of the first one, only {@link #excessBytes} count. */
-  private final Share begun;
-
-  private long excessBytes;
-
-  /** The bytes of {@link #begun} that each request behind the first one has reserved. */
-  private final ArrayDeque<Long> pipelinedBytes = new ArrayDeque<>(0);
-
-  private final RequestCheck check;
-  private final Exchange.Factory exchanges;
-  private final Executor turns;
-  private @Nullable Future<?> timer;
-
-  /**
-   * Requests that were begun and have no complete response. Only the last can have a long response.
-   */
+  private final Exchange.Router router;
+  private final ConnectionLimit.Place place;
+  private final Deadlines deadlines;
   private final ArrayDeque<Exchange> unanswered = new ArrayDeque<>();
 
-  /** The messages of requests that are not begun yet. */
-  private final ArrayDeque<Object> held = new ArrayDeque<>();
+  /** The parts of requests that have not begun. */
+  private final ArrayDeque<HttpObject> held = new ArrayDeque<>();
 
-  /** True after the framework has begun a request, until the event loop has served others. */
-  private boolean hadTurn;
+  private @Nullable ChannelHandlerContext context;
 
-  private boolean nextTurnScheduled;
+  /** The exchange whose body arrives. It may have its response already. */
+  private @Nullable Exchange receiving;
 
-  /** The request that was begun last. */
-  private Exchange newest = Exchange.FRAMEWORK;
+  /** The head of the response that is being sent. */
+  private @Nullable HttpResponse sending;
 
-  /** True while the body of the newest request arrives. */
-  private boolean receiving;
-
-  /** True if the newest request is a replication stream, whose body never ends. */
-  private boolean isStream;
-
-  /** True if the framework has asked for input that the handler has not read yet. */
-  private boolean inputRequested;
-
-  /** True if the connection closes after the responses to the requests that were begun. */
-  private boolean closing;
-
-  /** True if the client waits for a status 100 before it sends the body of the newest request. */
+  /** True if the client of {@link #receiving} waits for a status 100. */
   private boolean expectsContinue;
 
-  /** True if everything that still arrives is discarded. */
-  private boolean discardInput;
+  /** True after a request for the framework, until the event loop has served others. */
+  private boolean hadTurn;
 
-  /** Limited too, because the codec remembers each request until its response. */
-  private int discardedRequests;
+  private boolean isTurnScheduled;
+  private boolean isAdvancing;
+  private boolean hasInputEnded;
 
-  /** True after the handler has answered a request in place of the framework. */
-  private boolean discardOutput;
+  /** True if no further request begins. */
+  private boolean isClosing;
 
-  /**
-   * Timer ticks since the newest request began or its body was complete. Ticks do not count while a
-   * complete request waits for its response.
-   */
-  private int ticksWaited;
+  /** True after the last response. */
+  private boolean isFinished;
 
-  /** Timer ticks since the client last received a byte of a pending response. */
-  private int ticksStalled;
-
-  /** The outbound message that was being written at the last tick, and its written bytes. */
-  private @Nullable Object lastPending;
-
-  private long lastProgress;
-
-  /**
-   * @param memory limits the memory of the messages that all connections hold together. The handler
-   *     closes its connection if a message exceeds the limit
-   * @param begunMemory limits the memory of the framework's pipelined requests and long heads
-   * @param exchanges creates the exchanges that are answered in front of the framework
-   * @param turns runs a task on the event loop after the loop has served other connections
-   */
-  public PipeliningHandler(
-      HttpLimits limits,
-      Share memory,
-      Share begunMemory,
-      AllowedHosts hosts,
-      Exchange.Factory exchanges,
-      Executor turns) {
+  public PipeliningHandler(HttpLimits limits, Exchange.Router router, ConnectionLimit.Place place) {
     this.limits = limits;
-    this.memory = memory;
-    this.begun = begunMemory;
-    this.check = new RequestCheck(hosts);
-    this.exchanges = exchanges;
-    this.turns = turns;
+    this.router = router;
+    this.place = place;
+    this.deadlines = new Deadlines(limits);
   }
 
-  /** Returns whether a response that may be long is not complete. Must run on the event loop. */
-  public boolean isLongResponsePending() {
-    return Exchange.LONG_RESPONSE.equals(unanswered.peekLast());
-  }
-
-  @Override
-  public void handlerAdded(ChannelHandlerContext context) {
-    long tick = limits.tick().toMillis();
-    timer =
-        context
-            .executor()
-            .scheduleAtFixedRate(() -> checkTimeouts(context), tick, tick, TimeUnit.MILLISECONDS);
+  /** Returns whether a response that may show the log is not complete. */
+  public boolean mayBeReading() {
+    return unanswered.stream().anyMatch(Exchange::mayRead);
   }
 
   @Override
-  public void handlerRemoved(ChannelHandlerContext context) {
-    if (timer != null) {
-      timer.cancel(false);
-    }
-    discardInput = true;
-    held.forEach(ReferenceCountUtil::release);
-    held.clear();
-    memory.close();
-    // behind the tasks that release the framework's requests
-    Executor release = excessBytes > 0 || unanswered.size() > 1 ? turns : Runnable::run;
-    release.execute(begun::close);
-    unanswered.forEach(Exchange::cancel);
+  public void handlerAdded(ChannelHandlerContext added) {
+    context = added;
+    every(limits.tick(), this::checkDeadlines);
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext context, Object message) {
-    if ((held.isEmpty() || discardInput) && accept(context, message)) {
-      return;
-    }
-    long bytes = MessageSize.of(message);
-    held.add(InputCompactor.detach(message));
-    long requests = held.stream().filter(HttpRequest.class::isInstance).count();
-    if (requests + unanswered.size() > MAX_UNANSWERED
-        || held.size() > MAX_HELD
-        || (new ClientConnection(context.channel()).isAnonymous()
-            && heldBytes() > MAX_ANONYMOUS_HELD_BYTES)
-        || !memory.tryReserve(bytes)) {
-      discardInput = true;
-      var _ = context.close();
-    }
+  public void handlerRemoved(ChannelHandlerContext removed) {
+    releaseAll();
   }
 
-  /** Handles a message. Returns false if its request has to wait for earlier responses. */
-  private boolean accept(ChannelHandlerContext context, Object message) {
-    discardInput |= closing && message instanceof HttpRequest;
-    if (!discardInput && message instanceof HttpRequest request) {
-      boolean waits =
-          isLongResponsePending() || Exchange.LONG_REQUEST.equals(unanswered.peekLast());
-      Exchange next = waits ? null : exchange(context, request);
-      if (next == null || (!next.isDirect() && !frameworkMayBegin(context, request))) {
-        return false;
-      }
-      if (!next.isDirect() && unanswered.isEmpty()) {
-        long excess = HeaderFilter.excessBytes(request);
-        excessBytes = begun.tryReserve(excess) ? excess : 0;
-        next = excessBytes == excess ? next : Exchange.rejected(LONG_HEADS);
-      } else if (!next.isDirect()) {
-        pipelinedBytes.add(MessageSize.inFramework(request));
-      }
-      hadTurn |= !next.isDirect();
-      begin(context, request, next);
-    }
-    Problem malformed = discardInput ? null : RequestCheck.malformed(message);
-    if (malformed != null) {
-      respondOrClose(context, malformed);
-    }
-    if (discardInput) {
-      if (message instanceof HttpRequest && ++discardedRequests == MAX_UNANSWERED) {
-        ConnectionLimit.abort(context.channel());
-      }
-      ReferenceCountUtil.release(message);
+  @Override
+  public void channelRead(ChannelHandlerContext from, Object message) {
+    HttpObject part = (HttpObject) message;
+    if (held.isEmpty() && mayAccept(part)) {
+      accept(part);
     } else {
-      if (message instanceof LastHttpContent) {
-        receiving = false;
-        ticksWaited = 0;
-      }
-      pass(context, message);
-    }
-    return true;
-  }
-
-  /**
-   * The framework keeps a request and its unread body until it can write the response. So only
-   * short requests may begin before earlier ones are answered, within a memory limit.
-   */
-  private boolean frameworkMayBegin(ChannelHandlerContext context, HttpRequest request) {
-    return !hadTurn
-        && context.channel().isWritable()
-        && (unanswered.isEmpty()
-            || (!newest.isDirect()
-                && !Exchange.mayHaveLongBody(request)
-                && HeaderFilter.excessBytes(request) == 0
-                && begun.tryReserve(MessageSize.inFramework(request))));
-  }
-
-  private Exchange exchange(ChannelHandlerContext context, HttpRequest request) {
-    Problem problem = check.rejection(request, context.channel());
-    if (problem != null) {
-      return Exchange.rejected(problem);
-    }
-    boolean frameworkIdle = unanswered.isEmpty() || unanswered.getFirst().isDirect();
-    Exchange direct = exchanges.create(request, context.channel(), frameworkIdle);
-    problem = direct != null && direct.isDirect() ? null : HeaderFilter.apply(request);
-    if (problem != null) {
-      return Exchange.rejected(problem);
-    }
-    return direct != null ? direct : Exchange.ofFramework(request);
-  }
-
-  private void begin(ChannelHandlerContext context, HttpRequest request, Exchange next) {
-    if (unanswered.size() == MAX_UNANSWERED
-        || context.channel().bytesBeforeWritable() > MAX_PENDING_BYTES) {
-      discardInput = true;
-      var _ = context.close();
-      return;
-    }
-    unanswered.add(next);
-    newest = next;
-    closing = next.response() != null; // only a rejected request already has its response
-    receiving = true;
-    ticksWaited = 0;
-    isStream = false;
-    expectsContinue = HttpUtil.is100ContinueExpected(request);
-  }
-
-  /** Passes a message of the newest request on. */
-  private void pass(ChannelHandlerContext context, Object message) {
-    if (newest.isDirect()) {
-      if (message instanceof HttpContent body) {
-        newest.receive(body.content());
-      }
-      ReferenceCountUtil.release(message);
-      if (!receiving) {
-        Exchange answered = newest;
-        answered.answer(context.channel().eventLoop(), () -> onResponse(context, answered));
-      }
-      writeResponses(context);
-    } else {
-      context.fireChannelRead(HeaderFilter.withoutBodyOfRead(message));
+      held.add(part);
     }
   }
 
   @Override
-  public void channelReadComplete(ChannelHandlerContext context) {
-    context.fireChannelReadComplete();
-    if (hadTurn && !held.isEmpty()) {
-      scheduleTurn(context);
-    }
+  public void channelReadComplete(ChannelHandlerContext from) {
+    from.fireChannelReadComplete();
     hadTurn = false;
-    if (receiving && newest.isDirect()) {
-      context.read(); // the framework reads on demand and does not know of this body
+    advance();
+    if (held.isEmpty() && !hasInputEnded) {
+      from.read();
     }
   }
 
-  /** Writes a message of the framework. */
+  /** Ignores the framework's demand for input. This handler decides when to read. */
   @Override
-  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    if (discardOutput) {
-      ReferenceCountUtil.release(message);
+  public void read(ChannelHandlerContext from) {}
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext from) {
+    from.fireChannelWritabilityChanged();
+    advance();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext from, Object event) {
+    if (event instanceof SslCloseCompletionEvent) { // the engine sends nothing after close_notify
+      var _ = from.close();
+    } else if (event instanceof ChannelInputShutdownEvent) {
+      onEndOfInput();
+    }
+    from.fireUserEventTriggered(event);
+  }
+
+  /** Netty would take a reset for a half-close. */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext from, Throwable cause) {
+    from.fireExceptionCaught(cause);
+    var _ = from.close();
+  }
+
+  /** Writes a part of the response to the oldest request. */
+  @Override
+  public void write(ChannelHandlerContext from, Object part, ChannelPromise promise) {
+    Exchange oldest = unanswered.peek();
+    if (oldest == null) { // the connection closes
+      ReferenceCountUtil.release(part);
       promise.trySuccess();
       return;
     }
-    boolean interim = false;
-    if (message instanceof HttpResponse response) {
-      interim = response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
-      expectsContinue &= !interim;
-      if (expectsContinue && receiving && unanswered.size() == 1) {
-        // the client may send the next request in place of the body (RFC 9110, 10.1.1)
-        response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
-        receiving = false;
+    if (part instanceof HttpResponse head) {
+      // without a status 100, the client may send the body or the next request (RFC 9110, 10.1.1)
+      boolean isLast = unanswered.size() == 1 && (isClosing || expectsContinue);
+      isClosing |= !oldest.prepare(head, !isLast);
+      expectsContinue &= !isLast;
+      sending = head;
+    }
+    var _ = from.write(part, promise);
+    if (part instanceof LastHttpContent && unanswered.remove(oldest)) {
+      sending = null;
+      oldest.close();
+      if (unanswered.isEmpty()) {
+        place.mark(Use.IDLE);
       }
-      closing |= !HttpUtil.isKeepAlive(response);
-      isStream = Exchange.isReplicationStream(response);
-    }
-    var _ = context.write(message, promise);
-    if (message instanceof LastHttpContent && !interim) {
-      unanswered.poll();
-      begun.release(excessBytes + (pipelinedBytes.isEmpty() ? 0 : pipelinedBytes.remove()));
-      excessBytes = 0;
-      writeResponses(context);
-    }
-  }
-
-  private void onResponse(ChannelHandlerContext context, Exchange answered) {
-    if (answered.equals(unanswered.peek()) || answered.tryReserve(memory)) {
-      writeResponses(context);
-    } else {
-      discardInput = true;
-      var _ = context.close();
-    }
-  }
-
-  /** Writes the responses that are next in order. Then continues with held requests or input. */
-  private void writeResponses(ChannelHandlerContext context) {
-    Exchange next = unanswered.peek();
-    while (!discardOutput && next != null && next.response() != null) {
-      unanswered.remove().release(memory);
-      var _ = context.writeAndFlush(next.response());
-      next = unanswered.peek();
-    }
-    if (closing && next == null && !receiving) {
-      var _ = context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
-    } else if (!held.isEmpty()) {
-      scheduleTurn(context); // later, because the caller may still be writing a response
-    } else if (inputRequested && unanswered.size() <= 1) {
-      inputRequested = false;
-      context.read();
-    }
-  }
-
-  private void scheduleTurn(ChannelHandlerContext context) {
-    if (!nextTurnScheduled) {
-      nextTurnScheduled = true;
-      turns.execute(() -> passHeld(context));
-    }
-  }
-
-  /** Passes held requests on, up to and including the next one for the framework. */
-  private void passHeld(ChannelHandlerContext context) {
-    nextTurnScheduled = false;
-    hadTurn = false;
-    boolean passed = false;
-    while (!held.isEmpty() && context.channel().isWritable()) {
-      Object next = held.remove();
-      if (!accept(context, next)) {
-        held.addFirst(next);
-        break;
-      }
-      passed = true;
-    }
-    if (passed) {
-      memory.setUsed(heldBytes() + unanswered.stream().mapToLong(Exchange::reservedBytes).sum());
-      context.fireChannelReadComplete();
-      writeResponses(context);
-    }
-  }
-
-  private long heldBytes() {
-    return held.stream().mapToLong(MessageSize::of).sum();
-  }
-
-  @Override
-  public void channelWritabilityChanged(ChannelHandlerContext context) {
-    context.fireChannelWritabilityChanged();
-    writeResponses(context);
-  }
-
-  /** Postpones input that the framework asks for while several requests wait here. */
-  @Override
-  public void read(ChannelHandlerContext context) {
-    inputRequested = !held.isEmpty() || (newest.isDirect() && unanswered.size() > 1);
-    if (!inputRequested) {
-      context.read();
+      advance();
     }
   }
 
   /**
-   * Postpones the first close while requests wait in front of the framework. The framework does not
-   * know of them, and closes idle connections when the server stops.
+   * The framework closes a connection after a failed response, and when the server stops. It does
+   * not know of waiting appends, which still get their responses.
    */
   @Override
-  public void close(ChannelHandlerContext context, ChannelPromise promise) {
-    if (closing || unanswered.isEmpty() || !newest.isDirect()) {
-      var _ = context.close(promise);
+  public void close(ChannelHandlerContext from, ChannelPromise promise) {
+    from.channel().closeFuture().addListener(_ -> promise.trySuccess());
+    isClosing = true;
+    if (unanswered.isEmpty()
+        ? !isFinished || isStopping(from.channel())
+        : unanswered.peek() instanceof FrameworkExchange) {
+      cutOff();
+    }
+  }
+
+  private static boolean isStopping(Channel channel) {
+    return channel.parent() != null && !channel.parent().isOpen();
+  }
+
+  ChannelHandlerContext context() {
+    return requireNonNull(context);
+  }
+
+  /** Writes a part of a response that does not come from the framework. */
+  void send(HttpObject part) {
+    write(context(), part, context().newPromise());
+    context().flush();
+  }
+
+  /** Closes the connection so that the client cannot take a begun response for a complete one. */
+  void cutOff() {
+    if (sending != null && !HttpUtil.isTransferEncodingChunked(sending)) {
+      LingeringClose.abort(context().channel());
+    } else {
+      var _ = context().close();
+    }
+  }
+
+  /** Sends the responses that are next in order. Then continues with held requests, or closes. */
+  void advance() {
+    if (isAdvancing || isFinished) {
       return;
     }
-    closing = true;
-    context.channel().closeFuture().addListener(closed -> promise.trySuccess());
+    isAdvancing = true;
+    while (!unanswered.isEmpty() && unanswered.getFirst().send()) {
+      // the next response may be ready too
+    }
+    isAdvancing = false;
+    if (expectsContinue && unanswered.size() == 1) {
+      expectsContinue = false;
+      var _ =
+          context()
+              .writeAndFlush(
+                  new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+    }
+    if (unanswered.isEmpty() && (isClosing || (hasInputEnded && held.isEmpty()))) {
+      finish();
+    } else if (hasInputEnded && held.isEmpty() && receiving != null) {
+      rejectBody(BODY_CUT);
+    } else if (!held.isEmpty() && !isTurnScheduled && mayAccept(held.getFirst())) {
+      isTurnScheduled = true;
+      // a timer, because the loop would run a task before it serves other connections
+      var _ = context().executor().schedule(this::acceptHeld, 0, TimeUnit.NANOSECONDS);
+    }
   }
 
-  @SuppressWarnings("ReferenceEquality") // compares the identity of the pending message
-  private void checkTimeouts(ChannelHandlerContext context) {
-    ChannelOutboundBuffer output = context.channel().unsafe().outboundBuffer();
-    if (output == null) {
-      return; // the connection is closed
+  private boolean mayAccept(HttpObject part) {
+    if (!(part instanceof HttpRequest request)) {
+      return receiving != null || !isClosing;
     }
-    Object pending = output.current();
-    long progress = output.currentProgress();
-    boolean stalled = pending != null && pending == lastPending && progress == lastProgress;
-    lastPending = pending;
-    lastProgress = progress;
-    ticksStalled = stalled ? ticksStalled + 1 : 0;
-    if (ticksStalled >= limits.slowReaderTimeout().dividedBy(limits.tick())) {
-      LOG.info(
-          "closing the connection of a slow reader from={} waitingBytes={}",
-          context.channel().remoteAddress(),
-          output.totalPendingWriteBytes());
-      var _ = context.close();
-    } else if (!receiving && !unanswered.isEmpty()) {
-      if (held.size() < MAX_HELD / 2) {
-        context.read(); // only a read reveals that the client has disconnected
-      }
-    } else if (!receiving || !isStream) {
-      Duration limit = receiving ? limits.requestTimeout() : limits.idleTimeout();
-      ticksWaited++;
-      if (ticksWaited > limit.dividedBy(limits.tick())) {
-        respondOrClose(context, BODY_TIMEOUT);
+    return !isClosing
+        && !hadTurn
+        && context().channel().isWritable()
+        && (unanswered.isEmpty()
+            || (unanswered.size() < MAX_UNANSWERED
+                && !unanswered.getLast().blocksNext()
+                && router.mayOverlap(request)));
+  }
+
+  private void acceptHeld() {
+    isTurnScheduled = false;
+    while (!held.isEmpty() && mayAccept(held.getFirst())) {
+      accept(held.remove());
+    }
+    channelReadComplete(context());
+  }
+
+  private void accept(HttpObject part) {
+    Problem malformed = RequestCheck.malformed(part);
+    if (part instanceof HttpRequest request) {
+      begin(
+          request,
+          malformed == null
+              ? router.route(request)
+              : Exchange.rejected(request, malformed.response()));
+    } else if (malformed != null) {
+      rejectBody(malformed);
+    }
+    Exchange exchange = receiving;
+    if (part instanceof LastHttpContent) {
+      receiving = null;
+      expectsContinue = false;
+      deadlines.restart();
+    }
+    if (exchange != null && !exchange.isAnswered()) {
+      try {
+        exchange.receive(part);
+      } catch (RuntimeException failure) {
+        exchange.fail(failure);
       }
     }
+    ReferenceCountUtil.release(part);
+  }
+
+  private void begin(HttpRequest request, Exchange exchange) {
+    exchange.attach(this);
+    unanswered.add(exchange);
+    receiving = exchange;
+    isClosing |= exchange.isLast();
+    hadTurn = exchange instanceof FrameworkExchange;
+    expectsContinue = HttpUtil.is100ContinueExpected(request);
+    if (expectsContinue) {
+      request.headers().remove(HttpHeaderNames.EXPECT);
+    }
+    place.mark(exchange.use());
+    deadlines.restart();
   }
 
   /**
-   * Closes a connection whose request is late or invalid. Sends the problem only if no other
-   * response is pending, because the client would take the problem for that response.
+   * Ends the connection after a late or malformed body. Earlier requests still get their responses.
    */
-  private void respondOrClose(ChannelHandlerContext context, Problem problem) {
-    discardInput = true;
-    discardOutput = true;
-    closing = true;
-    if (unanswered.size() == 1) {
-      FullHttpResponse response = Exchange.rejected(problem).response();
-      var _ = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
-    } else {
-      var _ = context.close();
+  private void rejectBody(Problem problem) {
+    Exchange rejected = receiving;
+    receiving = null;
+    isClosing = true;
+    if (sending != null && unanswered.getFirst().equals(rejected)) {
+      cutOff();
+    } else if (rejected != null) {
+      rejected.respond(problem.response());
     }
+    advance();
+  }
+
+  private void onEndOfInput() {
+    hasInputEnded = true;
+    if (!unanswered.isEmpty() && unanswered.getFirst().use() == Use.NODE) {
+      cutOff(); // nodes do not half-close
+      return;
+    }
+    advance();
+    if (!isFinished) {
+      every(Duration.ofSeconds(HALF_CLOSED_SECONDS), this::endWaits);
+    }
+  }
+
+  private void endWaits() {
+    if (sending != null
+        && sending
+            .headers()
+            .get(HttpHeaderNames.CONTENT_TYPE, "")
+            .startsWith("text/event-stream")) {
+      var _ = context().close();
+    } else {
+      List.copyOf(unanswered).forEach(Exchange::endWait);
+    }
+  }
+
+  /** A request that waits for its response does not time out here. */
+  private void checkDeadlines() {
+    Channel channel = context().channel();
+    ChannelOutboundBuffer output = channel.unsafe().outboundBuffer();
+    if (output == null) {
+      return; // the output is closed
+    }
+    if (deadlines.isReaderStalled(output)) {
+      LOG.info(
+          "closing the connection of a slow reader from={} waitingBytes={}",
+          channel.remoteAddress(),
+          output.totalPendingWriteBytes());
+      LingeringClose.abort(channel);
+    } else if (receiving == null && !unanswered.isEmpty()) {
+      if (!hasInputEnded && held.size() < 2 * MAX_UNANSWERED) {
+        context().read(); // only a read reveals that the client has disconnected
+      }
+    } else if ((sending == null || !RequestCheck.isReplicationStream(sending))
+        && deadlines.isInputLate(receiving != null)) {
+      rejectBody(BODY_TIMEOUT);
+    }
+  }
+
+  private void finish() {
+    releaseAll();
+    context()
+        .writeAndFlush(Unpooled.EMPTY_BUFFER)
+        .addListener(
+            _ ->
+                context()
+                    .executor()
+                    .execute(
+                        () -> {
+                          if (context().channel().isActive()) {
+                            context()
+                                .pipeline()
+                                .addFirst(new LingeringClose(limits.slowReaderTimeout()));
+                            var _ = context().close();
+                          }
+                        }));
+  }
+
+  private void releaseAll() {
+    isFinished = true;
+    isClosing = true;
+    receiving = null;
+    held.forEach(ReferenceCountUtil::release);
+    held.clear();
+    while (!unanswered.isEmpty()) {
+      unanswered.remove().close();
+    }
+  }
+
+  private void every(Duration period, Runnable task) {
+    long ms = period.toMillis();
+    var timer = context().executor().scheduleWithFixedDelay(task, ms, ms, TimeUnit.MILLISECONDS);
+    context().channel().closeFuture().addListener(_ -> timer.cancel(false));
   }
 }

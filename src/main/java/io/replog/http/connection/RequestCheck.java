@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
@@ -12,7 +13,6 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.AllowedHosts;
-import io.replog.http.tenant.Tenant;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -20,11 +20,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the requests that {@link PipeliningHandler} rejects, whatever their route: malformed ones,
- * those that a foreign web page sends through a user's browser, and those that a node has addressed
- * to another node.
+ * Finds the requests that the node rejects, whatever their route: malformed ones, those that a
+ * foreign web page sends through a user's browser, and those that a node has addressed to another
+ * node.
  */
-final class RequestCheck {
+public final class RequestCheck {
   private static final AsciiString FETCH_SITE = AsciiString.cached("Sec-Fetch-Site");
   private static final String CROSS_SITE = "cross-site";
   private static final String SAME_SITE = "same-site"; // such as another port of localhost
@@ -34,8 +34,13 @@ final class RequestCheck {
   private static final AsciiString FORWARDED_FOR = AsciiString.cached("X-Forwarded-For");
   private static final String DOCUMENT = "document";
 
-  /** A name of the DNS and a port. No memory limit counts the cached header. */
-  private static final int MAX_CACHED_HOST = 260;
+  private static final String STREAM = "application/vnd.replog.stream";
+
+  /** Every request that a node forwards has this header. */
+  private static final AsciiString TOKEN_NAME = AsciiString.cached("Replog-Tenant");
+
+  /** Browsers and Prometheus send fewer than 30. */
+  private static final int MAX_LIST_VALUES = 64;
 
   private static final Problem BAD_FRAMING =
       Problem.invalid("Transfer-Encoding must be chunked, once, without Content-Length");
@@ -70,7 +75,7 @@ final class RequestCheck {
   private @Nullable String allowedHost;
 
   /** Creates the check of one connection. */
-  RequestCheck(AllowedHosts hosts) {
+  public RequestCheck(AllowedHosts hosts) {
     this.hosts = hosts;
   }
 
@@ -114,6 +119,42 @@ final class RequestCheck {
         : null;
   }
 
+  /** Returns whether the body of a request or response has the media type of replication. */
+  static boolean isReplicationStream(HttpMessage head) {
+    return head.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith(STREAM);
+  }
+
+  /** Returns whether a request has the method, the path and the media type of replication. */
+  public static boolean opensReplicationStream(HttpRequest request) {
+    return request.uri().equals("/replicate")
+        && request.method().equals(HttpMethod.POST)
+        && isReplicationStream(request);
+  }
+
+  /** Returns whether a request is a replication stream, or one that a node forwards. */
+  public static boolean isBetweenNodes(HttpRequest request) {
+    return opensReplicationStream(request) || request.headers().contains(TOKEN_NAME);
+  }
+
+  /**
+   * Returns a problem if the lists of a request have too many values, else null. The framework
+   * keeps objects for each value: an {@code Accept} header of 8 KB would take 350 KB.
+   */
+  public static @Nullable Problem longLists(HttpRequest request) {
+    long values = 1 + request.uri().chars().filter(c -> c == '&' || c == ';').count();
+    for (String name : List.of("Accept", "Content-Type", "Prefer")) {
+      for (String list : request.headers().getAll(name)) {
+        values += 1 + list.chars().filter(c -> c == ',' || c == ';').count();
+      }
+    }
+    return values <= MAX_LIST_VALUES
+        ? null
+        : Problem.invalid(
+            "the query, Accept, Content-Type and Prefer may together have at most "
+                + MAX_LIST_VALUES
+                + " values and parameters");
+  }
+
   private static boolean hasAsciiPath(String target) {
     for (int i = 0; i < target.length() && target.charAt(i) != '?'; i++) {
       if (target.charAt(i) > 0x7f) {
@@ -124,7 +165,7 @@ final class RequestCheck {
   }
 
   /** Returns why a well-formed request is rejected, or null. */
-  @Nullable Problem rejection(HttpRequest request, Channel channel) {
+  public @Nullable Problem rejection(HttpRequest request, Channel channel) {
     Problem misdirected = misdirected(request, channel);
     return misdirected == null ? crossSite(request, channel) : misdirected;
   }
@@ -136,8 +177,8 @@ final class RequestCheck {
    */
   private @Nullable Problem misdirected(HttpRequest request, Channel channel) {
     String host = request.headers().get(HttpHeaderNames.HOST, "");
-    if ((Exchange.isReplicationStream(request)
-            || request.headers().contains(Tenant.HEADER)
+    if ((isReplicationStream(request)
+            || request.headers().contains(TOKEN_NAME)
             || request.uri().startsWith("/frames?"))
         && new ClientConnection(channel).isNode()
         && channel.localAddress() instanceof InetSocketAddress local
@@ -166,13 +207,16 @@ final class RequestCheck {
                     + " %s of this node")
                 .formatted(host, AllowedHosts.SETTING));
       }
-      allowedHost = host.length() <= MAX_CACHED_HOST ? host : null;
+      allowedHost = host;
     }
     if ((headers.contains(FORWARDED_FOR) || headers.contains(FORWARDED))
         && new ClientConnection(channel).isNode()) {
       return PROXY_AS_NODE;
     }
     String origin = headers.get(HttpHeaderNames.ORIGIN);
+    if (origin != null && hosts.origins().contains(origin)) {
+      return null;
+    }
     boolean foreign =
         origin != null && !hosts.allowsOrigin(origin, headers.get(HttpHeaderNames.HOST));
     boolean isCrossSite = CROSS_SITE.equalsIgnoreCase(headers.get(FETCH_SITE));
@@ -187,7 +231,8 @@ final class RequestCheck {
       return (isOtherOrigin && !isLink && (origin == null || foreign)) || (isWebSocket && foreign)
           ? new Problem(
               Kind.CROSS_SITE,
-              "a web page of another site may not embed or fetch responses of this node")
+              "a web page of another site may not embed or fetch responses of this node, unless the"
+                  + " setting replog.http.origins has its origin")
           : null;
     }
     if (!foreign && !isCrossSite) {
@@ -196,11 +241,9 @@ final class RequestCheck {
     return new Problem(
         Kind.CROSS_SITE,
         ("a web page of %s may not send %s requests to this node; pages of the node itself may, and"
-                + " of hosts in its setting %s")
+                + " of the origins in its setting replog.http.origins")
             .formatted(
-                origin == null ? "another site" : "the origin '" + origin + "'",
-                request.method(),
-                AllowedHosts.SETTING));
+                origin == null ? "another site" : "the origin '" + origin + "'", request.method()));
   }
 
   private static @Nullable InetAddress localAddress(Channel channel) {

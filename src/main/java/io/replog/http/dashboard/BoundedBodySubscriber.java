@@ -1,6 +1,6 @@
 package io.replog.http.dashboard;
 
-import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.response.MemoryBudget.Share;
 import java.io.IOException;
 import java.net.http.HttpResponse.BodySubscriber;
 import java.nio.ByteBuffer;

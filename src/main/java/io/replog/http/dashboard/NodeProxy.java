@@ -14,10 +14,9 @@ import io.replog.http.problem.ProblemException;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.OpenResponses;
+import io.replog.http.response.Permits;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
-import io.replog.http.tenant.Quota;
-import io.replog.http.tenant.Tenant;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
@@ -31,6 +30,7 @@ import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -77,7 +77,7 @@ public final class NodeProxy {
   private final ProxyTimeouts timeouts;
   private final boolean faultsEnabled;
   private final PeerHttp peers;
-  private final Quota permits = new Quota(MAX_REQUESTS);
+  private final Permits permits = new Permits(MAX_REQUESTS);
   private final Supplier<HttpClient> client;
 
   NodeProxy(
@@ -118,10 +118,9 @@ public final class NodeProxy {
       HttpRequest<?> request, String id, String path, String method, byte[] json, long waitMillis) {
     URI target = target(request, id, path);
     ClientConnection connection = ClientConnection.of(request);
-    Tenant tenant = connection.tenant();
-    if (!permits.tryAcquire(tenant, 1)) {
+    if (!permits.tryAcquire()) {
       return CompletableFuture.completedFuture(
-          permits.exceeded(tenant, "requests to other nodes").response());
+          permits.exceeded("requests to other nodes").response());
     }
     Duration timeout = timeouts.answer().plusMillis(waitMillis);
     java.net.http.HttpRequest.Builder builder =
@@ -134,12 +133,13 @@ public final class NodeProxy {
     String accept = request.getHeaders().get(HttpHeaders.ACCEPT);
     builder.header(
         HttpHeaders.ACCEPT, wantsNdjson(accept) ? "application/x-ndjson" : "application/json");
-    String role = RequestAuthenticator.role(request);
+    String role = connection.caller().role();
     if (role != null) {
       builder.header(RequestAuthenticator.ON_BEHALF_OF, role);
     }
-    if (tenant instanceof Tenant.Client(String name)) {
-      builder.header(Tenant.HEADER, name);
+    {
+      String name = Objects.requireNonNullElse(connection.caller().token(), "");
+      builder.header(RequestAuthenticator.TOKEN_NAME, name);
     }
     if (json.length > 0) {
       builder.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
@@ -152,9 +152,9 @@ public final class NodeProxy {
         .thenCompose(
             resolved -> {
               if (resolved) {
-                return exchange(id, builder.build(), timeout, connection, tenant);
+                return exchange(id, builder.build(), timeout, connection);
               }
-              permits.release(tenant, 1);
+              permits.release();
               return CompletableFuture.completedFuture(
                   unreachable(id, target, " cannot be reached: its name does not resolve"));
             });
@@ -162,15 +162,10 @@ public final class NodeProxy {
 
   /** Sends a request for which the tenant has a permit, and releases the permit. */
   private CompletableFuture<HttpResponse<?>> exchange(
-      String id,
-      java.net.http.HttpRequest request,
-      Duration timeout,
-      ClientConnection connection,
-      Tenant tenant) {
+      String id, java.net.http.HttpRequest request, Duration timeout, ClientConnection connection) {
     URI target = request.uri();
     BoundedBodySubscriber body =
-        new BoundedBodySubscriber(
-            bufferedResponses.memory().newShare(() -> tenant), MAX_RESPONSE_BYTES);
+        new BoundedBodySubscriber(bufferedResponses.memory().newShare(), MAX_RESPONSE_BYTES);
     var sent = client.get().sendAsync(request, head -> body);
 
     Cancellable stopping = openResponses.add(() -> sent.cancel(true));
@@ -182,12 +177,14 @@ public final class NodeProxy {
             (received, failure) -> {
               long costMillis =
                   (PeerHttp.lostConnection(received, failure) ? RECONNECT_COST_SECONDS * 1000L : 0)
-                      + (tenant.hasToken() ? body.countedBytes() / TOKEN_BYTES_PER_MILLISECOND : 0);
+                      + (connection.caller().token() != null
+                          ? body.countedBytes() / TOKEN_BYTES_PER_MILLISECOND
+                          : 0);
               if (costMillis > 0) {
                 CompletableFuture.delayedExecutor(costMillis, TimeUnit.MILLISECONDS)
-                    .execute(() -> permits.release(tenant, 1));
+                    .execute(() -> permits.release());
               } else {
-                permits.release(tenant, 1);
+                permits.release();
               }
               stopping.close();
               byte[] bytes = body.release();

@@ -17,6 +17,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
+import io.replog.http.response.MemoryBudget;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Faults;
 import java.util.List;
@@ -102,12 +103,12 @@ final class NodeProxyController {
    * leaves out.
    */
   private static byte[] validated(byte[] body) {
-    if (body.length > RequestBody.MAX_UNCOUNTED_BYTES) { // the proxy keeps the body for seconds
+    if (body.length > MemoryBudget.MIN_CHUNK_BYTES) { // the proxy keeps the body for seconds
       throw new ProblemException(
           new Problem(
               Problem.Kind.TOO_LARGE,
               "the faults for another node have %d bytes; %d are allowed"
-                  .formatted(body.length, RequestBody.MAX_UNCOUNTED_BYTES)));
+                  .formatted(body.length, MemoryBudget.MIN_CHUNK_BYTES)));
     }
     FaultsBody.read(body, Faults.NONE);
     return body;

@@ -9,6 +9,7 @@ import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.PathVariable;
 import io.micronaut.http.annotation.Produces;
+import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
@@ -31,11 +32,14 @@ final class PagesController {
   private final Node node;
   private final BufferedResponses responses;
   private final ExecutorService readers;
+  private final RequestAuthenticator authenticator;
 
   PagesController(
       Node node,
       BufferedResponses responses,
-      @Named(ReaderThreads.READERS) ExecutorService readers) {
+      @Named(ReaderThreads.READERS) ExecutorService readers,
+      RequestAuthenticator authenticator) {
+    this.authenticator = authenticator;
     this.node = node;
     this.responses = responses;
     this.readers = readers;
@@ -55,7 +59,7 @@ final class PagesController {
       return document(request, PageFiles.DASHBOARD);
     }
     return CompletableFuture.completedFuture(
-        HttpResponse.ok(text(ClientConnection.of(request).isAnonymous()))
+        HttpResponse.ok(text(!authenticator.knows(ClientConnection.of(request).caller())))
             .contentType(MediaType.TEXT_PLAIN_TYPE)
             .header(HttpHeaders.VARY, HttpHeaders.ACCEPT));
   }

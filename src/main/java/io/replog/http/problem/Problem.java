@@ -133,15 +133,7 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
 
   /** Rejects an append because {@code limit} appends are already waiting. */
   public static Problem overloaded(int limit) {
-    return new Problem(
-            Kind.OVERLOADED, limit + " appends may wait, and no place is left for this client")
-        .with("limit", limit);
-  }
-
-  /** Rejects a long append because queued appends use up the memory limit, in bytes. */
-  public static Problem queueMemoryFull(long limit) {
-    return new Problem(
-            Kind.OVERLOADED, "the queued appends have reached the limit of " + limit + " bytes")
+    return new Problem(Kind.OVERLOADED, limit + " appends may wait, and no place is left")
         .with("limit", limit);
   }
 

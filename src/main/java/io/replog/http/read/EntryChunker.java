@@ -3,7 +3,7 @@ package io.replog.http.read;
 import io.replog.core.Cursor;
 import io.replog.core.EntryCursor;
 import io.replog.http.response.ChunkSource;
-import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.response.MemoryBudget.Share;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

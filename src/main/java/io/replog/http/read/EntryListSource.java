@@ -1,8 +1,9 @@
 package io.replog.http.read;
 
 import io.replog.http.response.ChunkSource;
-import io.replog.http.response.MemoryLimit;
-import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.response.GzipChunks;
+import io.replog.http.response.MemoryBudget;
+import io.replog.http.response.MemoryBudget.Share;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ public final class EntryListSource implements ChunkSource {
   private final EntryChunker entries;
   private final long end;
   private final long visibleUpTo;
+  private @Nullable GzipChunks gzip;
   private boolean started;
   private boolean done;
 
@@ -29,9 +31,14 @@ public final class EntryListSource implements ChunkSource {
   public EntryListSource(
       EntryReader entries, EntryListFormat format, long end, long visibleUpTo, Share memory) {
     this.format = format;
-    this.entries = new EntryChunker(entries, format, MemoryLimit.MAX_CHUNK_BYTES, memory);
+    this.entries = new EntryChunker(entries, format, MemoryBudget.MAX_CHUNK_BYTES, memory);
     this.end = end;
     this.visibleUpTo = visibleUpTo;
+  }
+
+  /** Makes the chunks those of a gzip body. Call before the first chunk. */
+  void compress() {
+    gzip = new GzipChunks();
   }
 
   /** Returns whether {@link #next} has returned the last chunk. */
@@ -66,7 +73,8 @@ public final class EntryListSource implements ChunkSource {
       done = true;
       format.end(out, entries.position(visibleUpTo));
     }
-    return entries.endChunk(out);
+    byte[] chunk = entries.endChunk(out);
+    return gzip == null || (chunk.length == 0 && !done) ? chunk : gzip.pack(chunk, done);
   }
 
   private boolean hasMore() {

@@ -4,8 +4,8 @@ import io.micronaut.http.MutableHttpResponse;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.MemoryLimit;
-import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.response.MemoryBudget;
+import io.replog.http.response.MemoryBudget.Share;
 import io.replog.http.response.ReaderThreads;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
@@ -24,12 +24,12 @@ import java.util.function.Function;
 public final class ListResponses {
   private final ExecutorService readers;
   private final ExecutorService longReaders;
-  private final MemoryLimit memory;
+  private final MemoryBudget memory;
 
   ListResponses(
       @Named(ReaderThreads.READERS) ExecutorService readers,
       @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders,
-      MemoryLimit memory) {
+      MemoryBudget memory) {
     this.readers = readers;
     this.longReaders = longReaders;
     this.memory = memory;
@@ -44,8 +44,12 @@ public final class ListResponses {
       MutableHttpResponse<?> response,
       ClientConnection connection,
       Function<Share, EntryListSource> list) {
-    EntryListSource chunks = list.apply(memory.newShare(connection::tenant));
+    EntryListSource chunks = list.apply(memory.newShare());
     chunks.allowLongReads(false);
+    if (connection.acceptsGzip()) {
+      chunks.compress();
+      response.header("Content-Encoding", "gzip").header("Vary", "Accept-Encoding");
+    }
     return connection
         .supply(readers, () -> firstChunk(chunks))
         .thenApply(first -> response.body(body(first, chunks, connection)));
@@ -68,7 +72,7 @@ public final class ListResponses {
   }
 
   private Object body(byte[] first, EntryListSource list, ClientConnection connection) {
-    if (list.isDone() && first.length <= MemoryLimit.MIN_CHUNK_BYTES) {
+    if (list.isDone() && first.length <= MemoryBudget.MIN_CHUNK_BYTES) {
       list.closed();
       return first;
     }

@@ -5,7 +5,9 @@ import io.micronaut.http.MediaType;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.ContentType;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** The media types in which the API returns messages. The {@code Accept} header selects one. */
@@ -44,7 +46,9 @@ enum MessageFormat {
         continue;
       }
       for (MessageFormat format : offered) {
-        if (type.matches(format.mediaType())) {
+        if (type.matches(format.mediaType())
+            || ContentType.usualName(type.getName().toLowerCase(Locale.ROOT))
+                .equals(format.mediaType)) {
           return format;
         }
       }

@@ -7,8 +7,7 @@ import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.OpenResponses;
-import io.replog.http.tenant.Quota;
-import io.replog.http.tenant.Tenant;
+import io.replog.http.response.Permits;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node;
@@ -31,7 +30,7 @@ final class ReadBarrier {
   /** Most reads that wait for a quorum. Each read can keep a closed connection in memory. */
   private static final int MAX_UNCONFIRMED = 2000;
 
-  private final Quota unconfirmed = new Quota(MAX_UNCONFIRMED);
+  private final Permits unconfirmed = new Permits(MAX_UNCONFIRMED);
   private final Node node;
   private final OpenResponses openResponses;
 
@@ -85,18 +84,17 @@ final class ReadBarrier {
   }
 
   /**
-   * Like {@link Node#readIndex}, within the quota of the connection's tenant. The node keeps the
-   * callback, and so the connection, even after the client has disconnected.
+   * Like {@link Node#readIndex}, within a limit. The node keeps the callback, and so the
+   * connection, even after the client has disconnected.
    */
   void readIndex(ClientConnection connection, Consumer<ReadPermit> onResult) {
-    Tenant tenant = connection.tenant();
-    if (!unconfirmed.tryAcquire(tenant, 1)) {
+    if (!unconfirmed.tryAcquire()) {
       onResult.accept(new ReadPermit.Overloaded());
       return;
     }
     node.readIndex(
         permit -> {
-          unconfirmed.release(tenant, 1);
+          unconfirmed.release();
           onResult.accept(permit);
         });
   }
@@ -114,7 +112,7 @@ final class ReadBarrier {
       Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer) {
     if (!query.maxWait().isZero() && !hasRequestedEntry(query, readIndex)) {
       Runnable finish = () -> finish(query, readIndex, pending, answer);
-      AtomicBoolean isDue = new AtomicBoolean(); // the log advances again before the tenant's turn
+      AtomicBoolean isDue = new AtomicBoolean(); // the log advances again before the answer
       pending.closeWhenDone(
           node.onAdvance(
               () -> {

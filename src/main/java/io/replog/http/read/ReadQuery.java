@@ -164,7 +164,7 @@ public record ReadQuery(
       return ReadConcern.LOCAL;
     }
     return allowed.stream()
-        .filter(concern -> name(concern).equals(text))
+        .filter(concern -> name(concern).equalsIgnoreCase(text))
         .findFirst()
         .orElseThrow(
             () ->

@@ -9,7 +9,7 @@ import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.response.MemoryBudget.Share;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.Node.Watermarks;

@@ -8,13 +8,12 @@ import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.MemoryLimit;
+import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.OpenResponses;
+import io.replog.http.response.Permits;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.response.ServerSentEvents;
 import io.replog.http.settings.HttpSettings;
-import io.replog.http.tenant.Quota;
-import io.replog.http.tenant.Tenant;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
 import io.replog.replication.http.StreamBody;
@@ -37,9 +36,9 @@ public final class TailStreams {
   private final Node node;
   private final CursorLocator cursors;
   private final OpenResponses openResponses;
-  private final MemoryLimit memory;
+  private final MemoryBudget memory;
 
-  private final Quota openStreams;
+  private final Permits openStreams;
   private final ExecutorService readers;
   private final ExecutorService longReaders;
 
@@ -48,13 +47,13 @@ public final class TailStreams {
       CursorLocator cursors,
       OpenResponses openResponses,
       HttpSettings settings,
-      MemoryLimit memory,
+      MemoryBudget memory,
       @Named(ReaderThreads.READERS) ExecutorService readers,
       @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders) {
     this.node = node;
     this.cursors = cursors;
 
-    this.openStreams = new Quota(settings.limits().streams());
+    this.openStreams = new Permits(settings.limits().streams());
     this.openResponses = openResponses;
     this.memory = memory;
     this.readers = readers;
@@ -74,7 +73,7 @@ public final class TailStreams {
             query,
             location,
             visibleUpTo(query.concern()),
-            memory.newShare(connection::tenant),
+            memory.newShare(),
             connection),
         connection);
   }
@@ -85,16 +84,14 @@ public final class TailStreams {
    * @throws ProblemException 503, if the maximum number of streams is open
    */
   public HttpResponse<?> events(ChunkSource events, ClientConnection connection) {
-    Tenant tenant = connection.tenant();
-    if (!openStreams.tryAcquire(tenant, 1)) {
-      throw new ProblemException(openStreams.exceeded(tenant, "open live streams"));
+    if (!openStreams.tryAcquire()) {
+      throw new ProblemException(openStreams.exceeded("open live streams"));
     }
 
     ChunkPublisher stream =
         new ChunkPublisher(
             null,
-            new ServerSentEvents(
-                events, connection, openResponses, () -> openStreams.release(tenant, 1)),
+            new ServerSentEvents(events, connection, openResponses, () -> openStreams.release()),
             connection,
             readers,
             longReaders);

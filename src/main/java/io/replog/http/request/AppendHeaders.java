@@ -9,10 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Names and reads the HTTP headers of appends, for {@code AppendController} and {@code
- * DirectAppends}.
- */
+/** Names and reads the HTTP headers of appends. */
 public final class AppendHeaders {
   public static final String IDEMPOTENCY_KEY = "Idempotency-Key";
   public static final String PREFER = "Prefer";
@@ -20,9 +17,6 @@ public final class AppendHeaders {
   public static final String REPRESENTATION = "return=representation";
 
   private static final int MAX_KEY_CHARACTERS = 200;
-
-  /** Most bytes of a valid idempotency key in UTF-8. */
-  public static final int MAX_KEY_BYTES = 4 * MAX_KEY_CHARACTERS;
 
   private AppendHeaders() {}
 
@@ -36,7 +30,7 @@ public final class AppendHeaders {
     if (values.isEmpty()) {
       return null;
     }
-    return checkedKey(values.size() == 1 ? utf8(values.getFirst()) : "");
+    return checkedKey(values.size() == 1 ? utf8(IDEMPOTENCY_KEY, values.getFirst()) : "");
   }
 
   /**
@@ -69,12 +63,12 @@ public final class AppendHeaders {
   }
 
   /** Decodes a header value as UTF-8. Netty has decoded the bytes as Latin-1. */
-  private static String utf8(String header) {
+  public static String utf8(String name, String header) {
     try {
       ByteBuffer bytes = ByteBuffer.wrap(header.getBytes(StandardCharsets.ISO_8859_1));
       return StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
     } catch (CharacterCodingException e) {
-      throw ProblemException.invalid(IDEMPOTENCY_KEY + " is not UTF-8");
+      throw ProblemException.invalid(name + " is not UTF-8");
     }
   }
 }

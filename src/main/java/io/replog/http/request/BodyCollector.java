@@ -1,138 +1,160 @@
 package io.replog.http.request;
 
-import io.micronaut.core.io.buffer.ReadBuffer;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
-import io.replog.http.response.MemoryLimit.Share;
+import io.replog.http.response.MemoryBudget;
+import io.replog.http.response.MemoryBudget.Share;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Arrays;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Publisher;
-import org.reactivestreams.Subscriber;
-import org.reactivestreams.Subscription;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.zip.GZIPInputStream;
 
 /**
- * Collects a request body that arrives in several buffers. {@link RequestBody} creates one
- * collector for each body that is long or still arrives. The memory limit is charged for the buffer
- * that holds the received bytes, not for the announced {@code Content-Length}. A client that
- * announces a long body and sends nothing therefore uses none of the limit.
- *
- * <p>One thread at a time may signal the subscriber. {@link RequestBody} calls {@link #release}
- * once, after it has parsed the body.
+ * Collects the body of one request, and unpacks it. The {@link MemoryBudget} is charged for the
+ * bytes that have arrived, not for the announced {@code Content-Length}. One thread at a time.
  */
-public final class BodyCollector implements Subscriber<ReadBuffer> {
+public final class BodyCollector {
+  /** Longest body, in bytes, both as it is sent and unpacked. */
+  public static final int MAX_BYTES = 8 << 20;
+
+  /** Bodies of at least this many bytes are parsed on a reader thread, not on the event loop. */
+  static final int MIN_BYTES_FOR_READER_THREAD = 64 << 10;
+
   private static final byte[] EMPTY = {};
 
   private final Share memory;
-  private final int maxBytes;
-
-  /** Null before {@link #collect} and after completion, so that the request can free the bytes. */
-  private @Nullable CompletableFuture<byte[]> result;
-
-  private @Nullable Subscription subscription;
+  private final Executor readers;
+  private final boolean isGzip;
+  private int maxBytes;
   private byte[] buffer = EMPTY;
   private int received;
-  private long reserved;
 
   /**
-   * @param memory a share of the memory limit for all long bodies
    * @param contentLength announced length in bytes, negative if the request has none
+   * @param encoding the {@code Content-Encoding}, empty for none
+   * @throws ProblemException 413 or 415, if these headers already show that the body is rejected
    */
-  public BodyCollector(Share memory, long contentLength) {
+  public BodyCollector(Share memory, Executor readers, long contentLength, String encoding) {
     this.memory = memory;
-    this.maxBytes =
-        (int)
-            (contentLength < 0
-                ? RequestBody.MAX_BYTES
-                : Math.min(contentLength, RequestBody.MAX_BYTES));
+    this.readers = readers;
+    this.isGzip =
+        switch (encoding.toLowerCase(Locale.ROOT)) {
+          case "gzip", "x-gzip" -> true;
+          case "", "identity", "utf-8" -> false; // some senders name their charset here
+          default ->
+              throw new ProblemException(
+                  new Problem(
+                      Kind.UNSUPPORTED_MEDIA_TYPE,
+                      "the Content-Encoding must be gzip or none, not " + encoding));
+        };
+    if (contentLength > MAX_BYTES) {
+      throw tooLarge();
+    }
+    this.maxBytes = contentLength < 0 ? MAX_BYTES : (int) contentLength;
+  }
+
+  /** Returns the memory of the body. The caller closes it when it has no copy of the body left. */
+  public Share memory() {
+    return memory;
   }
 
   /**
-   * Subscribes to the body and returns its bytes once all have arrived. Fails with a {@link
-   * ProblemException} if the body is too long or exceeds the memory limit.
+   * Copies the next part of the body.
+   *
+   * @throws ProblemException 413 if the body is too long, 503 if it does not fit the budget
    */
-  public CompletableFuture<byte[]> collect(Publisher<ReadBuffer> publisher) {
-    CompletableFuture<byte[]> collected = new CompletableFuture<>();
-    result = collected;
-    publisher.subscribe(this);
-    return collected;
-  }
-
-  /** Returns the reserved bytes to the memory limit. */
-  public void release() {
-    memory.close();
-  }
-
-  /** Requests all buffers at once, because {@link #onNext} enforces the length limit. */
-  @Override
-  public void onSubscribe(Subscription subscribed) {
-    subscription = subscribed;
-    subscribed.request(Long.MAX_VALUE);
-  }
-
-  @Override
-  public void onNext(ReadBuffer part) {
-    try (part) {
-      if (result == null) {
-        return;
-      }
-      int count = part.readable();
+  public void add(ByteBuf part) {
+    int count = part.readableBytes();
+    try {
       ensureCapacity(count);
-      part.toArray(buffer, received);
-      received += count;
-    } catch (ProblemException refused) {
-      if (subscription != null) {
-        subscription.cancel();
-      }
-      fail(refused);
+    } catch (ProblemException rejected) {
+      buffer = EMPTY; // the connection keeps this object while it discards the rest
+      memory.close();
+      throw rejected;
     }
+    part.readBytes(buffer, received, count);
+    received += count;
+  }
+
+  /**
+   * Parses the complete body: a short one at once, a long or compressed one on a reader thread.
+   *
+   * @param loop the caller's thread, which gets the result or the failure
+   */
+  public <T> void finish(
+      Function<byte[], T> parser,
+      Executor loop,
+      Consumer<T> onParsed,
+      Consumer<Throwable> onFailure) {
+    // no text begins with gzip's first two bytes, so a sender may forget the header
+    boolean unpacks = isGzip || (received > 1 && buffer[0] == 0x1f && buffer[1] == (byte) 0x8b);
+    if (!unpacks && received < MIN_BYTES_FOR_READER_THREAD) {
+      onParsed.accept(parser.apply(take()));
+      return;
+    }
+    var _ =
+        CompletableFuture.supplyAsync(
+                () -> parser.apply(unpacks ? unpack(take()) : take()), readers)
+            .thenAcceptAsync(onParsed, loop)
+            .exceptionallyAsync(
+                failure -> {
+                  onFailure.accept(failure);
+                  return null;
+                },
+                loop);
   }
 
   private void ensureCapacity(int count) {
     if (count > maxBytes - received) {
-      throw new ProblemException(tooLarge());
+      throw tooLarge();
     }
-    int needed = received + count;
-    if (needed > buffer.length) {
-      int capacity = (int) Math.min(maxBytes, Math.max(2L * buffer.length, needed));
-      long toReserve = capacity > RequestBody.MAX_UNCOUNTED_BYTES ? capacity : 0;
-      if (!memory.tryReserve(toReserve - reserved)) {
-        throw RequestBody.tooManyLongBodies();
-      }
-      reserved = toReserve;
+    if (received + count > buffer.length) {
+      int capacity = Math.min(maxBytes, Math.max(2 * buffer.length, received + count));
+      memory.require(2L * capacity); // the parser makes a copy
       buffer = Arrays.copyOf(buffer, capacity);
     }
   }
 
-  static Problem tooLarge() {
-    return new Problem(
-            Kind.TOO_LARGE, "a body may have at most " + RequestBody.MAX_BYTES + " bytes")
-        .with("allowed", RequestBody.MAX_BYTES);
-  }
-
-  @Override
-  public void onError(Throwable cause) {
-    fail(cause);
-  }
-
-  private void fail(Throwable cause) {
-    CompletableFuture<byte[]> pending = result;
-    result = null;
-    buffer = EMPTY;
-    if (pending != null) {
-      pending.completeExceptionally(cause);
-    }
-  }
-
-  @Override
-  public void onComplete() {
-    CompletableFuture<byte[]> pending = result;
+  private byte[] take() {
     byte[] body = received == buffer.length ? buffer : Arrays.copyOf(buffer, received);
-    result = null;
     buffer = EMPTY;
-    if (pending != null) {
-      pending.complete(body);
+    received = 0;
+    return body;
+  }
+
+  /** Stops at the first byte beyond the limit. */
+  private byte[] unpack(byte[] packed) {
+    maxBytes = MAX_BYTES;
+    byte[] part = new byte[MemoryBudget.MIN_CHUNK_BYTES];
+    try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(packed), part.length)) {
+      for (int count = in.read(part); count >= 0; count = in.read(part)) {
+        add(Unpooled.wrappedBuffer(part, 0, count));
+      }
+      return take();
+    } catch (IOException e) {
+      throw ProblemException.invalid(
+          "the body is not valid gzip: "
+              + Objects.requireNonNullElse(e.getMessage(), "it ends early"));
+    } finally {
+      buffer = EMPTY;
     }
+  }
+
+  static ProblemException tooLarge() {
+    return new ProblemException(
+        new Problem(
+                Kind.TOO_LARGE,
+                "a body may have at most " + MAX_BYTES + " bytes, also unpacked and as UTF-8")
+            .with("allowed", MAX_BYTES));
   }
 }

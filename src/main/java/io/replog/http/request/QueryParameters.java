@@ -1,10 +1,16 @@
 package io.replog.http.request;
 
 import io.micronaut.http.HttpRequest;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.QueryStringEncoder;
+import io.replog.config.Spelling;
 import io.replog.core.Cursor;
 import io.replog.http.problem.ProblemException;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +24,9 @@ public final class QueryParameters {
 
   public static final QueryParameters NONE = new QueryParameters(Map.of());
 
-  private final Map<String, List<String>> values;
+  private final Map<String, String> values;
 
-  private QueryParameters(Map<String, List<String>> values) {
+  private QueryParameters(Map<String, String> values) {
     this.values = values;
   }
 
@@ -31,25 +37,56 @@ public final class QueryParameters {
    * @throws ProblemException 400, if a parameter is unknown or repeated
    */
   public static QueryParameters of(HttpRequest<?> request, List<String> allowed) {
-    Map<String, List<String>> values = request.getParameters().asMap();
-    for (Map.Entry<String, List<String>> parameter : values.entrySet()) {
-      if (!allowed.contains(parameter.getKey())) {
-        throw ProblemException.invalid(
-            "unknown parameter \"%s\"; allowed are %s"
-                .formatted(
-                    parameter.getKey(), allowed.isEmpty() ? "none" : String.join(", ", allowed)));
-      }
-      if (parameter.getValue().size() != 1) {
-        throw ProblemException.invalid(
-            "parameter \"" + parameter.getKey() + "\" must not be repeated");
-      }
+    return of(request.getParameters().asMap(), allowed);
+  }
+
+  /** Like {@link #of(HttpRequest, List)}, for the target of a request line. */
+  public static QueryParameters of(String target, List<String> allowed) {
+    try {
+      return target.indexOf('?') < 0
+          ? NONE
+          : of(new QueryStringDecoder(target).parameters(), allowed);
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.invalid("the query is not valid: % needs two hexadecimal digits");
     }
+  }
+
+  private static QueryParameters of(Map<String, List<String>> given, List<String> allowed) {
+    Map<String, String> values = new LinkedHashMap<>();
+    given.forEach(
+        (spelled, all) -> {
+          String name = find(spelled, allowed);
+          if (name == null) {
+            throw ProblemException.invalid(
+                "unknown parameter \"%s\"; allowed are %s"
+                    .formatted(spelled, allowed.isEmpty() ? "none" : String.join(", ", allowed)));
+          }
+          if (all.size() != 1 || values.put(name, all.getFirst()) != null) {
+            throw ProblemException.invalid("parameter \"" + name + "\" must not be repeated");
+          }
+        });
     return new QueryParameters(values);
   }
 
+  /** Returns the allowed name that differs from the given one at most in letter case, or null. */
+  static @Nullable String find(String spelled, Collection<String> allowed) {
+    for (String name : allowed) {
+      if (name.equalsIgnoreCase(spelled)) {
+        return name;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the parameters as a query with its question mark; empty if there are none. */
+  public String encoded() {
+    QueryStringEncoder query = new QueryStringEncoder("");
+    values.forEach(query::addParam);
+    return query.toString();
+  }
+
   public @Nullable String text(String name) {
-    List<String> value = values.get(name);
-    return value == null ? null : value.getFirst();
+    return values.get(name);
   }
 
   /** Returns the names of the parameters that the request has. */
@@ -69,9 +106,9 @@ public final class QueryParameters {
 
   /** Returns a parameter that is {@code true} or {@code false}. */
   public boolean bool(String name) {
-    return switch (String.valueOf(text(name))) {
-      case "true" -> true;
-      case "false" -> false;
+    return switch (String.valueOf(text(name)).strip().toLowerCase(Locale.ROOT)) {
+      case "true", "1" -> true;
+      case "false", "0" -> false;
       default -> throw ProblemException.invalid("parameter \"" + name + "\" must be true or false");
     };
   }
@@ -103,21 +140,15 @@ public final class QueryParameters {
   }
 
   /**
-   * Parses a whole number of decimal digits, without a sign or spaces.
+   * Parses a whole number in any {@link Spelling}.
    *
    * @param subject name of the value for the error message
    * @throws ProblemException 400, if the text is not a number from {@code min} to {@code max}
    */
   public static long parse(String subject, String text, long min, long max) {
-    if (!text.isEmpty() && text.length() < 20 && text.chars().allMatch(c -> c >= '0' && c <= '9')) {
-      try {
-        long value = Long.parseLong(text);
-        if (value >= min && value <= max) {
-          return value;
-        }
-      } catch (NumberFormatException e) {
-        // larger than Long.MAX_VALUE: rejected below
-      }
+    Long value = Spelling.wholeNumber(text).orElse(null);
+    if (value != null && value >= min && value <= max) {
+      return value;
     }
     throw ProblemException.invalid(
         "%s must be a whole number from %d%s"

@@ -1,30 +1,39 @@
 package io.replog.http.request;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import io.replog.config.Spelling;
 import io.replog.core.FrameCodec;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.response.MemoryBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.charset.Charset;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Parses the JSON object in a request body as a stream of tokens, for classes such as {@code
  * AppendBodyReader}. Rejects unknown and repeated fields ("members" in the JSON standard), wrong
- * types, invalid UTF-8, and text after the object.
+ * types, invalid UTF-8, and text after the object. Names may have any letter case, and a field
+ * whose value is null counts as absent.
  */
 public final class StrictJsonReader {
   private final JsonParser parser;
@@ -48,30 +57,91 @@ public final class StrictJsonReader {
    *     long
    */
   public static void read(byte[] bytes, Collection<String> allowed, MemberHandler members) {
+    read(bytes, allowed, "", members);
+  }
+
+  /**
+   * Like {@link #read(byte[], Collection, MemberHandler)}, with advice for a body of another shape.
+   */
+  public static void read(
+      byte[] bytes, Collection<String> allowed, String advice, MemberHandler members) {
+    parse(
+        bytes,
+        UTF_8,
+        "object",
+        parser -> new StrictJsonReader(parser).object(allowed, advice, members));
+  }
+
+  /**
+   * Passes on the text of each element of an array, byte for byte.
+   *
+   * @throws ProblemException 400, if the bytes are not a JSON array; 413, if an element is too long
+   */
+  public static void elements(byte[] bytes, Consumer<byte[]> elements) {
+    int mark = RequestBody.markLength(bytes);
+    // in Latin-1, the position of a character is that of its byte
+    parse(
+        bytes,
+        ISO_8859_1,
+        "array",
+        parser -> {
+          if (parser.nextToken() != JsonToken.START_ARRAY) {
+            throw ProblemException.invalid("with body=array the body must be a JSON array");
+          }
+          for (JsonToken token = parser.nextToken(); token != JsonToken.END_ARRAY; ) {
+            int start = mark + (int) parser.currentTokenLocation().getCharOffset();
+            token = parser.skipChildren().nextToken();
+            int end = mark + (int) parser.currentTokenLocation().getCharOffset();
+            while (", \t\r\n".indexOf(bytes[end - 1]) >= 0) {
+              end--;
+            }
+            elements.accept(limited(Arrays.copyOfRange(bytes, start, end)));
+          }
+        });
+  }
+
+  private interface RootReader {
+    void read(JsonParser parser) throws IOException;
+  }
+
+  private static void parse(byte[] bytes, Charset charset, String shape, RootReader root) {
     if (bytes.length == 0) {
-      throw ProblemException.invalid("the body is empty; it must be a JSON object");
+      throw ProblemException.invalid("the body is empty; it must be a JSON " + shape);
     }
     RequestBody.requireUtf8(bytes);
-    try (JsonParser parser = parser(bytes)) {
-      new StrictJsonReader(parser).object(allowed, members);
+    try (JsonParser parser = parser(bytes, charset)) {
+      root.read(parser);
+      if (parser.nextToken() != null) {
+        throw ProblemException.invalid("the body has text after the JSON " + shape);
+      }
     } catch (StreamConstraintsException e) {
-      throw ProblemException.invalid("a member name or number in the body is too long");
+      throw ProblemException.invalid(
+          "a member name or number in the body is too long, or its nesting too deep");
     } catch (JsonEOFException e) {
-      throw ProblemException.invalid("the body ends within the JSON object");
+      throw ProblemException.invalid("the body ends within the JSON " + shape);
     } catch (JsonParseException e) {
-      throw ProblemException.invalid("the body is not JSON: " + e.getOriginalMessage());
+      // Jackson adds advice for Java programmers
+      String cause =
+          e.getOriginalMessage()
+              .replaceFirst(
+                  "(?s)(: enable `| \\(not recognized as| \\(for \\w+ starting| \\(consider"
+                      + " enabling).*",
+                  "");
+      throw ProblemException.invalid("the body is not JSON: " + cause);
     } catch (IOException e) {
       throw new UncheckedIOException("reading from memory failed", e);
     }
   }
 
   /** Decodes a long body in parts, because the whole text would take several times its length. */
-  private static JsonParser parser(byte[] utf8) throws IOException {
-    return utf8.length <= RequestBody.MAX_UNCOUNTED_BYTES
-        ? Json.factory().createParser(new String(utf8, StandardCharsets.UTF_8))
+  private static JsonParser parser(byte[] bytes, Charset charset) throws IOException {
+    int from = RequestBody.markLength(bytes);
+    int length = bytes.length - from;
+    return length <= MemoryBudget.MIN_CHUNK_BYTES
+        ? Json.factory().createParser(new String(bytes, from, length, charset))
         : Json.factory()
             .createParser(
-                new InputStreamReader(new ByteArrayInputStream(utf8), StandardCharsets.UTF_8));
+                new InputStreamReader(new ByteArrayInputStream(bytes, from, length), charset));
   }
 
   /** Returns the value of a field. The reader is at the first token of the value. */
@@ -87,26 +157,26 @@ public final class StrictJsonReader {
     return members;
   }
 
-  private void object(Collection<String> allowed, MemberHandler members) throws IOException {
+  private void object(Collection<String> allowed, String advice, MemberHandler members)
+      throws IOException {
     if (parser.nextToken() != JsonToken.START_OBJECT) {
-      throw ProblemException.invalid("the body must be a JSON object");
+      throw ProblemException.invalid("the body must be a JSON object" + advice);
     }
     Set<String> seen = new HashSet<>();
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
-      member = parser.currentName();
-      if (!allowed.contains(member)) {
+      String known = QueryParameters.find(parser.currentName(), allowed);
+      if (known == null) {
         throw ProblemException.invalid(
-            "unknown member \"%s\"; allowed are %s"
-                .formatted(abbreviate(member), String.join(", ", allowed)));
+            "unknown member \"%s\"; allowed are %s%s"
+                .formatted(abbreviate(parser.currentName()), String.join(", ", allowed), advice));
       }
+      member = known;
       if (!seen.add(member)) {
         throw ProblemException.invalid("member \"" + member + "\" occurs twice");
       }
-      parser.nextToken();
-      members.read(member, this);
-    }
-    if (parser.nextToken() != null) {
-      throw ProblemException.invalid("the body has text after the JSON object");
+      if (parser.nextToken() != JsonToken.VALUE_NULL) {
+        members.read(member, this);
+      }
     }
   }
 
@@ -141,7 +211,7 @@ public final class StrictJsonReader {
 
   /** Returns a message as UTF-8. Rejects one longer than {@link FrameCodec#MAX_PAYLOAD}. */
   public byte[] payload() throws IOException {
-    return limited(text().getBytes(StandardCharsets.UTF_8));
+    return limited(text().getBytes(UTF_8));
   }
 
   /**
@@ -164,20 +234,22 @@ public final class StrictJsonReader {
             .with("allowed", FrameCodec.MAX_PAYLOAD));
   }
 
+  /** Returns a string, number or boolean as text in lower case, to compare it with keywords. */
+  public String keyword() throws IOException {
+    return parser.getText().strip().toLowerCase(Locale.ROOT);
+  }
+
   public boolean bool() throws IOException {
-    return switch (parser.currentToken()) {
-      case VALUE_TRUE -> true;
-      case VALUE_FALSE -> false;
+    return switch (keyword()) {
+      case "true", "1" -> true;
+      case "false", "0" -> false;
       default -> throw invalidValue("must be true or false");
     };
   }
 
   public long wholeNumber(long min, long max) throws IOException {
-    boolean isLong =
-        parser.currentToken() == JsonToken.VALUE_NUMBER_INT
-            && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER;
-    long value = isLong ? parser.getLongValue() : 0;
-    if (!isLong || value < min || value > max) {
+    Long value = Spelling.wholeNumber(parser.getText()).orElse(null);
+    if (value == null || value < min || value > max) {
       throw invalidValue(
           "must be a whole number from %d%s"
               .formatted(min, max == Long.MAX_VALUE ? " on" : " to " + max));
@@ -187,7 +259,7 @@ public final class StrictJsonReader {
 
   /** Returns a number from 0 to 1, for example a probability. */
   public double fraction() throws IOException {
-    double value = parser.currentToken().isNumeric() ? parser.getDoubleValue() : -1;
+    double value = Spelling.number(parser.getText()).map(Number::doubleValue).orElse(-1.0);
     if (!(value >= 0 && value <= 1)) {
       throw invalidValue("must be a number from 0 to 1");
     }

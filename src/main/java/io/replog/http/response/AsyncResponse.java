@@ -51,7 +51,7 @@ public final class AsyncResponse {
     if (!answered.compareAndSet(false, true)) {
       return;
     }
-    connection.executeInTurn(
+    connection.execute(
         () -> {
           closeSubscriptions();
           try {
@@ -87,8 +87,7 @@ public final class AsyncResponse {
    */
   private void abandon() {
     if (answered.compareAndSet(false, true)) {
-      // in turn: a client can close thousands of connections at once
-      connection.executeInTurn(
+      connection.execute(
           () -> response.complete(HttpResponse.status(499, "Client Closed Request")));
     }
     closeSubscriptions();

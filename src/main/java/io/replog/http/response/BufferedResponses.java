@@ -1,11 +1,8 @@
 package io.replog.http.response;
 
 import io.micronaut.http.MutableHttpResponse;
-import io.replog.http.problem.Problem;
-import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
-import io.replog.http.response.MemoryLimit.Share;
-import io.replog.http.tenant.Quota;
+import io.replog.http.response.MemoryBudget.Share;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
@@ -15,26 +12,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends response bodies that are completely in memory: responses of other nodes, frames of the log,
- * and files of the dashboard. A long body counts towards a {@link MemoryLimit} until the client has
- * received it, unless it stays in memory anyway.
+ * and files of the dashboard. A long body counts towards a {@link MemoryBudget} until the client
+ * has received it, unless it stays in memory anyway.
  */
 @Singleton
 public final class BufferedResponses {
-  /**
-   * Apart from the limit of streams, which a single token can fill with their shortest chunks. Two
-   * copies of the longest response of another node always fit.
-   */
-  private final MemoryLimit memory =
-      new MemoryLimit(Math.max(Quota.limitFor(8 << 20), Runtime.getRuntime().maxMemory() / 16));
+  private final MemoryBudget memory;
 
   private final ExecutorService readers;
 
-  BufferedResponses(@Named(ReaderThreads.READERS) ExecutorService readers) {
+  BufferedResponses(@Named(ReaderThreads.READERS) ExecutorService readers, MemoryBudget memory) {
+    this.memory = memory;
     this.readers = readers;
   }
 
   /** Returns the limit that all long bodies share, also while they arrive from another node. */
-  public MemoryLimit memory() {
+  public MemoryBudget memory() {
     return memory;
   }
 
@@ -45,16 +38,14 @@ public final class BufferedResponses {
    */
   public MutableHttpResponse<?> of(
       MutableHttpResponse<?> response, byte[] body, ClientConnection connection) {
-    if (body.length <= MemoryLimit.MIN_CHUNK_BYTES) {
+    if (body.length <= MemoryBudget.MIN_CHUNK_BYTES) {
       return response.body(body);
     }
-    Share share = memory.newShare(connection::tenant);
+    Share share = memory.newShare();
     if (connection.isNode()) { // slow clients must not keep nodes from repairing their logs
       share.setUsed(body.length);
-    } else if (!share.tryReserve(body.length)) {
-      throw new ProblemException(
-          new Problem(
-              Kind.OVERLOADED, "too many long responses are waiting for slow clients, try again"));
+    } else {
+      share.require(body.length);
     }
     return response.body(
         new StreamBody(new ChunkPublisher(body, new End(share), connection, readers, readers)));
@@ -66,7 +57,7 @@ public final class BufferedResponses {
    */
   public MutableHttpResponse<?> ofCached(
       MutableHttpResponse<?> response, byte[] body, ClientConnection connection) {
-    return body.length <= MemoryLimit.MIN_CHUNK_BYTES
+    return body.length <= MemoryBudget.MIN_CHUNK_BYTES
         ? response.body(body)
         : response.body(new StreamBody(new ChunkPublisher(new Slices(body), connection, readers)));
   }
@@ -83,7 +74,7 @@ public final class BufferedResponses {
     @Override
     public byte @Nullable [] next() {
       int from = position;
-      position = Math.min(body.length, from + MemoryLimit.MIN_CHUNK_BYTES);
+      position = Math.min(body.length, from + MemoryBudget.MIN_CHUNK_BYTES);
       return from == position ? null : Arrays.copyOfRange(body, from, position);
     }
   }

@@ -2,7 +2,6 @@ package io.replog.http.response;
 
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
-import io.replog.http.tenant.RoundRobinExecutor;
 import io.replog.node.api.Node;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -10,7 +9,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscriber;
@@ -35,14 +33,10 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   /** Longest turn of a stream on a thread for long reads, because other streams may wait for it. */
   private static final long MAX_TURN_NANOS = 250_000_000;
 
-  /** A turn ends after this time if another tenant waits for the thread. */
-  private static final long MAX_CONTESTED_TURN_NANOS = 10_000_000;
-
   private static final long POLL_NANOS = 100_000;
 
   private final Executor executor;
   private final Executor longReaders;
-  private final BooleanSupplier anotherTenantWaits;
 
   /**
    * Passes chunks to the framework. The framework fails if it gets a chunk after the connection has
@@ -88,11 +82,8 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
     this.source = source;
     this.executor = client.whileOpen(executor);
     this.longReaders = client.whileOpen(longReaders);
-    this.anotherTenantWaits =
-        () ->
-            longReaders instanceof RoundRobinExecutor pool
-                && pool.hasTaskOfOtherThan(client.tenant());
-    this.eventLoop = client.whileOpen(client::executeInTurn);
+
+    this.eventLoop = client.whileOpen(client::execute);
     this.disconnectListener = client.onClose(this::cancel);
   }
 
@@ -170,7 +161,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   /** Returns whether the client requests a chunk before its turn ends. */
   private boolean awaitDemand(long turnBeganNanos) {
     long idleEnd = System.nanoTime() + MAX_IDLE_NANOS;
-    while (!finished && !isTurnOver(System.nanoTime() - turnBeganNanos)) {
+    while (!finished && System.nanoTime() - turnBeganNanos < MAX_TURN_NANOS) {
       if (demand.get() > 0) {
         return true;
       } else if (System.nanoTime() - idleEnd >= 0) {
@@ -179,11 +170,6 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       LockSupport.parkNanos(POLL_NANOS);
     }
     return false;
-  }
-
-  private boolean isTurnOver(long usedNanos) {
-    return usedNanos >= MAX_TURN_NANOS
-        || (usedNanos >= MAX_CONTESTED_TURN_NANOS && anotherTenantWaits.getAsBoolean());
   }
 
   /**

@@ -20,7 +20,7 @@ public interface ChunkSource {
   /**
    * Allows or forbids reads of long frames (above 128 KiB), which take much time and memory. While
    * they are allowed, the source may keep a long frame in memory; afterwards only within the {@link
-   * MemoryLimit}.
+   * MemoryBudget}.
    */
   default void allowLongReads(boolean allowed) {}
 

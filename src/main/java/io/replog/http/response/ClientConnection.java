@@ -6,14 +6,14 @@ import io.micronaut.http.server.netty.NettyHttpRequest;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.ScheduledFuture;
-import io.replog.http.tenant.FairQueueHandler;
-import io.replog.http.tenant.RoundRobinExecutor;
-import io.replog.http.tenant.Tenant;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.trust.Caller;
 import io.replog.trust.MutualTls;
 import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -28,39 +28,30 @@ import org.jspecify.annotations.Nullable;
  * response.
  */
 public final class ClientConnection {
-  private static final String TENANT = "replog.tenant";
+  /** The sender of the newest request. The framework has one request of a connection at a time. */
+  public static final AttributeKey<Caller> CALLER = AttributeKey.valueOf("replog-caller");
+
+  private static final AttributeKey<Boolean> IS_NODE = AttributeKey.valueOf("replog-is-node");
+  private static final AttributeKey<@Nullable Runnable> END_OF_WAIT =
+      AttributeKey.valueOf("replog-end-of-wait");
 
   private final Channel channel;
 
-  /** Null if the request has no authenticated tenant, so that the connection's tenant applies. */
-  private final @Nullable Tenant tenant;
-
-  /** Null if the connection is closed already. */
-  private final @Nullable FairQueueHandler queue;
+  private final boolean acceptsGzip;
 
   public ClientConnection(Channel channel) {
-    this(channel, null);
+    this(channel, false);
   }
 
-  /** Creates the connection of a request whose token belongs to the given tenant. */
-  public ClientConnection(Channel channel, @Nullable Tenant tenant) {
-    this.tenant = tenant;
+  private ClientConnection(Channel channel, boolean acceptsGzip) {
     this.channel = channel;
-    this.queue = channel.pipeline().get(FairQueueHandler.class);
+    this.acceptsGzip = acceptsGzip;
   }
 
   public static ClientConnection of(HttpRequest<?> request) {
     return new ClientConnection(
         nettyRequest(request).getChannelHandlerContext().channel(),
-        request.getAttribute(TENANT, Tenant.class).orElse(null));
-  }
-
-  /**
-   * Records the tenant that has sent a request. The connection's tenant can be another one, because
-   * a client can pipeline a request with another token.
-   */
-  public static void setTenant(HttpRequest<?> request, Tenant tenant) {
-    request.setAttribute(TENANT, tenant);
+        GzipChunks.isAccepted(request.getHeaders().getAll("Accept-Encoding")));
   }
 
   private static NettyHttpRequest<?> nettyRequest(HttpRequest<?> request) {
@@ -73,14 +64,29 @@ public final class ClientConnection {
 
   /** Returns whether the client authenticated as a node of this cluster with mutual TLS. */
   public boolean isNode() {
-    SSLSession session = session(channel);
-    return session != null && MutualTls.isNode(session);
+    Boolean known = channel.attr(IS_NODE).get();
+    if (known == null) { // the session throws an exception for each client without a certificate
+      SSLSession session = session(channel);
+      known = session != null && MutualTls.isNode(session);
+      channel.attr(IS_NODE).set(known);
+    }
+    return known;
+  }
+
+  /** Returns the sender of the newest request. */
+  public Caller caller() {
+    return Objects.requireNonNullElse(channel.attr(CALLER).get(), Caller.ANONYMOUS);
   }
 
   /** Returns the TLS session of a connection, null if the connection is not encrypted. */
   public static @Nullable SSLSession session(Channel channel) {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     return tls == null ? null : tls.engine().getSession();
+  }
+
+  /** Returns whether the request asks for a compressed response. */
+  public boolean acceptsGzip() {
+    return acceptsGzip;
   }
 
   public Channel channel() {
@@ -93,38 +99,9 @@ public final class ClientConnection {
   }
 
   /**
-   * Runs a task on the event loop within the time slice of the connection's tenant, after the
-   * earlier tasks of this method.
-   */
-  public void executeInTurn(Runnable task) {
-    execute(queue == null ? task : () -> queue.execute(task));
-  }
-
-  /**
-   * Runs a task on the event loop that hands work to the node, and charges this work to the tenant.
-   * From any thread.
-   *
-   * @param costNanos the node's estimated time for the work
-   * @param inTurn whether the task waits for the tenant's next time slice
-   */
-  public void handOver(Runnable task, long costNanos, boolean inTurn) {
-    FairQueueHandler turns = queue;
-    if (turns == null) {
-      execute(task);
-    } else if (!channel.eventLoop().inEventLoop()) {
-      execute(() -> handOver(task, costNanos, inTurn));
-    } else if (inTurn) {
-      turns.executeCharged(() -> handOver(task, costNanos, false));
-    } else {
-      turns.charge(costNanos);
-      execute(task);
-    }
-  }
-
-  /**
-   * Computes a result on an executor, charged to the connection's tenant. If the connection closes
-   * first, skips the work and fails with {@link ClosedChannelException}: the framework releases a
-   * request only when its response is complete.
+   * Computes a result on an executor. If the connection closes first, skips the work and fails with
+   * {@link ClosedChannelException}: the framework releases a request only when its response is
+   * complete.
    */
   public <T> CompletableFuture<T> supply(Executor executor, Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -133,8 +110,7 @@ public final class ClientConnection {
         onClose(
             () -> {
               if (!isDecided.getAndSet(true)) {
-                // in turn: a client can close thousands of connections at once
-                executeInTurn(() -> result.completeExceptionally(new ClosedChannelException()));
+                execute(() -> result.completeExceptionally(new ClosedChannelException()));
               }
             });
     whileOpen(executor)
@@ -148,35 +124,33 @@ public final class ClientConnection {
     return result;
   }
 
-  /**
-   * Wraps an executor so that it charges tasks to the connection's tenant, and skips tasks that
-   * start after the connection has closed.
-   */
+  /** Wraps an executor so that it skips tasks that start after the connection has closed. */
   public Executor whileOpen(Executor executor) {
-    return task -> executor.execute(new RoundRobinExecutor.Task(tenant(), channel::isActive, task));
+    return task ->
+        executor.execute(
+            () -> {
+              if (channel.isActive()) {
+                task.run();
+              }
+            });
   }
 
-  /** Like {@link #whileOpen}, for tasks that must run because they release memory. */
-  public Executor charging(Executor executor) {
-    return task -> executor.execute(new RoundRobinExecutor.Task(tenant(), () -> true, task));
+  /** Ends the wait of a request, on the event loop: after a delay, or at {@link #endWait}. */
+  public Cancellable after(Duration delay, Runnable end) {
+    var timer = channel.eventLoop().schedule(end, delay.toMillis(), TimeUnit.MILLISECONDS);
+    channel.attr(END_OF_WAIT).set(end);
+    return () -> {
+      timer.cancel(false);
+      channel.attr(END_OF_WAIT).compareAndSet(end, null);
+    };
   }
 
-  /** Returns whether the client has sent a request without the token that this node requires. */
-  public boolean isAnonymous() {
-    return tenant().equals(Tenant.Unauthenticated.ANONYMOUS);
-  }
-
-  /** Returns the tenant of the request, or else of the connection. From any thread. */
-  public Tenant tenant() {
-    if (tenant != null) {
-      return tenant;
+  /** Makes a long poll answer now. On the event loop only. */
+  public void endWait() {
+    Runnable end = channel.attr(END_OF_WAIT).getAndSet(null);
+    if (end != null) {
+      end.run();
     }
-    return queue == null ? Tenant.Unauthenticated.NEW : queue.tenant();
-  }
-
-  /** Runs a short task on the event loop once after a delay. */
-  public Cancellable after(Duration delay, Runnable task) {
-    return cancelling(channel.eventLoop().schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS));
   }
 
   /** Runs a short task on the event loop periodically. */
@@ -186,8 +160,7 @@ public final class ClientConnection {
   }
 
   /**
-   * Calls back when the connection closes; at once if it is closed already. A client that shuts
-   * down its sending side (a TCP half-close) counts as disconnected.
+   * Calls back when the connection closes; at once if it is closed already.
    *
    * @return removes the callback. Callers must close it after the response, because the connection
    *     stays open for further requests

@@ -1,6 +1,7 @@
 package io.replog.http.response;
 
 import io.micronaut.core.convert.exceptions.ConversionErrorException;
+import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpMethod;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
@@ -11,11 +12,15 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import jakarta.inject.Singleton;
 import java.util.Arrays;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Converts the errors that Micronaut detects itself, such as an unknown path, to problems. */
 @Singleton
 public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
+  /** The paths at which the node serves {@code POST} in front of the framework. */
+  public static final Set<String> APPEND_PATHS = Set.of("/messages", "/messages/", "/");
+
   private static final int FIRST_SERVER_ERROR = 500;
   private static final int MAX_SHOWN_PATH = 80;
 
@@ -31,6 +36,10 @@ public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
       return Problem.notFound(detail(context, HttpStatus.NOT_FOUND)).response();
     }
     HttpStatus status = HttpStatus.valueOf(response.code());
+    if (status == HttpStatus.METHOD_NOT_ALLOWED
+        && APPEND_PATHS.contains(context.getRequest().getPath())) {
+      response.getHeaders().set(HttpHeaders.ALLOW, "GET,HEAD,POST");
+    }
     return new Problem(kind(status), detail(context, status)).writeTo(response, status);
   }
 

@@ -3,9 +3,10 @@ package io.replog.http.response;
 import io.micronaut.context.annotation.Bean;
 import io.micronaut.context.annotation.Context;
 import io.micronaut.context.annotation.Factory;
-import io.replog.http.tenant.RoundRobinExecutor;
 import jakarta.inject.Named;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Creates the threads that read the log for HTTP responses. The threads also parse long request
@@ -13,8 +14,7 @@ import java.util.concurrent.ThreadPoolExecutor;
  * an interrupt closes the {@code FileChannel} for all readers. Each stream queues at most one task,
  * so the connection limit bounds the queue.
  *
- * <p>The beans do not have the type {@code ExecutorService}: Micronaut would wrap each task, which
- * hides the tenant of the task.
+ * <p>The beans do not have the type {@code ExecutorService}: Micronaut would wrap each task.
  */
 @Factory
 public final class ReaderThreads {
@@ -53,7 +53,13 @@ public final class ReaderThreads {
 
   private static ThreadPoolExecutor start(int threads, String name) {
     ThreadPoolExecutor readers =
-        new RoundRobinExecutor(threads, Thread.ofPlatform().name(name, 0).daemon(true).factory());
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().name(name, 0).daemon(true).factory());
     readers.prestartAllCoreThreads();
     return readers;
   }

@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
  *     any request
  * @param bound the name or address that this node binds to
  * @param advertised the URL that this node advertises
+ * @param origins the origins of web pages that may use the API, as browsers send them
  */
 public record AllowedHosts(
-    boolean enforced, List<String> configured, String bound, URI advertised) {
+    boolean enforced, List<String> configured, String bound, URI advertised, List<String> origins) {
   /** The setting with additional host names. */
   public static final String SETTING = "replog.http.hosts";
 
@@ -39,7 +40,8 @@ public record AllowedHosts(
 
   /** Returns the value for a node that binds to a loopback address and has no configured names. */
   public static AllowedHosts loopback() {
-    return new AllowedHosts(true, List.of(), "127.0.0.1", URI.create("http://127.0.0.1"));
+    return new AllowedHosts(
+        true, List.of(), "127.0.0.1", URI.create("http://127.0.0.1"), List.of());
   }
 
   /**

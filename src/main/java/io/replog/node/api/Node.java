@@ -62,24 +62,23 @@ public interface Node extends MasterApi, RepairApi, ExperimentApi, Lifecycle {
    * @param via executor that passes the append to the node's thread, so that a caller can submit
    *     several appends together. It has to run the task, since the append occupies its place in
    *     the queue from now on
+   * @param onTaken runs when the node takes the messages from its queue, or refuses them
    * @return a handle that stops waiting, for a client that disconnected; the messages stay in the
    *     log
    */
-  Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult, Executor via);
+  Cancellable append(
+      AppendRequest request, Consumer<AppendOutcome> onResult, Executor via, Runnable onTaken);
 
   /** Appends messages and passes them to the node's thread at once. */
   default Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult) {
-    return append(request, onResult, Runnable::run);
+    return append(request, onResult, Runnable::run, () -> {});
   }
 
   /**
    * Returns the refusal for any further append while the queue of new appends is full, null
    * otherwise. Cheap enough to call for each append.
-   *
-   * @param token name of the client's token, which may have filled its part of the queue; null for
-   *     none
    */
-  Refusal.@Nullable Overloaded overloaded(@Nullable String token);
+  Refusal.@Nullable Overloaded overloaded();
 
   /**
    * The proofs that other nodes have signed contradicting statements, at most one for each node;

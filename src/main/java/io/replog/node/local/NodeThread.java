@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * <p>One turn handles everything that the event loop has received, and the loop sends the messages
  * of the turn before it receives more.
  *
- * <p>The mailbox has no limit of its own. {@link AppendQueueLimit} limits the appends of clients,
- * and the bytes in flight limit what peers add.
+ * <p>The mailbox has no limit of its own. {@code MasterNode} limits the appends of clients, and the
+ * bytes in flight limit what peers add.
  */
 public final class NodeThread implements NodeLoop, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeThread.class);

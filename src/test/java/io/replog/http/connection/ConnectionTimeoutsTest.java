@@ -16,9 +16,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.replog.config.HttpLimits;
-import io.replog.http.response.MemoryLimit;
-import io.replog.http.settings.AllowedHosts;
-import io.replog.http.tenant.Tenant;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -39,14 +36,7 @@ public class ConnectionTimeoutsTest {
     channel.freezeTime();
     channel
         .pipeline()
-        .addLast(
-            new PipeliningHandler(
-                new HttpLimits(1, 1, LIMIT, LIMIT, LIMIT),
-                new MemoryLimit(1).newShare(Tenant.Nodes::new),
-                new MemoryLimit(1 << 20).newShare(Tenant.Nodes::new),
-                AllowedHosts.loopback(),
-                (request, channel, first) -> null,
-                channel.eventLoop()));
+        .addLast(PassingRouter.newHandler(new HttpLimits(1, 1, LIMIT, LIMIT, LIMIT), channel));
   }
 
   @AfterEach
@@ -65,7 +55,7 @@ public class ConnectionTimeoutsTest {
   @Test
   void connectionWithAPendingResponseIsNotIdle() {
     channel.writeInbound(post("/messages", "application/json"));
-    channel.writeOutbound(answer(HttpResponseStatus.CONTINUE));
+
     channel.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
     pass(LIMIT.multipliedBy(5));
     assertThat(channel.isOpen()).as("while its response is pending").isTrue();
@@ -86,7 +76,6 @@ public class ConnectionTimeoutsTest {
   @ParameterizedTest
   @CsvSource({
     "POST, /messages, application/vnd.replog.stream;version=1",
-    "PUT, /replicate, application/vnd.replog.stream;version=1",
     "POST, /replicate, application/json",
   })
   void otherBodiesTimeOut(String method, String uri, String type) {
@@ -126,12 +115,14 @@ public class ConnectionTimeoutsTest {
   @Test
   void rejectedStreamTimesOut() {
     channel.writeInbound(post("/replicate", STREAM));
-    channel.writeOutbound(answer(HttpResponseStatus.CONTINUE));
+
     channel.writeOutbound(answer(HttpResponseStatus.MISDIRECTED_REQUEST));
     channel.releaseOutbound();
     pass(LIMIT.multipliedBy(2));
     assertThat(channel.isOpen()).isFalse();
-    assertThat(channel.<Object>readOutbound()).as("a second response").isNull();
+    assertThat(channel.outboundMessages())
+        .as("a second response")
+        .noneMatch(FullHttpResponse.class::isInstance);
   }
 
   @Test
@@ -153,14 +144,18 @@ public class ConnectionTimeoutsTest {
   }
 
   @Test
-  void noTimeoutResponseWhileAnotherResponseIsPending() {
+  void aTimeoutResponseFollowsTheEarlierResponses() {
     channel.writeInbound(post("/messages", "application/json"), LastHttpContent.EMPTY_LAST_CONTENT);
     channel.writeInbound(post("/messages", "application/json"));
     pass(LIMIT.multipliedBy(2));
-    assertThat(channel.isOpen()).isFalse();
     assertThat(channel.<Object>readOutbound())
         .as("the client would take it for the first response")
         .isNull();
+
+    channel.writeOutbound(answer(HttpResponseStatus.CREATED));
+    assertThat(channel.<FullHttpResponse>readOutbound().status().code()).isEqualTo(201);
+    assertThat(channel.<FullHttpResponse>readOutbound().status().code()).isEqualTo(408);
+    assertThat(channel.isOpen()).isFalse();
   }
 
   private static DefaultHttpResponse accepted(String type) {
@@ -189,7 +184,7 @@ public class ConnectionTimeoutsTest {
   private void pass(Duration time) {
     for (long ms = 0; ms < time.toMillis() && channel.isOpen(); ms += 500) {
       channel.advanceTimeBy(500, TimeUnit.MILLISECONDS);
-      channel.runScheduledPendingTasks();
+      channel.runPendingTasks();
     }
   }
 }

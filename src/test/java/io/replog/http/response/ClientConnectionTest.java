@@ -3,8 +3,6 @@ package io.replog.http.response;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.replog.http.tenant.FairQueueHandler;
-import io.replog.http.tenant.TimeSlice;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,21 +24,6 @@ class ClientConnectionTest {
 
     assertThat(result.exceptionNow()).isInstanceOf(ClosedChannelException.class);
     assertThat(done).isEmpty();
-  }
-
-  /** Thousands of error responses in one iteration would stop the node's heartbeats. */
-  @Test
-  void skippedWorkCompletesInALaterTurn() {
-    var loop = new EmbeddedChannel();
-    var slice = new TimeSlice(loop.eventLoop());
-    channel.pipeline().addLast(new FairQueueHandler(_ -> slice));
-    var result = new ClientConnection(channel).supply(queued::add, () -> "work");
-
-    var _ = channel.close();
-    assertThat(result).isNotDone();
-
-    loop.runPendingTasks();
-    assertThat(result).isCompletedExceptionally();
   }
 
   /** The result may hold memory that only its receiver releases. */

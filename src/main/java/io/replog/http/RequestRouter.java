@@ -1,0 +1,106 @@
+package io.replog.http;
+
+import io.micronaut.http.MutableHttpResponse;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.access.RequestAuthenticator;
+import io.replog.http.append.AppendEndpoint;
+import io.replog.http.connection.ConnectionLimit.Use;
+import io.replog.http.connection.Cors;
+import io.replog.http.connection.Exchange;
+import io.replog.http.connection.FrameworkExchange;
+import io.replog.http.connection.RequestCheck;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.RequestBody;
+import io.replog.http.response.ClientConnection;
+import io.replog.http.settings.AllowedHosts;
+import io.replog.trust.Caller;
+import java.util.List;
+
+/**
+ * Checks and authenticates each request of one connection, and passes it to {@link AppendEndpoint}
+ * or to the framework (Micronaut). On the event loop only.
+ */
+final class RequestRouter implements Exchange.Router {
+  private final ClientConnection connection;
+  private final List<String> origins;
+  private final RequestCheck check;
+  private final RequestAuthenticator authenticator;
+  private final AppendEndpoint appends;
+  private final RequestBody bodies;
+
+  RequestRouter(
+      Channel channel,
+      AllowedHosts hosts,
+      RequestAuthenticator authenticator,
+      AppendEndpoint appends,
+      RequestBody bodies) {
+    this.connection = new ClientConnection(channel);
+    this.origins = hosts.origins();
+    this.check = new RequestCheck(hosts);
+    this.authenticator = authenticator;
+    this.appends = appends;
+    this.bodies = bodies;
+  }
+
+  @Override
+  public boolean mayOverlap(HttpRequest request) {
+    return AppendEndpoint.serves(request);
+  }
+
+  @Override
+  public Exchange route(HttpRequest request) {
+    Caller caller = authenticator.authenticate(request.headers(), connection);
+    connection.channel().attr(ClientConnection.CALLER).set(caller);
+    String origin = request.headers().get(HttpHeaderNames.ORIGIN, "");
+    boolean isAllowedPage = origins.contains(origin);
+    return exchange(request, caller, isAllowedPage)
+        .from(use(request, caller), isAllowedPage ? origin : null);
+  }
+
+  private Exchange exchange(HttpRequest request, Caller caller, boolean isAllowedPage) {
+    boolean isAppend = AppendEndpoint.serves(request);
+    Problem problem = check.rejection(request, connection.channel());
+    if (problem == null && !isAppend) {
+      problem = RequestCheck.longLists(request);
+    }
+    if (problem != null) {
+      return Exchange.rejected(request, problem.response());
+    }
+    MutableHttpResponse<?> preflight = isAllowedPage ? Cors.preflight(request) : null;
+    if (preflight != null) {
+      return Exchange.answered(request, preflight);
+    }
+    try {
+      return isAppend
+          ? appends.begin(request, caller, connection)
+          : new FrameworkExchange(
+              request, connection, needsBody(request, caller) ? bodies.collector(request) : null);
+    } catch (ProblemException rejection) {
+      return Exchange.answered(request, rejection.problem().response());
+    }
+  }
+
+  /** Beside appends, only the requests of operators and nodes have bodies. Others get no memory. */
+  private boolean needsBody(HttpRequest request, Caller caller) {
+    return (request.method().equals(HttpMethod.POST) || request.method().equals(HttpMethod.PUT))
+        && (authenticator.allows(caller, Permission.OPERATE)
+            || authenticator.allows(caller, Permission.JOIN));
+  }
+
+  private Use use(HttpRequest request, Caller caller) {
+    if (!authenticator.knows(caller)) {
+      return Use.IDLE;
+    }
+    // nodes without certificates differ from clients only by their requests
+    return caller.isNode()
+            || (authenticator.allows(caller, Permission.NODE)
+                && RequestCheck.isBetweenNodes(request))
+        ? Use.NODE
+        : Use.CLIENT;
+  }
+}

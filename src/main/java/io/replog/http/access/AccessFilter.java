@@ -1,0 +1,83 @@
+package io.replog.http.access;
+
+import io.micronaut.context.annotation.Requires;
+import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MediaType;
+import io.micronaut.http.annotation.RequestFilter;
+import io.micronaut.http.annotation.ServerFilter;
+import io.micronaut.web.router.RouteAttributes;
+import io.micronaut.web.router.RouteInfo;
+import io.micronaut.web.router.RouteMatch;
+import io.micronaut.web.router.UriRouteInfo;
+import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.response.ClientConnection;
+import io.replog.trust.Caller;
+import io.replog.trust.Role;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies {@link AccessTable} to the requests that Micronaut serves. The decision uses the route
+ * that the framework has matched, never the text of the path, so a differently encoded path cannot
+ * bypass it.
+ */
+@ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
+@Requires(beans = AccessSettings.class)
+final class AccessFilter {
+  private static final Logger LOG = LoggerFactory.getLogger(AccessFilter.class);
+
+  private final AccessSettings access;
+  private final RequestAuthenticator authenticator;
+
+  AccessFilter(AccessSettings access, RequestAuthenticator authenticator) {
+    this.access = access;
+    this.authenticator = authenticator;
+  }
+
+  /** Returns the rejection of a request, or nothing if the request may continue. */
+  @RequestFilter
+  Optional<HttpResponse<?>> check(HttpRequest<?> request) {
+    RouteMatch<?> match = RouteAttributes.getRouteMatch(request).orElse(null);
+    if (match == null) {
+      return Optional.empty();
+    }
+    Caller caller = ClientConnection.of(request).caller();
+    Permission permission = permission(match.getRouteInfo(), request).orElse(null);
+    if (permission == null || !authenticator.allows(caller, permission)) {
+      var denial =
+          RequestAuthenticator.denial(caller, permission == null ? Permission.OPERATE : permission);
+      // do not read the rejected request's body, which may never end
+      return Optional.of(
+          request.getMethod().permitsRequestBody()
+              ? denial.header(HttpHeaders.CONNECTION, "close")
+              : denial);
+    }
+    if (Role.OPERATE.text().equals(caller.role()) && !AccessTable.allows(permission, Role.APPEND)) {
+      LOG.info(
+          "an operator sends {} {} token={} from={}",
+          request.getMethodName(),
+          "%.200s".formatted(request.getUri().getRawPath()),
+          caller.token(),
+          request.getRemoteAddress());
+    }
+    return Optional.empty();
+  }
+
+  /** Returns nothing if {@link AccessTable} has no rule for the route. */
+  private Optional<Permission> permission(RouteInfo<?> route, HttpRequest<?> request) {
+    if (!(route instanceof UriRouteInfo<?, ?> of)) {
+      return Optional.empty();
+    }
+    String path = of.getUriMatchTemplate().toPathString();
+    if (path.equals("/prometheus") && access.openMetrics()) {
+      return Optional.of(Permission.OPEN);
+    }
+    return AccessTable.permission(
+        of.getHttpMethodName(),
+        path,
+        request.getContentType().map(MediaType::getName).orElse(null));
+  }
+}

@@ -1,0 +1,158 @@
+package io.replog.http.append;
+
+import io.micronaut.context.BeanProvider;
+import io.micronaut.http.MutableHttpResponse;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
+import io.replog.core.Refusal;
+import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.access.RequestAuthenticator;
+import io.replog.http.connection.Exchange;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.read.EntryListFormat;
+import io.replog.http.read.EntryListSource;
+import io.replog.http.read.EntryReader;
+import io.replog.http.read.ListResponses;
+import io.replog.http.request.AppendHeaders;
+import io.replog.http.request.RequestBody;
+import io.replog.http.response.ClientConnection;
+import io.replog.http.response.MemoryBudget.Share;
+import io.replog.http.response.ProblemResponses;
+import io.replog.http.settings.AppendDefaults;
+import io.replog.http.settings.HttpSettings;
+import io.replog.node.api.Node;
+import io.replog.node.api.Node.Cancellable;
+import io.replog.trust.Caller;
+import jakarta.inject.Singleton;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves {@code POST /messages} and {@code POST /} in every form, in front of the framework, whose
+ * routing costs as much as the append itself. Authorizes and admits each append; an {@link
+ * AppendExchange} parses and answers it. Thread-safe.
+ */
+@Singleton
+public final class AppendEndpoint {
+  private static final Logger LOG = LoggerFactory.getLogger(AppendEndpoint.class);
+
+  /** The rate limit adds this for each message, so that a batch of empty messages is not free. */
+  private static final long RATE_BYTES_PER_MESSAGE = 160;
+
+  final Node node;
+  final AppendDefaults defaults;
+  final AppendMetrics metrics;
+  final AppendTraces traces;
+  final BeanProvider<Forwarder> forwarder;
+  private final RequestAuthenticator authenticator;
+  private final RequestBody bodies;
+  private final ListResponses lists;
+  private final long maxBytesPerSecond;
+  private final TokenRateLimit rate;
+
+  AppendEndpoint(
+      Node node,
+      HttpSettings settings,
+      AppendMetrics metrics,
+      AppendTraces traces,
+      BeanProvider<Forwarder> forwarder,
+      RequestAuthenticator authenticator,
+      RequestBody bodies,
+      ListResponses lists) {
+    this.node = node;
+    this.defaults = settings.appendDefaults();
+    this.metrics = metrics;
+    this.traces = traces;
+    this.forwarder = forwarder;
+    this.authenticator = authenticator;
+    this.bodies = bodies;
+    this.lists = lists;
+    this.maxBytesPerSecond = settings.maxTokenBytesPerSecond();
+    this.rate = new TokenRateLimit(maxBytesPerSecond);
+  }
+
+  /** Returns whether a request is an append. */
+  public static boolean serves(HttpRequest request) {
+    if (!request.method().equals(HttpMethod.POST)) {
+      return false;
+    }
+    String target = request.uri();
+    if (!target.startsWith("/")) { // a whole URL, as for a proxy (RFC 9112, 3.2.2)
+      target = target.replaceFirst("(?i)^https?://[^/?]*/?", "/");
+    }
+    int query = target.indexOf('?');
+    return ProblemResponses.APPEND_PATHS.contains(query < 0 ? target : target.substring(0, query));
+  }
+
+  /**
+   * Begins an append whose head has arrived. An overloaded node rejects it unparsed: otherwise the
+   * rejections would take the time of the appends that the node has accepted.
+   *
+   * @throws ProblemException if the head shows that the append is rejected
+   */
+  public Exchange begin(HttpRequest request, Caller caller, ClientConnection connection) {
+    if (!authenticator.allows(caller, Permission.APPEND)) {
+      return Exchange.rejected(request, RequestAuthenticator.denial(caller, Permission.APPEND));
+    }
+    Refusal.Overloaded full = node.overloaded();
+    if (full != null) {
+      metrics.recordShed();
+      throw new ProblemException(Problem.overloaded(full.limit()));
+    }
+    return new AppendExchange(this, request, caller, connection, bodies.collector(request));
+  }
+
+  /**
+   * Appends like {@link Node#append}, within the rate of the client's token. The node begins after
+   * the event loop has read all requests that have arrived, so that these requests form one batch.
+   */
+  Cancellable append(
+      AppendRequest request, Consumer<AppendOutcome> onResult, Executor loop, Runnable onTaken) {
+    String token = request.token();
+    if (token == null
+        || rate.tryAcquire(
+            token,
+            request.size() + RATE_BYTES_PER_MESSAGE * request.payloads().size(),
+            System.nanoTime())) {
+      return node.append(request, onResult, loop, onTaken);
+    }
+    onTaken.run();
+    onResult.accept(new AppendOutcome.Refused(new Refusal.RateExceeded(maxBytesPerSecond)));
+    return () -> {};
+  }
+
+  /**
+   * Answers with all messages of the log, or without them if the node cannot send them: an error
+   * status would tell the client that the log does not have the append.
+   */
+  CompletableFuture<MutableHttpResponse<?>> responseWithList(
+      AppendOutcome.Appended appended, ClientConnection connection) {
+    long last = node.watermarks().lastSequence();
+    var head =
+        OutcomeMapper.response(appended)
+            .header(AppendHeaders.PREFERENCE_APPLIED, AppendHeaders.REPRESENTATION);
+    Function<Share, EntryListSource> list =
+        share ->
+            new EntryListSource(
+                new EntryReader(
+                    node.log(), node.log().firstSequence(), EntryReader.BULK_READ_BYTES),
+                new EntryListFormat.AfterAppend(appended),
+                last,
+                last,
+                share);
+    return CompletableFuture.completedFuture(list)
+        .thenCompose(source -> lists.of(head, connection, source))
+        .exceptionally(
+            failure -> {
+              LOG.debug("answering an append without the list of messages", failure);
+              return OutcomeMapper.response(appended);
+            });
+  }
+}

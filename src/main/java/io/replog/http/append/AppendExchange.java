@@ -1,0 +1,258 @@
+package io.replog.http.append;
+
+import static java.util.Objects.requireNonNull;
+
+import io.micronaut.core.convert.ConversionService;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MutableHttpResponse;
+import io.micronaut.http.netty.NettyHttpHeaders;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
+import io.replog.core.NodeRole;
+import io.replog.core.Refusal;
+import io.replog.http.connection.Exchange;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.Problem.Kind;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.AppendHeaders;
+import io.replog.http.request.BodyCollector;
+import io.replog.http.request.ContentType;
+import io.replog.http.request.QueryParameters;
+import io.replog.http.response.ClientConnection;
+import io.replog.node.api.Node.Cancellable;
+import io.replog.trust.Caller;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One append, from its head to its response. While it waits for its write concern it holds neither
+ * a thread nor its messages. On a standby, {@link Forwarder} sends it to the active master. If the
+ * client disconnects, the wait ends and the messages stay in the log.
+ */
+final class AppendExchange extends Exchange {
+  private final AppendEndpoint endpoint;
+  private final Caller caller;
+  private final ClientConnection connection;
+  private final BodyCollector body;
+  private final boolean wantsStatus200;
+  private final boolean wantsList;
+  private final boolean mayForward;
+
+  /** Null once the node has the append. */
+  private @Nullable Head head;
+
+  private @Nullable Cancellable waiting;
+  private boolean isForwarded;
+  private boolean isReleased;
+
+  /** True if the wait has ended because the client has closed its output. */
+  private boolean isCutShort;
+
+  /**
+   * @param query the query as the client sent it, with the question mark; or empty
+   */
+  private record Head(
+      NettyHttpHeaders headers,
+      String query,
+      QueryParameters options,
+      ContentType type,
+      AppendFormat format,
+      @Nullable String key) {}
+
+  /**
+   * @param text the body in UTF-8, for the active master
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Parsed(Head head, AppendRequest request, byte[] text) {}
+
+  /**
+   * @throws ProblemException if the head is not valid
+   */
+  AppendExchange(
+      AppendEndpoint endpoint,
+      HttpRequest request,
+      Caller caller,
+      ClientConnection connection,
+      BodyCollector body) {
+    super(request);
+    this.endpoint = endpoint;
+    this.caller = caller;
+    this.connection = connection;
+    this.body = body;
+    var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
+    QueryParameters options = QueryParameters.of(request.uri(), AppendBodyReader.PARAMETERS);
+    ContentType type = ContentType.of(headers.get(HttpHeaderNames.CONTENT_TYPE));
+    boolean isStandby = endpoint.node.role() == NodeRole.STANDBY;
+    String query = isStandby ? options.encoded() : "";
+    this.head =
+        new Head(
+            headers,
+            query,
+            options,
+            type,
+            AppendFormat.of(type, options, CloudEvent.isBinary(headers)),
+            AppendHeaders.key(headers.getAll(AppendHeaders.IDEMPOTENCY_KEY)));
+    this.wantsStatus200 = options.wholeNumber(AppendBodyReader.STATUS, 200, 201, 201) == 200;
+    this.wantsList = AppendHeaders.wantsRepresentation(headers);
+    this.mayForward = isStandby && Forwarder.canForward(headers, query);
+    if (Forwarder.isPartitionedFromForwarder(headers, endpoint.node.faults())) {
+      throw new ProblemException(
+          new Problem(
+              Kind.NOT_ACTIVE,
+              "an injected fault partitions this node from the node that forwarded the append"));
+    }
+  }
+
+  @Override
+  protected void receive(HttpObject part) {
+    if (part instanceof HttpContent content) {
+      body.add(content.content());
+    }
+    if (part instanceof LastHttpContent) {
+      Head complete = requireNonNull(head);
+      body.finish(bytes -> parse(complete, bytes), connection::execute, this::append, this::fail);
+    }
+  }
+
+  /** The next append would overtake one that a reader thread parses, or that the node forwards. */
+  @Override
+  protected boolean blocksNext() {
+    return head != null || mayForward || wantsList;
+  }
+
+  @Override
+  protected boolean mayRead() {
+    return wantsList;
+  }
+
+  @Override
+  protected void endWait() {
+    if (isForwarded) {
+      respond(
+          new Problem(
+                  Kind.UNKNOWN_OUTCOME,
+                  "the client has closed its output, and the append still waits at the active"
+                      + " master; retry with the same key")
+              .response());
+    } else if (waiting != null) {
+      isCutShort = true;
+      waiting.close();
+    }
+  }
+
+  @Override
+  protected void release() {
+    isReleased = true;
+    if (waiting == null) {
+      body.memory().close();
+    } else {
+      waiting.close(); // the node's queue may still have the messages
+    }
+  }
+
+  private Parsed parse(Head of, byte[] bytes) {
+    boolean isEvent = of.format() == AppendFormat.CLOUD_EVENT;
+    byte[] text =
+        isEvent ? CloudEvent.structured(of.headers(), of.type(), bytes) : of.type().toUtf8(bytes);
+    AppendRequest request =
+        AppendBodyReader.read(text, of.format(), of.options()).request(endpoint.defaults, of.key());
+    body.memory().require(request.memoryBytes() + (mayForward ? text.length : 0));
+    if (mayForward) {
+      of.headers().set(HttpHeaderNames.CONTENT_TYPE, of.format().mediaType());
+    }
+    String token = caller.token();
+    return new Parsed(of, token == null ? request : request.ofToken(token), text);
+  }
+
+  private void append(Parsed parsed) {
+    if (isReleased) {
+      return;
+    }
+    head = null;
+    // the callback must not keep the messages in memory while the append waits
+    AtomicReference<@Nullable Parsed> toForward = new AtomicReference<>(mayForward ? parsed : null);
+    int count = parsed.request().payloads().size();
+    long size = parsed.request().size();
+    AppendTraces.Traced trace = endpoint.traces.start(parsed.head().headers());
+    long began = System.nanoTime();
+    Consumer<AppendOutcome> onOutcome =
+        outcome -> {
+          waiting = null;
+          Parsed kept = toForward.getAndSet(null);
+          if (!isReleased
+              && kept != null
+              && outcome instanceof AppendOutcome.Refused(Refusal.NotMaster(String active))
+              && active != null) {
+            forward(kept, active);
+            return;
+          }
+          body.memory().close();
+          endpoint.metrics.recordResponse(
+              count, size, outcome, isReleased || isCutShort, System.nanoTime() - began);
+          endpoint.traces.finish(trace, outcome);
+          if (wantsList && outcome instanceof AppendOutcome.Appended appended) {
+            answerLater(endpoint.responseWithList(appended, connection));
+          } else {
+            answer(OutcomeMapper.response(outcome));
+          }
+        };
+    Executor loop = connection.channel().eventLoop();
+    waiting =
+        endpoint.append(
+            parsed.request(),
+            outcome ->
+                loop.execute(
+                    () -> {
+                      try {
+                        onOutcome.accept(outcome);
+                      } catch (RuntimeException failure) {
+                        fail(failure);
+                      }
+                    }),
+            loop,
+            mayForward ? () -> {} : body.memory()::close);
+    resume();
+  }
+
+  private void forward(Parsed parsed, String active) {
+    isForwarded = true;
+    answerLater(
+        endpoint
+            .forwarder
+            .get()
+            .forward(
+                active,
+                parsed.head().query(),
+                parsed.head().headers(),
+                caller.role(),
+                parsed.text(),
+                connection));
+  }
+
+  private void answerLater(CompletableFuture<? extends HttpResponse<?>> later) {
+    var _ =
+        later.whenCompleteAsync(
+            (response, failure) -> {
+              body.memory().close();
+              if (failure == null) {
+                answer(response.toMutableResponse());
+              } else {
+                fail(failure);
+              }
+            },
+            connection::execute);
+  }
+
+  private void answer(MutableHttpResponse<?> response) {
+    respond(wantsStatus200 && response.code() == 201 ? response.status(HttpStatus.OK) : response);
+  }
+}

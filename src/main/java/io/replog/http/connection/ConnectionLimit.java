@@ -1,0 +1,87 @@
+package io.replog.http.connection;
+
+import io.netty.channel.Channel;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/**
+ * The one limit on open connections. At the limit, a new connection evicts the least useful one. To
+ * reject the new connection instead would let idle sockets lock out probes and the other nodes.
+ * Thread-safe.
+ */
+public final class ConnectionLimit {
+  /** Enough for the handshake and the request of a distant client. */
+  private static final long GRACE_NANOS = 2_000_000_000;
+
+  /** The use of a connection. The limit evicts in this order, and the oldest among equals. */
+  public enum Use {
+    /** No request is in progress, or one without valid credentials. */
+    IDLE,
+    CLIENT,
+    NODE
+  }
+
+  /** The place of one connection. */
+  public final class Place {
+    private final Channel channel;
+    private volatile Use use = Use.IDLE;
+    private volatile long sinceNanos = nanoClock.getAsLong();
+
+    private Place(Channel channel) {
+      this.channel = channel;
+    }
+
+    /** Records that a request begins, or that the last one has ended. */
+    public void mark(Use now) {
+      use = now;
+      sinceNanos = nanoClock.getAsLong();
+    }
+
+    /** Without the grace, new connections would evict each other while all others are in use. */
+    private Use rank(long nowNanos) {
+      return use == Use.IDLE && nowNanos - sinceNanos < GRACE_NANOS ? Use.CLIENT : use;
+    }
+  }
+
+  private final int limit;
+  private final LongSupplier nanoClock;
+  private final Set<Place> places = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param limit most open connections, at least 1
+   */
+  public ConnectionLimit(int limit, LongSupplier nanoClock) {
+    this.limit = limit;
+    this.nanoClock = nanoClock;
+  }
+
+  /** Counts a new connection until it closes. At the limit, closes another one. */
+  public Place admit(Channel channel) {
+    Place place = new Place(channel);
+    add(place).ifPresent(evicted -> LingeringClose.abort(evicted.channel));
+    channel.closeFuture().addListener(_ -> places.remove(place));
+    return place;
+  }
+
+  /** Returns the number of open connections. */
+  public int open() {
+    return places.size();
+  }
+
+  private synchronized Optional<Place> add(Place place) {
+    long now = place.sinceNanos;
+    Optional<Place> evicted =
+        places.size() < limit
+            ? Optional.empty()
+            : places.stream()
+                .min(
+                    Comparator.comparing((Place one) -> one.rank(now))
+                        .thenComparingLong(one -> one.sinceNanos - now));
+    evicted.ifPresent(places::remove);
+    places.add(place);
+    return evicted;
+  }
+}

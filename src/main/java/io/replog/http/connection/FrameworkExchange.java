@@ -1,0 +1,96 @@
+package io.replog.http.connection;
+
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.ReferenceCountUtil;
+import io.replog.http.request.BodyCollector;
+import io.replog.http.response.ClientConnection;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request that the framework (Micronaut) answers. The framework gets one request of a connection
+ * at a time, with its complete and unpacked body. Only a replication stream passes in parts.
+ */
+public final class FrameworkExchange extends Exchange {
+  private final HttpRequest head;
+  private final ClientConnection connection;
+  private final @Nullable BodyCollector body;
+  private final boolean isStream;
+
+  /**
+   * @param body null to discard the body, and to pass the request on at once
+   */
+  public FrameworkExchange(
+      HttpRequest head, ClientConnection connection, @Nullable BodyCollector body) {
+    super(head);
+    this.head = head;
+    this.connection = connection;
+    this.body = body;
+    this.isStream = RequestCheck.opensReplicationStream(head);
+  }
+
+  @Override
+  protected void receive(HttpObject part) {
+    if (isStream) {
+      handler().context().fireChannelRead(ReferenceCountUtil.retain(part));
+    } else if (body == null && part instanceof HttpRequest) {
+      pass(new byte[0]);
+    } else if (body != null && part instanceof HttpContent content) {
+      body.add(content.content());
+      if (part instanceof LastHttpContent) {
+        body.finish(bytes -> bytes, connection::execute, this::pass, this::fail);
+      }
+    }
+  }
+
+  @Override
+  protected boolean blocksNext() {
+    return true;
+  }
+
+  @Override
+  protected boolean mayRead() {
+    return body == null;
+  }
+
+  @Override
+  protected void endWait() {
+    connection.endWait();
+  }
+
+  @Override
+  protected void release() {
+    if (body != null) {
+      body.memory().close();
+    }
+  }
+
+  private void pass(byte[] bytes) {
+    // these headers concern the connection, and have had their effect
+    head.headers()
+        .remove(HttpHeaderNames.TRANSFER_ENCODING)
+        .remove(HttpHeaderNames.UPGRADE)
+        .setInt(HttpHeaderNames.CONTENT_LENGTH, bytes.length);
+    // the framework would decode the query in this charset, and fail on a malformed list
+    head.headers().remove(HttpHeaderNames.ACCEPT_CHARSET).remove(HttpHeaderNames.ACCEPT_LANGUAGE);
+    if (connection.channel().isActive()) {
+      handler()
+          .context()
+          .fireChannelRead(
+              new DefaultFullHttpRequest(
+                  head.protocolVersion(),
+                  head.method(),
+                  head.uri(),
+                  Unpooled.wrappedBuffer(bytes),
+                  head.headers(),
+                  EmptyHttpHeaders.INSTANCE))
+          .fireChannelReadComplete();
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.replog.http.request;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.micronaut.http.MediaType;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.Problem.Kind;
+import io.replog.http.problem.ProblemException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.OutputStreamWriter;
+import java.io.Reader;
+import java.io.Writer;
+import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code Content-Type} of a request.
+ *
+ * @param name the media type in lower case, with its usual name in place of an alias; empty for
+ *     none
+ */
+public record ContentType(String name, Charset charset) {
+  public static final String LINES = "application/x-ndjson";
+
+  /**
+   * @throws ProblemException 415, if the charset is unknown
+   */
+  public static ContentType of(@Nullable String header) {
+    String[] parts = (header == null ? "" : header).toLowerCase(Locale.ROOT).split(";", -1);
+    Charset charset = UTF_8;
+    for (int i = 1; i < parts.length; i++) {
+      String[] parameter = parts[i].split("=", 2);
+      if (parameter.length == 2 && parameter[0].strip().equals("charset")) {
+        charset = charset(parameter[1].replace("\"", "").replace("'", "").strip());
+      }
+    }
+    return new ContentType(usualName(parts[0].strip()), charset);
+  }
+
+  /** Returns the usual name of a media type that is in lower case. */
+  public static String usualName(String type) {
+    return switch (type) {
+      case "text/json", "text/x-json", "application/x-json" -> MediaType.APPLICATION_JSON;
+      case "application/ndjson",
+          "application/jsonl",
+          "application/x-jsonl",
+          "application/jsonlines",
+          "application/x-jsonlines",
+          "application/json-lines",
+          "text/jsonl",
+          "text/x-ndjson" ->
+          LINES;
+      default -> type;
+    };
+  }
+
+  /** {@code curl -d} names the media type of HTML forms by default, whatever it sends. */
+  public boolean isUnspecified() {
+    return name.isEmpty() || name.equals(MediaType.APPLICATION_FORM_URLENCODED);
+  }
+
+  /**
+   * Returns the text of a body in UTF-8. The byte-order mark of UTF-16 counts as a charset.
+   *
+   * @throws ProblemException 400, if the body is not text of another charset that it names
+   */
+  public byte[] toUtf8(byte[] body) {
+    int mark = body.length < 2 ? 0 : ByteBuffer.wrap(body).getChar();
+    Charset actual =
+        charset.equals(UTF_8) && (mark == 0xfeff || mark == 0xfffe)
+            ? StandardCharsets.UTF_16
+            : charset;
+    if (actual.equals(UTF_8)) {
+      return body;
+    }
+    ByteArrayOutputStream utf8 = new ByteArrayOutputStream(body.length);
+    try (Reader in = new InputStreamReader(new ByteArrayInputStream(body), actual.newDecoder());
+        Writer out = new OutputStreamWriter(utf8, UTF_8.newEncoder())) {
+      char[] part = new char[1024];
+      for (int count = in.read(part);
+          count >= 0 && utf8.size() <= BodyCollector.MAX_BYTES;
+          count = in.read(part)) {
+        out.write(part, 0, count);
+      }
+    } catch (IOException e) {
+      throw ProblemException.invalid("the body is not " + charset.name());
+    }
+    if (utf8.size() > BodyCollector.MAX_BYTES) {
+      throw BodyCollector.tooLarge();
+    }
+    return utf8.toByteArray();
+  }
+
+  /** Returns a 415 problem that names the supported media types. */
+  public ProblemException unsupported(String allowed) {
+    return new ProblemException(
+        new Problem(
+            Kind.UNSUPPORTED_MEDIA_TYPE, "the body is %s; it must be %s".formatted(name, allowed)));
+  }
+
+  private static Charset charset(String name) {
+    Charset known =
+        switch (name) {
+          case "utf-8", "utf_8", "utf-8-sig", "utf8mb4", "" -> UTF_8;
+          case "latin-1" -> ISO_8859_1;
+          default -> Charset.forName(name, null);
+        };
+    if (known == null) {
+      throw new ProblemException(
+          new Problem(
+              Kind.UNSUPPORTED_MEDIA_TYPE, "unknown charset \"%s\"; send UTF-8".formatted(name)));
+    }
+    return known;
+  }
+}

@@ -1,0 +1,28 @@
+package io.replog;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the GitHub workflows run only reviewed code. */
+class WorkflowsTest {
+
+  private static final Pattern USES = Pattern.compile("uses: (\\S+)");
+
+  @Test
+  void everyActionIsPinnedToACommit() throws IOException {
+    try (Stream<Path> workflows = Files.list(Path.of(".github", "workflows"))) {
+      for (Path workflow : workflows.toList()) {
+        assertThat(USES.matcher(Files.readString(workflow, UTF_8)).results())
+            .isNotEmpty()
+            .allSatisfy(uses -> assertThat(uses.group(1)).matches("[\\w./-]+@[0-9a-f]{40}"));
+      }
+    }
+  }
+}

@@ -1,0 +1,38 @@
+package io.replog.http.connection;
+
+import io.netty.channel.Channel;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.util.ReferenceCountUtil;
+import io.replog.config.HttpLimits;
+import io.replog.http.response.ClientConnection;
+
+/**
+ * Passes each request to the end of the pipeline, where a test answers it. POST requests overlap.
+ */
+public final class PassingRouter implements Exchange.Router {
+  public static PipeliningHandler newHandler(HttpLimits limits, Channel channel) {
+    return new PipeliningHandler(
+        limits, new PassingRouter(), new ConnectionLimit(1, () -> 0).admit(channel));
+  }
+
+  @Override
+  public boolean mayOverlap(HttpRequest request) {
+    return request.method().equals(HttpMethod.POST);
+  }
+
+  @Override
+  public Exchange route(HttpRequest request) {
+    if (!mayOverlap(request)) {
+      return new FrameworkExchange(request, new ClientConnection(new EmbeddedChannel()), null);
+    }
+    return new Exchange(request) {
+      @Override
+      protected void receive(HttpObject part) {
+        handler().context().fireChannelRead(ReferenceCountUtil.retain(part));
+      }
+    };
+  }
+}

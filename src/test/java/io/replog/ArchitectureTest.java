@@ -110,7 +110,7 @@ class ArchitectureTest {
   static final ArchRule everyHttpClientChecksItsServer =
       noClasses()
           .that()
-          .haveNameNotMatching(".*[.](Transport|PeerHttp)")
+          .haveNameNotMatching(".*[.](Transport|CollectorClient)")
           .should()
           .callMethod(HttpClient.class, "newBuilder")
           .orShould()

@@ -224,7 +224,8 @@ public final class LogScrubber implements AutoCloseable {
   private @Nullable String repairFrom(DamagedLogException damage, URI url)
       throws InterruptedException {
     SealedSegments.Rebuilt rebuilt;
-    try (PeerRepairSource frames = new PeerRepairSource(url, peerHttp)) {
+    try {
+      PeerRepairSource frames = new PeerRepairSource(url, peerHttp);
       rebuilt = sealedSegments.rebuild(damage.sequence(), frames);
     } catch (IOException | StorageException e) {
       return url + ": " + describe(e);

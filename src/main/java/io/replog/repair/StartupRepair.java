@@ -80,7 +80,8 @@ public final class StartupRepair {
    * failure.
    */
   private @Nullable String repairFrom(DamagedLogException damage, URI peer) {
-    try (PeerRepairSource frames = new PeerRepairSource(peer, peerHttp)) {
+    try {
+      PeerRepairSource frames = new PeerRepairSource(peer, peerHttp);
       // ask the peer first, since the repair reads the whole log to find the missing frames
       frames.frames(Math.max(1, damage.sequence()), damage.sequence());
       LogRepair.Repaired repaired = LogRepair.repair(disk, options, frames);

@@ -32,16 +32,13 @@ final class EventLoops implements AutoCloseable {
   }
 
   /**
-   * Selects Netty's pooled allocator, and limits the buffers of the JDK's HTTP client. Must run
-   * before Netty's first use. With the default (adaptive) allocator one waiting buffer keeps its
-   * whole chunk, so 245 slow readers kept 167 MiB.
+   * Selects Netty's pooled allocator. Must run before Netty's first use. With the default
+   * (adaptive) allocator one waiting buffer keeps its whole chunk, so 245 slow readers kept 167
+   * MiB.
    */
   static void configureBuffers() {
     System.setProperty("io.netty.allocator.type", "pooled");
     System.setProperty("io.netty.allocator.maxOrder", "8"); // 2^8 pages of 8 KiB
-    // a client that does not read a forwarded response would fill a buffer of megabytes in the
-    // kernel
-    System.setProperty("jdk.httpclient.receiveBufferSize", String.valueOf(128 << 10));
   }
 
   private static EventLoopGroup group(String name, int threads) {

@@ -38,7 +38,6 @@ import io.replog.repair.LogScrubber;
 import io.replog.repair.OtherReplicas;
 import io.replog.repair.StartupRepair;
 import io.replog.replication.http.HttpPeerTransport;
-import io.replog.replication.http.PeerHttp;
 import io.replog.replication.http.ReplicationEndpoint;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.DirectoryLockLostException;
@@ -195,7 +194,7 @@ public final class NodeServer {
       return FAILED;
     }
     LogScrubber scrubber =
-        new LogScrubber(node, disk, new PeerHttp(trust.tls()), settings, this::stopForDamage);
+        new LogScrubber(node, disk, trust.peers(), settings, this::stopForDamage);
     Node.Cancellable masterSubscription = node.onClusterChange(() -> noteMaster(node));
     // start the node only now: a node that cannot listen must not create a cluster or take over
     thread.start();
@@ -257,7 +256,7 @@ public final class NodeServer {
     try {
       return DataDirectory.open(disk, wanted, role, UUID::randomUUID, options);
     } catch (DamagedLogException damage) {
-      if (!new StartupRepair(settings, new PeerHttp(trust.tls()), disk, options).repair(damage)) {
+      if (!new StartupRepair(settings, trust.peers(), disk, options).repair(damage)) {
         throw damage;
       }
     }

@@ -66,6 +66,7 @@ final class NodeTrust {
 
   private final @Nullable WatchedFile<Tokens> tokens;
   private final @Nullable MutualTls tls;
+  private final PeerHttp peers;
   private final @Nullable WatchedFile<NodeIdentity> identity;
   private final List<WatchedFile<?>> watched = new ArrayList<>();
   private volatile @Nullable DataDirectory directory;
@@ -95,6 +96,7 @@ final class NodeTrust {
       this.tls = new MutualTls(identity, this::clientPolicy);
       tls.handlers().load();
     }
+    this.peers = new PeerHttp(tls);
   }
 
   /**
@@ -139,6 +141,11 @@ final class NodeTrust {
     return tls;
   }
 
+  /** The client for requests to other nodes. */
+  PeerHttp peers() {
+    return peers;
+  }
+
   /** Called when the node has opened its data directory. */
   void onOpened(DataDirectory opened) {
     directory = opened;
@@ -165,9 +172,9 @@ final class NodeTrust {
   /** Beans for the HTTP server. */
   List<Object> singletons() {
     return tls == null
-        ? List.of(new PeerHttp(null))
+        ? List.of(peers)
         : List.of(
-            new PeerHttp(tls),
+            peers,
             tls,
             new AccessSettings(tokens, tls, settings.tlsRequired(), settings.openMetrics()));
   }

@@ -67,7 +67,7 @@ class AccessTest {
   @AutoClose private static Api api;
 
   private static HttpClient client(@Nullable MutualTls node) {
-    return new PeerHttp(node).client(Duration.ofSeconds(10));
+    return TestIdentities.client(node);
   }
 
   private static Tokens tokens() {
@@ -353,10 +353,9 @@ class AccessTest {
     MutualTls tls = new MutualTls(CLUSTER_TLS::identity, () -> own);
     Supplier<Tokens> tokens = own == ClientPolicy.TOKENS ? AccessTest::tokens : null;
     PeerHttp peer = new PeerHttp(new MutualTls(CLUSTER_TLS::identity, () -> other));
-    try (Api node = Api.guarded(new AccessSettings(tokens, tls, false, false));
-        HttpClient client = peer.client(Duration.ofSeconds(10))) {
-      var request = peer.request(node.request("/cluster").build().uri()).build();
-      assertThat(client.send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(status);
+    try (Api node = Api.guarded(new AccessSettings(tokens, tls, false, false))) {
+      var call = peer.get(node.request("/cluster").build().uri(), Duration.ofSeconds(10));
+      assertThat(call.head().get().status().code()).isEqualTo(status);
     }
   }
 

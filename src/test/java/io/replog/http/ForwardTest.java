@@ -22,9 +22,6 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class ForwardTest {
   @AutoClose private final Api master = Api.start();
@@ -67,6 +64,21 @@ class ForwardTest {
 
     assertThat(answer.problem()).isEqualTo("not-master");
     assertThat(master.node.appends).isEmpty();
+  }
+
+  @Test
+  void forwardedAppendKeepsAKeyThatIsNotAscii() throws IOException {
+    try (Socket client = standby.connect()) {
+      String head = "POST /messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\n";
+      client
+          .getOutputStream()
+          .write(
+              (head + "Idempotency-Key: caf\u00e9\r\nContent-Length: 1\r\n\r\na")
+                  .getBytes(StandardCharsets.UTF_8));
+
+      assertThat(client.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 201");
+      assertThat(master.node.appends.getFirst().key()).isEqualTo("caf\u00e9");
+    }
   }
 
   @Test
@@ -252,56 +264,6 @@ class ForwardTest {
   @Test
   void standbyDoesNotDownloadTheLogForAClientThatHasLeft() throws IOException {
     abandonAStreamedResponse(0);
-  }
-
-  @Test
-  void anAbandonedStreamCountsTowardTheLimitForAWhile() throws Throwable {
-    assertLastPermitIsKeptAfter(() -> abandonAStreamedResponse(255));
-  }
-
-  @ParameterizedTest
-  @CsvSource({"true, 400", "false, 504"})
-  void aConnectionThatTheMasterClosesCountsTowardTheLimitForAWhile(boolean responds, int status)
-      throws Throwable {
-    assertLastPermitIsKeptAfter(
-        () -> {
-          try (var listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            active("http://127.0.0.1:" + listening.getLocalPort());
-            listening.setSoTimeout(20_000);
-            var answer = standby.later(standby.append("{\"message\":\"a\"}"));
-            try (Socket forwarded = listening.accept()) {
-              String response =
-                  "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 2\r\n\r\n{}";
-              if (responds) {
-                forwarded.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
-              } else {
-                forwarded.shutdownOutput();
-              }
-              assertThat(answer.join().status()).isEqualTo(status);
-            }
-          }
-        });
-  }
-
-  /** Otherwise a client could make the standby open new connections to the master without pause. */
-  private void assertLastPermitIsKeptAfter(Executable lossOfAConnection) throws Throwable {
-    master.node.answers = false;
-    List<Socket> clients = new ArrayList<>();
-    for (int i = 0; i < 255; i++) {
-      clients.add(sendAppends(1));
-    }
-    await().until(() -> master.node.waiting() == 255);
-    long began = System.nanoTime();
-    lossOfAConnection.execute();
-    master.node.answers = true;
-    active("http://127.0.0.1:" + master.port());
-
-    await().until(() -> standby.post("/messages", "{\"message\":\"a\"}").status() == 201);
-
-    assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(3));
-    for (Socket client : clients) {
-      client.close();
-    }
   }
 
   /** Answers a client that has left with a long stream, and asserts that the standby cancels it. */

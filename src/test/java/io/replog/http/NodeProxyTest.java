@@ -9,7 +9,6 @@ import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
-import io.replog.http.dashboard.BoundedBodySubscriber;
 import io.replog.http.dashboard.NodeProxy;
 import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.ClusterView;
@@ -18,11 +17,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -224,29 +220,6 @@ class NodeProxyTest {
     assertThat(here.get("/nodes/secondary-0/messages?limit=1").status()).isEqualTo(200);
   }
 
-  /** Otherwise a client could make the proxy open new connections without pause. */
-  @Test
-  void aLostConnectionCountsTowardTheLimitForAWhile() throws IOException {
-    long began = System.nanoTime();
-    try (var listening = new ServerSocket(0, 100, InetAddress.getLoopbackAddress())) {
-      here.node.view = knowing("http://127.0.0.1:" + listening.getLocalPort());
-      listening.setSoTimeout(20_000);
-      for (int i = 0; i < 64; i++) {
-        var answer = here.later(here.request("/nodes/secondary-0/cluster").build());
-        try (Socket accepted = listening.accept()) {
-          String response = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
-          accepted.getOutputStream().write(response.getBytes(UTF_8));
-          assertThat(answer.join().status()).isEqualTo(200);
-        }
-      }
-    }
-    here.node.view = knowing(url(there));
-
-    await().until(() -> here.get("/nodes/secondary-0/cluster").status() == 200);
-
-    assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(3));
-  }
-
   @Test
   void responseOfAnUnexpectedTypeIsRejected() {
     try (StubNode other = new StubNode()) {
@@ -264,35 +237,15 @@ class NodeProxyTest {
 
   @Test
   void largeResponsesCountTowardTheMemoryLimit() {
-    MemoryBudget memory = new MemoryBudget(600_000);
-    BoundedBodySubscriber first = body(memory);
-    BoundedBodySubscriber second = body(memory);
-    BoundedBodySubscriber small = body(memory);
-    first.onNext(List.of(ByteBuffer.allocate(300_000)));
-    second.onNext(List.of(ByteBuffer.allocate(300_000)));
-    small.onNext(List.of(ByteBuffer.allocate(30_000)));
-    small.onComplete();
-    assertThat(second.getBody().toCompletableFuture()).isCompletedExceptionally();
-    assertThat(small.release()).hasSize(30_000);
-    second.release();
-    assertThat(memory.usedBytes()).isEqualTo(2 * (300_000 - (32 << 10)));
-    first.onComplete();
-    assertThat(first.release()).hasSize(300_000);
-    assertThat(first.release()).as("a pooled connection keeps the subscriber").isEmpty();
-    assertThat(memory.usedBytes()).isZero();
-    assertThat(first.getBody().toCompletableFuture()).isCompletedWithValue(null);
-  }
+    there.node.append("x".repeat(300_000));
+    MemoryBudget memory = here.bean(MemoryBudget.class);
+    var others = memory.newShare();
+    others.setUsed(Runtime.getRuntime().maxMemory());
+    assertThat(here.get("/nodes/secondary-0/messages").problem()).isEqualTo("overloaded");
+    assertThat(here.get("/nodes/secondary-0/cluster").status()).isEqualTo(200);
 
-  private static BoundedBodySubscriber body(MemoryBudget memory) {
-    BoundedBodySubscriber body = new BoundedBodySubscriber(memory.newShare(), 1 << 20);
-    body.onSubscribe(
-        new Flow.Subscription() {
-          @Override
-          public void request(long n) {}
-
-          @Override
-          public void cancel() {}
-        });
-    return body;
+    others.close();
+    assertThat(here.get("/nodes/secondary-0/messages").status()).isEqualTo(200);
+    await().until(() -> memory.usedBytes() == 0);
   }
 }

@@ -17,8 +17,8 @@ import java.io.InputStream;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.net.URI;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLException;
@@ -181,15 +181,15 @@ class TokenRevocationTest {
   void aNodeSendsNoRequestOverAnOpenConnectionToANodeWhoseSecretWasRemoved() throws Exception {
     var identity = new AtomicReference<>(TestIdentities.identity("ours"));
     PeerHttp peers = new PeerHttp(new MutualTls(identity::get, () -> ClientPolicy.MIXED));
-    var client = peers.currentClient(Duration.ofSeconds(20));
-    var request = peers.request(api.request("/cluster").build().uri()).build();
-    assertThat(client.get().send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
-    var pooled = client.get();
-    assertThat(client.get()).isSameAs(pooled);
+    URI url = api.request("/cluster").build().uri();
+    var call = peers.get(url, Duration.ofSeconds(20));
+    call.collect(1 << 20, _ -> {}).get(); // the connection is in the pool now
+    assertThat(call.head().get().status().code()).isEqualTo(200);
 
     identity.set(TestIdentities.identity("new"));
 
-    assertThatThrownBy(() -> client.get().send(request, BodyHandlers.discarding()))
+    assertThatThrownBy(() -> peers.get(url, Duration.ofSeconds(20)).head().get())
+        .cause()
         .isInstanceOf(SSLException.class);
   }
 

@@ -3,7 +3,6 @@ package io.replog.it;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.replog.replication.http.PeerHttp;
 import io.replog.trust.Impostor;
 import io.replog.trust.TestIdentities;
 import java.io.ByteArrayOutputStream;
@@ -221,7 +220,7 @@ class StolenAddressIT {
       assertThat(proxied.statusCode()).isEqualTo(421);
       assertThat(proxied.body()).contains("has reached the node at " + cluster.secondary(0).url());
 
-      HttpClient node = new PeerHttp(TestIdentities.tls("old")).client(SOON);
+      HttpClient node = TestIdentities.client(TestIdentities.tls("old"));
       URI frames = URI.create("https://127.0.0.1:" + stopped.port() + "/frames?from=1");
       assertThat(
               node.sendAsync(HttpRequest.newBuilder(frames).build(), BodyHandlers.discarding())
@@ -251,7 +250,7 @@ class StolenAddressIT {
 
   @Test
   void theOpenConnectionOfANodeEndsWhenItsSecretIsRemoved() throws Exception {
-    HttpClient node = new PeerHttp(TestIdentities.tls("old")).client(Duration.ofSeconds(5));
+    HttpClient node = TestIdentities.client(TestIdentities.tls("old"));
     HttpRequest read =
         HttpRequest.newBuilder(
                 URI.create("https://127.0.0.1:" + cluster.master().port() + "/messages"))

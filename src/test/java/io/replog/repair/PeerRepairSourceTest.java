@@ -26,7 +26,8 @@ class PeerRepairSourceTest {
         });
     peer.start();
     URI url = URI.create("http://127.0.0.1:" + peer.getAddress().getPort());
-    try (PeerRepairSource source = new PeerRepairSource(url, new PeerHttp(null))) {
+    try {
+      PeerRepairSource source = new PeerRepairSource(url, new PeerHttp(null));
       assertThatThrownBy(() -> source.frames(1, 2))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("no complete response in time");

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.bouncycastle.util.Arrays.concatenate;
 
-import io.replog.replication.http.PeerHttp;
 import java.lang.management.ManagementFactory;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -13,7 +12,6 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
@@ -284,10 +282,8 @@ class NodeIdentityTest {
 
   /** TLS 1.3 encrypts certificates, which would hide them from the check. */
   @Test
-  void aNodeOffersOnlyTls12() {
-    try (var client =
-        new PeerHttp(new MutualTls(() -> ours, () -> ClientPolicy.MIXED))
-            .client(Duration.ofSeconds(1))) {
+  void theEngineOfTheJdkOffersOnlyTls12() {
+    try (var client = TestIdentities.client(new MutualTls(() -> ours, () -> ClientPolicy.MIXED))) {
       assertThat(client.sslParameters().getProtocols()).containsExactly(MutualTls.VERSION);
     }
   }

@@ -1,6 +1,8 @@
 package io.replog.trust;
 
+import io.replog.tls.StrictSslContext;
 import java.math.BigInteger;
+import java.net.http.HttpClient;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PublicKey;
@@ -31,6 +33,14 @@ public final class TestIdentities {
   public static MutualTls tls(String... secrets) {
     NodeIdentity identity = identity(secrets);
     return new MutualTls(() -> identity, () -> ClientPolicy.MIXED);
+  }
+
+  /** Returns a client of the JDK with a node's certificate, or with none. */
+  public static HttpClient client(MutualTls node) {
+    return HttpClient.newBuilder()
+        .version(HttpClient.Version.HTTP_1_1)
+        .sslContext(StrictSslContext.of(node == null ? null : node.context()))
+        .build();
   }
 
   /** Returns a trust manager for a client of the nodes that have this secret. */

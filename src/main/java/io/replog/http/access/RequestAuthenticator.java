@@ -1,6 +1,7 @@
 package io.replog.http.access;
 
 import io.micronaut.http.MutableHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.replog.http.access.AccessTable.Permission;
@@ -14,6 +15,7 @@ import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,6 +50,13 @@ public final class RequestAuthenticator {
   RequestAuthenticator(@Nullable AccessSettings access, @Nullable TokenRevocation revocation) {
     this.access = access;
     this.revocation = revocation;
+  }
+
+  /** Returns new headers that name a client to another node. The token itself stays here. */
+  public static HttpHeaders onBehalfOf(Caller client) {
+    var headers =
+        new DefaultHttpHeaders().set(TOKEN_NAME, Objects.requireNonNullElse(client.token(), ""));
+    return client.role() == null ? headers : headers.set(ON_BEHALF_OF, client.role());
   }
 
   /** Returns the sender of a request. On the connection's event loop. */

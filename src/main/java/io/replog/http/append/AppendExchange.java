@@ -233,7 +233,7 @@ final class AppendExchange extends Exchange {
                 active,
                 parsed.head().query(),
                 parsed.head().headers(),
-                caller.role(),
+                caller,
                 parsed.text(),
                 connection));
   }

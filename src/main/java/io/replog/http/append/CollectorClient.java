@@ -7,7 +7,7 @@ import io.opentelemetry.sdk.common.export.HttpSender;
 import io.opentelemetry.sdk.common.export.HttpSenderConfig;
 import io.opentelemetry.sdk.common.export.HttpSenderProvider;
 import io.opentelemetry.sdk.common.export.MessageWriter;
-import io.replog.replication.http.PeerHttp;
+import io.replog.tls.StrictSslContext;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +40,13 @@ final class CollectorClient implements HttpSender {
 
   private CollectorClient(HttpSenderConfig config) {
     this.config = config;
-    this.client = new PeerHttp(null).client(config.getConnectTimeout());
+    this.client =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .proxy(HttpClient.Builder.NO_PROXY)
+            .connectTimeout(config.getConnectTimeout())
+            .sslContext(StrictSslContext.of(null))
+            .build();
   }
 
   @Override

@@ -5,7 +5,7 @@ import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MediaType;
-import io.micronaut.http.MutableHttpResponse;
+import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.NodeRole;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.problem.Problem;
@@ -19,23 +19,14 @@ import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.Cancellable;
-import io.replog.replication.http.HostResolver;
+import io.replog.replication.http.PeerCall;
 import io.replog.replication.http.PeerHttp;
 import jakarta.inject.Singleton;
-import java.net.ConnectException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.time.Duration;
+import java.net.UnknownHostException;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,17 +46,8 @@ public final class NodeProxy {
 
   private static final int MAX_REQUESTS = 64;
 
-  /**
-   * How much longer a request counts toward {@link #MAX_REQUESTS} if it ends its connection, as a
-   * response that is too long does. Bounds the rate of TLS handshakes.
-   */
-  private static final int RECONNECT_COST_SECONDS = 3;
-
-  /**
-   * After a response, a token keeps its permit for the response's length divided by this rate. The
-   * client need not read the response, so nothing else bounds the traffic between the nodes.
-   */
-  private static final int TOKEN_BYTES_PER_MILLISECOND = 256;
+  /** A growing buffer and its copy take up to three times the length of a response. */
+  private static final long COPIES = 3;
 
   private static final int MAX_RESPONSE_BYTES = 4 << 20;
   private static final Set<String> ALLOWED_TYPES =
@@ -78,7 +60,6 @@ public final class NodeProxy {
   private final boolean faultsEnabled;
   private final PeerHttp peers;
   private final Permits permits = new Permits(MAX_REQUESTS);
-  private final Supplier<HttpClient> client;
 
   NodeProxy(
       Node node,
@@ -89,7 +70,7 @@ public final class NodeProxy {
     this.timeouts = settings.proxy();
     this.faultsEnabled = settings.faultsEnabled();
     this.peers = peers;
-    this.client = peers.currentClient(timeouts.connect());
+
     this.bufferedResponses = bufferedResponses;
     this.node = node;
     this.openResponses = openResponses;
@@ -122,79 +103,41 @@ public final class NodeProxy {
       return CompletableFuture.completedFuture(
           permits.exceeded("requests to other nodes").response());
     }
-    Duration timeout = timeouts.answer().plusMillis(waitMillis);
-    java.net.http.HttpRequest.Builder builder =
-        peers
-            .request(target)
-            .header(RELAYED_BY, node.id())
-            .method(
-                method,
-                json.length == 0 ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(json));
     String accept = request.getHeaders().get(HttpHeaders.ACCEPT);
-    builder.header(
-        HttpHeaders.ACCEPT, wantsNdjson(accept) ? "application/x-ndjson" : "application/json");
-    String role = connection.caller().role();
-    if (role != null) {
-      builder.header(RequestAuthenticator.ON_BEHALF_OF, role);
-    }
-    {
-      String name = Objects.requireNonNullElse(connection.caller().token(), "");
-      builder.header(RequestAuthenticator.TOKEN_NAME, name);
-    }
+    var headers =
+        RequestAuthenticator.onBehalfOf(connection.caller())
+            .set(RELAYED_BY, node.id())
+            .set(
+                HttpHeaders.ACCEPT,
+                wantsNdjson(accept) ? "application/x-ndjson" : "application/json");
     if (json.length > 0) {
-      builder.header(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
+      headers.set(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
     }
-    // The client would resolve the name on its only thread, and so block the requests to all nodes.
-    // After this lookup, the client usually finds the address in the JDK's cache.
-    return HostResolver.resolve(target.getHost())
-        .orTimeout(timeouts.answer().toMillis(), TimeUnit.MILLISECONDS)
-        .handle((_, failure) -> failure == null)
-        .thenCompose(
-            resolved -> {
-              if (resolved) {
-                return exchange(id, builder.build(), timeout, connection);
-              }
-              permits.release();
-              return CompletableFuture.completedFuture(
-                  unreachable(id, target, " cannot be reached: its name does not resolve"));
-            });
-  }
-
-  /** Sends a request for which the tenant has a permit, and releases the permit. */
-  private CompletableFuture<HttpResponse<?>> exchange(
-      String id, java.net.http.HttpRequest request, Duration timeout, ClientConnection connection) {
-    URI target = request.uri();
-    BoundedBodySubscriber body =
-        new BoundedBodySubscriber(bufferedResponses.memory().newShare(), MAX_RESPONSE_BYTES);
-    var sent = client.get().sendAsync(request, head -> body);
-
-    Cancellable stopping = openResponses.add(() -> sent.cancel(true));
-    // the timeout completes a copy: "sent" stays incomplete, so that cancelling it ends the
-    // exchange
-    return sent.copy()
-        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+    PeerCall call =
+        peers
+            .send(HttpMethod.valueOf(method), target, headers, json, timeouts.connect())
+            .within(timeouts.answer().plusMillis(waitMillis));
+    call.onEnd(permits::release);
+    call.onEnd(openResponses.add(call::cancel)::close);
+    var memory = bufferedResponses.memory().newShare();
+    return call.collect(MAX_RESPONSE_BYTES, length -> memory.require(COPIES * length))
         .handle(
-            (received, failure) -> {
-              long costMillis =
-                  (PeerHttp.lostConnection(received, failure) ? RECONNECT_COST_SECONDS * 1000L : 0)
-                      + (connection.caller().token() != null
-                          ? body.countedBytes() / TOKEN_BYTES_PER_MILLISECOND
-                          : 0);
-              if (costMillis > 0) {
-                CompletableFuture.delayedExecutor(costMillis, TimeUnit.MILLISECONDS)
-                    .execute(() -> permits.release());
-              } else {
-                permits.release();
+            (body, failure) -> {
+              memory.close();
+              if (failure != null) {
+                return failed(id, target, call, failure);
               }
-              stopping.close();
-              byte[] bytes = body.release();
-              if (received == null) {
-                sent.cancel(true);
-                return failed(id, target, failure);
+              var head = call.head().resultNow();
+              String type = head.headers().get(HttpHeaders.CONTENT_TYPE);
+              if (!hasAllowedType(type, body)) {
+                return unreachable(id, target, " sent a response of an unexpected media type");
               }
-              return hasAllowedType(received, bytes)
-                  ? response(received, bytes, connection)
-                  : unreachable(id, target, " sent a response of an unexpected media type");
+              var response =
+                  bufferedResponses.of(
+                      HttpResponse.status(HttpStatus.valueOf(head.status().code())),
+                      body,
+                      connection);
+              return type == null ? response : response.contentType(type);
             });
   }
 
@@ -246,24 +189,11 @@ public final class NodeProxy {
     return id.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,252}");
   }
 
-  private HttpResponse<?> response(
-      java.net.http.HttpResponse<?> received, byte[] body, ClientConnection connection) {
-    MutableHttpResponse<?> response =
-        bufferedResponses.of(
-            HttpResponse.status(HttpStatus.valueOf(received.statusCode())), body, connection);
-    String type = received.headers().firstValue(HttpHeaders.CONTENT_TYPE).orElse(null);
-    if (type != null) {
-      response.contentType(type);
-    }
-    return response;
-  }
-
   /**
    * Returns whether a response has a media type that the API uses. A registered secondary chooses
    * its own URL, so an HTML page from there must not run with this node's origin.
    */
-  private static boolean hasAllowedType(java.net.http.HttpResponse<?> received, byte[] body) {
-    String type = received.headers().firstValue(HttpHeaders.CONTENT_TYPE).orElse(null);
+  private static boolean hasAllowedType(@Nullable String type, byte[] body) {
     if (type == null) {
       return body.length == 0;
     }
@@ -271,17 +201,15 @@ public final class NodeProxy {
         && ALLOWED_TYPES.contains(type.split(";", 2)[0].strip().toLowerCase(Locale.ROOT));
   }
 
-  private static HttpResponse<?> failed(String id, URI target, @Nullable Throwable failure) {
-    Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
-    if (cause instanceof BoundedBodySubscriber.NoMemoryException
-        || (cause != null && cause.getCause() instanceof BoundedBodySubscriber.NoMemoryException)) {
-      return new Problem(Kind.OVERLOADED, "too many long responses at the same time, try again")
-          .response();
+  private static HttpResponse<?> failed(String id, URI target, PeerCall call, Throwable failure) {
+    if (failure instanceof ProblemException noMemory) {
+      return noMemory.problem().response();
     }
     String why =
-        cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException
-            ? " cannot be reached"
-            : " sent no complete response in time, or one above 4 MiB";
+        call.hasBegun()
+            ? " sent no complete response in time, or one above 4 MiB"
+            : " cannot be reached"
+                + (failure instanceof UnknownHostException ? ": its name does not resolve" : "");
     return unreachable(id, target, why);
   }
 

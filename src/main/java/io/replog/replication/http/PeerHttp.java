@@ -1,112 +1,190 @@
 package io.replog.replication.http;
 
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.replog.tls.StrictSslContext;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import io.replog.trust.NodeIdentity;
-import java.io.IOException;
-import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates HTTP requests from this node to other nodes. With mutual TLS, only nodes of the cluster
- * can read the request or answer it, even if another process has taken over a node's address.
+ * The pooled HTTP client for requests to other nodes: forwarded appends, the dashboard's proxy and
+ * repairs. With mutual TLS, only nodes of the cluster can read a request or answer it, even if
+ * another process has taken over a node's address.
  *
- * @param tls certificates of this node; null if the cluster does not use TLS between nodes
+ * <p>The callers limit their requests, and so the connections. The client never repeats a request.
+ * Thread-safe.
  */
-public record PeerHttp(@Nullable MutualTls tls) {
+public final class PeerHttp {
+  /** Runs all calls. It is not the node's loop, which many handshakes at once would delay. */
+  static final EventLoop LOOP =
+      new MultiThreadIoEventLoopGroup(
+              1, new DefaultThreadFactory("peer-http", true), NioIoHandler.newFactory())
+          .next();
+
+  /** Below the default time after which the other node closes an idle connection. */
+  private static final int IDLE_SECONDS = 30;
+
+  /** How long a handshake may wait behind others, beyond the timeout of a connection. */
+  private static final Duration HANDSHAKE_QUEUE = Duration.ofSeconds(2);
+
+  /** Limits what the kernel holds for a client that does not read a forwarded response. */
+  private static final int RECEIVE_BUFFER_BYTES = 128 << 10;
+
+  /** A connection of an earlier identity could lead to a node whose secret was removed. */
+  private record Route(boolean isSecure, String host, int port, @Nullable NodeIdentity identity) {}
+
+  private record Idle(Route route, Channel channel, ScheduledFuture<?> expiry) {}
+
+  private final @Nullable MutualTls tls;
+
+  /** The newest first. On the loop only. */
+  private final Deque<Idle> idle = new ArrayDeque<>();
 
   /**
-   * Creates a client for these requests. It ignores a proxy that the JVM is configured to use. One
-   * thread computes all its TLS handshakes, so that many of them cannot take the processors from
-   * the event loops.
+   * @param tls certificates of this node; null if the cluster does not use TLS between nodes
    */
-  public HttpClient client(Duration connectTimeout) {
-    return HttpClient.newBuilder()
-        .version(HttpClient.Version.HTTP_1_1)
-        .proxy(HttpClient.Builder.NO_PROXY)
-        .connectTimeout(connectTimeout)
-        .executor(executor())
-        .sslContext(StrictSslContext.of(tls == null ? null : tls.context()))
-        .build();
+  public PeerHttp(@Nullable MutualTls tls) {
+    this.tls = tls;
+  }
+
+  /** Sends a GET request for this node itself. */
+  public PeerCall get(URI url, Duration connectTimeout) {
+    return send(HttpMethod.GET, url, new DefaultHttpHeaders(), new byte[0], connectTimeout);
   }
 
   /**
-   * Returns a thread-safe source of a long-lived {@link #client}. The source creates the client on
-   * first use, and replaces the client when this node's certificates change: a pooled connection
-   * could lead to a node whose secret was removed. Requests of the old client complete, and its
-   * connections close when they are idle.
+   * Sends a request. The caller must read the response's body, or abort the call.
+   *
+   * @param url as for clients, {@code http} or {@code https}
+   * @param headers the call takes them over
    */
-  public Supplier<HttpClient> currentClient(Duration connectTimeout) {
-    return new Supplier<>() {
-      private @Nullable HttpClient client;
-      private @Nullable NodeIdentity identity;
+  public PeerCall send(
+      HttpMethod method, URI url, HttpHeaders headers, byte[] body, Duration connectTimeout) {
+    headers
+        .set(HttpHeaderNames.HOST, url.getRawAuthority())
+        .setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);
+    if (tls != null) {
+      headers.set(ClientPolicy.HEADER, tls.clientPolicy().name());
+    }
+    boolean isHttps = url.getScheme().equals("https");
+    int port = url.getPort() >= 0 ? url.getPort() : isHttps ? 443 : 80;
+    Route route =
+        new Route(isHttps || tls != null, url.getHost(), port, tls == null ? null : tls.identity());
+    String target = url.getRawPath() + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
+    PeerCall call =
+        new PeerCall(
+            new DefaultHttpRequest(HttpVersion.HTTP_1_1, method, target, headers),
+            body,
+            channel -> keep(route, channel));
+    LOOP.execute(() -> start(call, route, connectTimeout));
+    return call;
+  }
 
-      @Override
-      public synchronized HttpClient get() {
-        NodeIdentity current = tls == null ? null : tls.identity();
-        if (client == null || !Objects.equals(current, identity)) {
-          identity = current;
-          client = client(connectTimeout);
-        }
-        return client;
+  private void start(PeerCall call, Route route, Duration timeout) {
+    for (Iterator<Idle> all = idle.iterator(); all.hasNext(); ) {
+      Idle next = all.next();
+      if (next.route().equals(route) && next.channel().isActive()) {
+        all.remove();
+        next.expiry().cancel(false);
+        call.attach(next.channel());
+        call.send();
+        return;
       }
-    };
+    }
+    var _ =
+        HostResolver.resolve(route.host())
+            .thenAcceptAsync(host -> connect(call, route, host, timeout), LOOP)
+            .exceptionally(
+                failure -> {
+                  call.abort(Objects.requireNonNullElse(failure.getCause(), failure));
+                  return null;
+                });
   }
 
-  /**
-   * Returns whether the other node or a limit has ended the connection of a request early, so that
-   * the next request needs a new TLS handshake. False if this node has waited in vain or reached no
-   * node.
-   *
-   * @param response null after a failure
-   * @param failure as {@link CompletableFuture#handle} passes it
-   */
-  public static boolean lostConnection(
-      @Nullable HttpResponse<?> response, @Nullable Throwable failure) {
-    Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
-    return response == null
-        ? cause instanceof IOException
-            && !(cause instanceof ConnectException || cause instanceof HttpTimeoutException)
-        : response.headers().allValues("Connection").contains("close");
+  private void connect(PeerCall call, Route route, InetAddress host, Duration timeout) {
+    ChannelFuture connecting =
+        new Bootstrap()
+            .group(LOOP)
+            .channel(NioSocketChannel.class)
+            .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeout.toMillis())
+            .handler(new HttpClientCodec())
+            .connect(host, route.port());
+    connecting.addListener(
+        connected -> {
+          if (!connected.isSuccess()) {
+            call.abort(connected.cause());
+            return;
+          }
+          Channel channel = connecting.channel();
+          call.attach(channel);
+          if (!route.isSecure()) {
+            call.send();
+          } else if (channel.isActive()) {
+            SslHandler handler = sslHandler(route, channel);
+            handler.setHandshakeTimeoutMillis(timeout.plus(HANDSHAKE_QUEUE).toMillis());
+            handler
+                .handshakeFuture()
+                .addListener(
+                    done -> {
+                      if (done.isSuccess()) {
+                        call.send();
+                      } else {
+                        call.abort(done.cause());
+                      }
+                    });
+            channel.pipeline().addFirst(handler);
+          }
+        });
   }
 
-  private static Executor executor() {
-    ThreadPoolExecutor executor =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().name("peer-http").daemon(true).factory());
-    executor.allowCoreThreadTimeOut(true);
-    return executor;
+  private SslHandler sslHandler(Route route, Channel channel) {
+    if (tls != null) {
+      return tls.handlers().client(channel.alloc(), route.host(), route.port());
+    }
+    // a master without a certificate may advertise the URL of a proxy
+    SSLEngine engine = StrictSslContext.of(null).createSSLEngine(route.host(), route.port());
+    engine.setUseClientMode(true);
+    SSLParameters parameters = engine.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    engine.setSSLParameters(parameters);
+    return new SslHandler(engine);
   }
 
-  /**
-   * Creates a request to another node.
-   *
-   * @param url URL of the other node for clients, {@code http} or {@code https}
-   */
-  public HttpRequest.Builder request(URI url) {
-    return tls == null
-        ? HttpRequest.newBuilder(url)
-        : HttpRequest.newBuilder(MutualTls.secured(url))
-            .header(ClientPolicy.HEADER, tls.clientPolicy().name());
+  private void keep(Route route, Channel channel) {
+    Runnable expire =
+        () -> {
+          idle.removeIf(one -> one.channel().equals(channel));
+          var _ = channel.close();
+        };
+    idle.addFirst(new Idle(route, channel, LOOP.schedule(expire, IDLE_SECONDS, TimeUnit.SECONDS)));
   }
 }

@@ -1,0 +1,224 @@
+package io.replog.replication.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/**
+ * One request of {@link PeerHttp} and its response. The call reads the body only as fast as its
+ * subscriber takes it. Any thread may call the public methods; callbacks must not block.
+ */
+public final class PeerCall {
+  private static final String HANDLER = "call";
+  private static final int PART_BYTES = 32 << 10;
+
+  private final HttpRequest request;
+  private final Consumer<Channel> pool;
+  private final CompletableFuture<HttpResponse> head = new CompletableFuture<>();
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final Sinks.Many<byte[]> parts = Sinks.many().unicast().onBackpressureBuffer();
+  private volatile boolean hasBegun;
+
+  // On the loop only
+  private @Nullable ByteBuf unsent;
+  private @Nullable Channel channel;
+  private int queuedBytes;
+
+  PeerCall(HttpRequest request, byte[] body, Consumer<Channel> pool) {
+    this.request = request;
+    this.unsent = Unpooled.wrappedBuffer(body);
+    this.pool = pool;
+  }
+
+  /** Completes with the status and the headers of the response. */
+  public CompletableFuture<HttpResponse> head() {
+    return head;
+  }
+
+  /** Returns the body for one subscriber. A cancellation aborts the call. */
+  public Flux<byte[]> body() {
+    return parts
+        .asFlux()
+        .doOnNext(part -> onLoop(() -> countQueued(-part.length)))
+        .doOnCancel(this::cancel);
+  }
+
+  /**
+   * Collects the body, in place of {@link #body}. Aborts the call if it fails.
+   *
+   * @param onGrowth gets the length so far; may throw to fail the result
+   */
+  public CompletableFuture<byte[]> collect(long maxBytes, IntConsumer onGrowth) {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    return body()
+        .handle(
+            (part, result) -> {
+              if (all.size() + part.length > maxBytes) {
+                result.error(new IOException("the response has more than " + maxBytes + " bytes"));
+              } else {
+                onGrowth.accept(all.size() + part.length);
+                all.writeBytes(part);
+              }
+            })
+        .then(Mono.fromSupplier(all::toByteArray))
+        .toFuture();
+  }
+
+  /** Fails the call with a {@link TimeoutException} unless the whole response arrives in time. */
+  public PeerCall within(Duration time) {
+    var timer =
+        PeerHttp.LOOP.schedule(
+            () -> abort(new TimeoutException("no complete response in time")),
+            time.toMillis(),
+            TimeUnit.MILLISECONDS);
+    onEnd(() -> timer.cancel(false));
+    return this;
+  }
+
+  /** Runs a task when the whole response has arrived or the call has failed. */
+  public void onEnd(Runnable task) {
+    var _ = ended.thenRun(task);
+  }
+
+  /** After a failure, false means that the other node has received nothing of the request. */
+  public boolean hasBegun() {
+    return hasBegun;
+  }
+
+  /** Fails the call and closes its connection, unless the call has ended. */
+  public void cancel() {
+    abort(new IOException("this node has canceled the request"));
+  }
+
+  void abort(Throwable why) {
+    onLoop(
+        () -> {
+          if (ended.complete(null)) {
+            unsent = null;
+            if (channel != null) {
+              var _ = channel.close();
+            }
+            head.completeExceptionally(why);
+            parts.tryEmitError(why);
+          }
+        });
+  }
+
+  /** Takes a connection over. The handler of its last call has watched it while it was idle. */
+  void attach(Channel connection) {
+    channel = connection;
+    if (connection.pipeline().get(HANDLER) != null) {
+      connection.pipeline().remove(HANDLER);
+    }
+    connection.pipeline().addLast(HANDLER, new Inbound());
+    if (ended.isDone()) {
+      var _ = connection.close();
+    }
+  }
+
+  void send() {
+    if (channel != null && !ended.isDone()) {
+      hasBegun = true;
+      var _ = channel.write(request);
+      sendPart(channel);
+    }
+  }
+
+  /** One part at a time, because Netty copies what it gets into direct memory. */
+  private void sendPart(Channel connection) {
+    ByteBuf rest = unsent;
+    if (rest == null) {
+      return;
+    }
+    boolean isLast = rest.readableBytes() <= PART_BYTES;
+    unsent = isLast ? null : rest;
+    connection
+        .writeAndFlush(
+            isLast
+                ? new DefaultLastHttpContent(rest)
+                : new DefaultHttpContent(rest.readRetainedSlice(PART_BYTES)))
+        .addListener(
+            written -> {
+              if (!written.isSuccess()) {
+                abort(written.cause());
+              } else if (!isLast) {
+                PeerHttp.LOOP.execute(() -> sendPart(connection));
+              }
+            });
+  }
+
+  private void countQueued(int bytes) {
+    queuedBytes += bytes;
+    if (channel != null && !ended.isDone()) {
+      channel.config().setAutoRead(queuedBytes < PART_BYTES);
+    }
+  }
+
+  private static void onLoop(Runnable task) {
+    if (PeerHttp.LOOP.inEventLoop()) {
+      task.run();
+    } else {
+      PeerHttp.LOOP.execute(task);
+    }
+  }
+
+  private final class Inbound extends SimpleChannelInboundHandler<HttpObject> {
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, HttpObject part) throws IOException {
+      if (ended.isDone() || part.decoderResult().isFailure()) {
+        throw new IOException("the response is not valid HTTP", part.decoderResult().cause());
+      }
+      if (part instanceof HttpResponse response) {
+        head.complete(response);
+      }
+      if (part instanceof HttpContent content && content.content().isReadable()) {
+        countQueued(content.content().readableBytes());
+        parts.tryEmitNext(ByteBufUtil.getBytes(content.content()));
+      }
+      if (part instanceof LastHttpContent && ended.complete(null)) {
+        if (unsent == null && HttpUtil.isKeepAlive(head.resultNow())) {
+          context.channel().config().setAutoRead(true);
+          pool.accept(context.channel());
+        } else {
+          unsent = null;
+          var _ = context.close();
+        }
+        parts.tryEmitComplete();
+      }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      abort(new IOException("the other node has closed the connection"));
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      abort(cause);
+      var _ = context.close();
+    }
+  }
+}

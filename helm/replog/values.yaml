@@ -108,6 +108,8 @@ faults:
 http:
   # -- Host names by which clients reach the release, such as that of a load balancer. The chart adds the names of its Ingress, HTTPRoute and Services, but not the short form `SERVICE.NAMESPACE`, which can be a public domain. The pods reject requests for other hosts. Empty: the pods accept every host name, except through a port-forward
   hosts: []
+  # -- Origins of web pages that may use the API from a browser (CORS): `[https://app.example]`
+  origins: []
 
 security:
   # -- Require a token and TLS from clients. The notes of the release (`helm get notes`) show how a client gets the token and the CA certificate

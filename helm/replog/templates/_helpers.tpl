@@ -423,6 +423,10 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
   value: {{ .Values.quorumAppend.enabled | quote }}
 - name: REPLOG_FAULTS_ENABLED
   value: {{ .Values.faults.enabled | quote }}
+{{- with .Values.http.origins }}
+- name: REPLOG_HTTP_ORIGINS
+  value: {{ join "," . | quote }}
+{{- end }}
 {{- with .Values.http.hosts }}
 - name: REPLOG_HTTP_HOSTS
   value: {{ concat . (list ($.Values.ingress).host) (($.Values.httpRoute).hostnames | default list) (include "replog.serviceHosts" $ | splitList ",") | compact | uniq | join "," | quote }}

@@ -242,6 +242,16 @@ class ChartTest {
   }
 
   @Test
+  void thePodsGetTheOriginsOfWebPages() {
+    var origins =
+        Map.of(
+            "http.origins[0]", "https://app.example", "http.origins[1]", "http://localhost:3000");
+    assertThat(env(secondary(origins)))
+        .containsEntry("REPLOG_HTTP_ORIGINS", "https://app.example,http://localhost:3000");
+    assertThat(env(secondary(Map.of()))).doesNotContainKey("REPLOG_HTTP_ORIGINS");
+  }
+
+  @Test
   void anHttpRouteRoutesToTheService() {
     Manifest route = Chart.one(objects("gateway-values.yaml"), "HTTPRoute", "replog");
     assertThat(route.parts("spec.rules").getFirst().parts("backendRefs").getFirst().fields())

@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
 public final class Spelling {
   /** Describes the forms of {@link #time}; completes the sentence "it must be ...". */
   public static final String TIME =
-      "a time with its zone, such as 2026-11-22T10:00:00Z, or milliseconds since 1970";
+      "a time with its zone, such as 2026-11-22T10:00:00Z, or milliseconds (not seconds) since"
+          + " 1970";
 
   /** The limits on the digits bound the work of a conversion. */
   private static final Pattern NUMBER =
@@ -50,7 +51,11 @@ public final class Spelling {
   public static Optional<Instant> time(String text) {
     Matcher time = DATE_TIME.matcher(text.strip());
     if (!time.matches()) {
-      return wholeNumber(text).filter(millis -> millis >= 0).map(Instant::ofEpochMilli);
+      // a present time in seconds or microseconds, or a date such as 20261122, is a mistake
+      return number(text)
+          .map(millis -> Math.ceil(millis.doubleValue()))
+          .filter(millis -> (millis >= 0 && millis < 1e7) || (millis >= 1e11 && millis < 1e14))
+          .map(millis -> Instant.ofEpochMilli(millis.longValue()));
     }
     String canonical =
         "%sT%s%s%s:%s"

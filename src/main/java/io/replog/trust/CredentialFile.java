@@ -43,7 +43,7 @@ public record CredentialFile(Path path, String text, String verbatim) {
     try {
       return parser.apply(text);
     } catch (BadTrustFileException e) {
-      throw new BadTrustFileException(path + ": " + e.getMessage(), e);
+      throw e.in(path.toString());
     }
   }
 

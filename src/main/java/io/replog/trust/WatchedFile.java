@@ -161,9 +161,7 @@ public final class WatchedFile<T> implements Supplier<T> {
     try {
       return parser.apply(from);
     } catch (BadTrustFileException e) {
-      boolean namesFile =
-          paths.stream().anyMatch(path -> String.valueOf(e.getMessage()).startsWith(path + ": "));
-      throw namesFile ? e : new BadTrustFileException(names() + ": " + e.getMessage(), e);
+      throw e.in(names());
     } catch (RuntimeException e) { // must not end the reloading; its message could show a secret
       throw new BadTrustFileException(names() + ": cannot be parsed: " + e.getClass().getName(), e);
     }

@@ -513,6 +513,9 @@ public class CommandsTest {
   @Test
   void anAmbiguousStartIsAUsageError() {
     assertThat(asking("read", "--since", "2026-11-22T10:00:00")).isEqualTo(2);
+    for (String number : List.of("10", "20261122", "1795341600", "1795341600000000")) {
+      assertThat(asking("read", "--since", number)).as(number).isEqualTo(2);
+    }
     assertThat(asking("tail", "--since", "10m", "--from", "1")).isEqualTo(2);
     assertThat(err.toString()).contains("a time with its zone", "either --from or --since");
   }

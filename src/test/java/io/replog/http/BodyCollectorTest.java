@@ -102,4 +102,17 @@ class BodyCollectorTest {
       }
     }
   }
+
+  @Test
+  void aBodyThatWaitsForAReaderThreadCountsAfterItsClientHasLeft() {
+    List<Runnable> readers = new ArrayList<>();
+    var body = new BodyCollector(memory.newShare(), readers::add, -1, "");
+    body.add(Unpooled.wrappedBuffer(new byte[100_000]));
+    body.finish(bytes -> bytes, Runnable::run, _ -> {}, _ -> {});
+
+    body.release();
+    assertThat(memory.usedBytes()).isEqualTo(200_000);
+    readers.forEach(Runnable::run);
+    assertThat(memory.usedBytes()).isZero();
+  }
 }

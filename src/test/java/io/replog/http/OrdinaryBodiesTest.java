@@ -87,7 +87,7 @@ class OrdinaryBodiesTest {
             List.of("{`a`: 1.50}", "`é, `", "1e3", "null", "[ ]")),
         Arguments.of("?body=lines", JSON, "a\r\n\n b", List.of("a", " b")),
         Arguments.of("?body=lines", "", "a\rb", List.of("a\rb")),
-        Arguments.of("", "", "hi", List.of("hi")),
+        Arguments.of("?w=null", "", "hi", List.of("hi")),
         Arguments.of("", "", "{`message`:`a`}", List.of("a")),
         Arguments.of("", FORM, MARK + "\r\n {`message`:`a`}", List.of("a")),
         Arguments.of("", FORM, "\n hi", List.of("\n hi")),
@@ -119,6 +119,7 @@ class OrdinaryBodiesTest {
     ";charset=cp1252, windows-1252",
     ";charset=utf-16le, UTF-16LE",
     "'', UTF-16",
+    "'', X-UTF-32LE-BOM",
     "'', x-UTF-16LE-BOM"
   })
   void textOfAnotherCharsetKeepsItsCharacters(String parameter, String charset) {
@@ -163,6 +164,8 @@ class OrdinaryBodiesTest {
         Arguments.of("?body=array", JSON, bytes("[1][2]"), 400, "after the JSON array"),
         Arguments.of("?body=lines", "", "ok\n\ncafé\n".getBytes(ISO_8859_1), 400, "line 3 "),
         Arguments.of("", "text/plain; charset=ascii", bytes("é"), 400, "not US-ASCII"),
+        Arguments.of("", "text/plain; charset=latin1", bytes("é"), 400, "looks like UTF-8"),
+        Arguments.of("", "text/plain; charset=utf-16", bytes("h\0"), 400, "UTF-16LE"),
         Arguments.of("", "text/plain; charset=none", bytes("a"), 415, "unknown charset"),
         Arguments.of("", "", Arrays.copyOf(packed, packed.length - 1), 400, "not valid gzip"),
         Arguments.of("?body=lines", "", gzip(bytes("\n".repeat(8 << 20) + "a")), 413, "unpacked"));
@@ -186,6 +189,7 @@ class OrdinaryBodiesTest {
         "application/json | {`w`: 1.50} | ,`data`:{`w`: 1.50}",
         "application/json | 1,`id`:2 | ,`data_base64`:`MSwiaWQiOjI=`",
         "text/plain | 1 | ,`data`:`1`",
+        "text/plain; charset=latin1 | 1 | ,`data`:`1`",
         "image/png | abc | ,`data_base64`:`YWJj`",
         "text/plain | '' | ''"
       })

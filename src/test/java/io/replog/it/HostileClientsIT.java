@@ -179,7 +179,11 @@ class HostileClientsIT {
     for (int i = 0; i < 75; i++) {
       held.add(send("GET /messages", TOKEN, "Accept: */*", ""));
       held.add(send("POST /messages", TOKEN, representation, "m"));
+      for (Socket socket : held) {
+        socket.setSoLinger(true, 0); // an ordinary close looks like a half-close
+      }
       closeSockets();
+      held.clear();
     }
     // the readers would serve the abandoned requests in turns with this one
     readAll(send("GET /messages", TOKEN, "Connection: close", ""));

@@ -150,12 +150,14 @@ class LoadCasesIT {
     survives("keyed appends", 20, this::appendWithKeys);
     assertThat(created.sum()).isEqualTo(100_000);
     CountDownLatch answered = new CountDownLatch(2000);
+    Semaphore connecting = new Semaphore(200); // the TLS clients are the case of a sudden crowd
     LongAdder served = new LongAdder();
     survives(
         "stalled readers",
         2000,
         number -> {
           String accept = number % 2 == 0 ? "text/event-stream" : "application/x-ndjson";
+          connecting.acquire();
           try (Socket socket = RawClient.connect(master.port(), PATIENT)) {
             socket.setReceiveBufferSize(8 << 10);
             try {
@@ -171,6 +173,7 @@ class LoadCasesIT {
             } catch (SocketException evicted) {
               rejected.increment(); // the readers alone reach the limit of connections
             } finally {
+              connecting.release();
               answered.countDown();
             }
             answered.await();

@@ -116,7 +116,10 @@ public final class AppendCommand extends ReplogCommand {
         line = lines.next();
       } catch (CharacterCodingException e) {
         throw new CommandFailedException(
-            "line " + number + " is not UTF-8; this line and all after it were not appended");
+            "line "
+                + number
+                + " is not UTF-8; this line and all after it were not appended"
+                + (number == 1 ? ". Convert UTF-16 with iconv -f UTF-16 -t UTF-8" : ""));
       } catch (IOException e) {
         throw new CommandFailedException("line " + number + ": " + e.getMessage());
       }

@@ -45,8 +45,10 @@ final class StartOptions {
     if (from != null) {
       throw command.usageError("give either --from or --since, not both");
     }
+    boolean isNumber = Spelling.number(text).isPresent();
     return Spelling.time(text)
-        .or(() -> AGE.read(text).map(Instant.now()::minus))
+        .filter(_ -> !text.matches("[1-9]\\d{0,6}")) // an age that lacks its unit
+        .or(() -> AGE.read(text).filter(_ -> !isNumber).map(Instant.now()::minus))
         .orElseThrow(
             () ->
                 command.usageError(

@@ -142,7 +142,8 @@ final class AppendExchange extends Exchange {
                   Kind.UNKNOWN_OUTCOME,
                   "the client has closed its output, and the append still waits at the active"
                       + " master; retry with the same key")
-              .response());
+              .response()
+              .header("Connection", "close")); // a later append could overtake this one
     } else if (waiting != null) {
       isCutShort = true;
       waiting.close();
@@ -153,7 +154,7 @@ final class AppendExchange extends Exchange {
   protected void release() {
     isReleased = true;
     if (waiting == null) {
-      body.memory().close();
+      body.release();
     } else {
       waiting.close(); // the node's queue may still have the messages
     }

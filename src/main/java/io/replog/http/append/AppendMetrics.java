@@ -133,11 +133,7 @@ public final class AppendMetrics {
     }
   }
 
-  /**
-   * Records an append that the node rejected as overloaded without parsing it.
-   *
-   * @param nanos time since the request arrived
-   */
+  /** Records an append that the node rejected as overloaded without parsing it. */
   public void recordShed() {
     record(Outcome.REFUSED, 0);
     counter(Reason.OVERLOADED).increment();

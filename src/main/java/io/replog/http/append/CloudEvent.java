@@ -98,8 +98,10 @@ final class CloudEvent {
     // an event without a content type has JSON data
     boolean isJson =
         type.name().isEmpty() || type.name().endsWith("/json") || type.name().endsWith("+json");
-    boolean isText = type.charset().equals(UTF_8) && RequestBody.isUtf8(data);
-    String text = new String(data, UTF_8);
+    byte[] utf8 = type.charset().equals(UTF_8) ? data : type.toUtf8(data);
+    boolean isText = RequestBody.isUtf8(utf8);
+    int mark = isJson ? RequestBody.markLength(utf8) : 0;
+    String text = new String(utf8, mark, utf8.length - mark, UTF_8);
     if (isText && isJson && isOneJsonValue(text)) {
       json.writeFieldName("data");
       json.writeRawValue(text);

@@ -67,7 +67,7 @@ public final class FrameworkExchange extends Exchange {
   @Override
   protected void release() {
     if (body != null) {
-      body.memory().close();
+      body.release();
     }
   }
 

@@ -10,6 +10,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
@@ -57,6 +58,10 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** Most requests that have begun and have no complete response. */
   private static final int MAX_UNANSWERED = 64;
 
+  /** Beyond this much held input the handler does not even look for the end of the input. */
+  private static final int MAX_HELD_BYTES = 64 << 10;
+
+  private static final int HEAD_BYTES = 1 << 10;
   private static final int HALF_CLOSED_SECONDS = 5;
 
   private final HttpLimits limits;
@@ -233,8 +238,12 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       return;
     }
     isAdvancing = true;
-    while (!unanswered.isEmpty() && unanswered.getFirst().send()) {
-      // the next response may be ready too
+    try {
+      while (!unanswered.isEmpty() && unanswered.getFirst().send()) {
+        // the next response may be ready too
+      }
+    } catch (RuntimeException failure) {
+      exceptionCaught(context(), failure);
     }
     isAdvancing = false;
     if (expectsContinue && unanswered.size() == 1) {
@@ -270,10 +279,14 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
 
   private void acceptHeld() {
     isTurnScheduled = false;
-    while (!held.isEmpty() && mayAccept(held.getFirst())) {
-      accept(held.remove());
+    try {
+      while (!held.isEmpty() && mayAccept(held.getFirst())) {
+        accept(held.remove());
+      }
+      channelReadComplete(context());
+    } catch (RuntimeException failure) { // the timer would hide it
+      exceptionCaught(context(), failure);
     }
-    channelReadComplete(context());
   }
 
   private void accept(HttpObject part) {
@@ -369,14 +382,21 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
           channel.remoteAddress(),
           output.totalPendingWriteBytes());
       LingeringClose.abort(channel);
-    } else if (receiving == null && !unanswered.isEmpty()) {
-      if (!hasInputEnded && held.size() < 2 * MAX_UNANSWERED) {
+    } else if ((receiving == null || expectsContinue) && !unanswered.isEmpty()) {
+      if (!hasInputEnded && heldBytes() < MAX_HELD_BYTES) {
         context().read(); // only a read reveals that the client has disconnected
       }
     } else if ((sending == null || !RequestCheck.isReplicationStream(sending))
         && deadlines.isInputLate(receiving != null)) {
       rejectBody(BODY_TIMEOUT);
     }
+  }
+
+  private int heldBytes() {
+    return held.stream()
+        .mapToInt(
+            part -> part instanceof HttpContent body ? body.content().readableBytes() : HEAD_BYTES)
+        .sum();
   }
 
   private void finish() {

@@ -38,6 +38,7 @@ public final class BodyCollector {
   private int maxBytes;
   private byte[] buffer = EMPTY;
   private int received;
+  private CompletableFuture<?> parsing = CompletableFuture.completedFuture(null);
 
   /**
    * @param contentLength announced length in bytes, negative if the request has none
@@ -50,7 +51,8 @@ public final class BodyCollector {
     this.isGzip =
         switch (encoding.toLowerCase(Locale.ROOT)) {
           case "gzip", "x-gzip" -> true;
-          case "", "identity", "utf-8" -> false; // some senders name their charset here
+          case "", "identity", "none", "utf-8", "utf8" ->
+              false; // some senders name their charset here
           default ->
               throw new ProblemException(
                   new Problem(
@@ -108,10 +110,16 @@ public final class BodyCollector {
             .thenAcceptAsync(onParsed, loop)
             .exceptionallyAsync(
                 failure -> {
+                  memory.close();
                   onFailure.accept(failure);
                   return null;
                 },
                 loop);
+  }
+
+  /** Closes {@link #memory}, but not while the body waits for a reader thread. */
+  public void release() {
+    var _ = parsing.whenComplete((_, _) -> memory.close());
   }
 
   private void ensureCapacity(int count) {

@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,8 @@ public record ContentType(String name, Charset charset) {
   public static final String LINES = "application/x-ndjson";
 
   /**
+   * Parses a header.
+   *
    * @throws ProblemException 415, if the charset is unknown
    */
   public static ContentType of(@Nullable String header) {
@@ -67,16 +70,12 @@ public record ContentType(String name, Charset charset) {
   }
 
   /**
-   * Returns the text of a body in UTF-8. The byte-order mark of UTF-16 counts as a charset.
+   * Returns the text of a body in UTF-8. A byte-order mark counts for more than the charset.
    *
    * @throws ProblemException 400, if the body is not text of another charset that it names
    */
   public byte[] toUtf8(byte[] body) {
-    int mark = body.length < 2 ? 0 : ByteBuffer.wrap(body).getChar();
-    Charset actual =
-        charset.equals(UTF_8) && (mark == 0xfeff || mark == 0xfffe)
-            ? StandardCharsets.UTF_16
-            : charset;
+    Charset actual = charsetOf(body);
     if (actual.equals(UTF_8)) {
       return body;
     }
@@ -90,7 +89,7 @@ public record ContentType(String name, Charset charset) {
         out.write(part, 0, count);
       }
     } catch (IOException e) {
-      throw ProblemException.invalid("the body is not " + charset.name());
+      throw ProblemException.invalid("the body is not " + actual.name());
     }
     if (utf8.size() > BodyCollector.MAX_BYTES) {
       throw BodyCollector.tooLarge();
@@ -105,10 +104,29 @@ public record ContentType(String name, Charset charset) {
             Kind.UNSUPPORTED_MEDIA_TYPE, "the body is %s; it must be %s".formatted(name, allowed)));
   }
 
+  private Charset charsetOf(byte[] body) {
+    ByteBuffer start = ByteBuffer.wrap(body);
+    if (body.length >= 4 && (start.getInt(0) == 0xfffe0000 || start.getInt(0) == 0xfeff)) {
+      return StandardCharsets.UTF_32;
+    } else if (body.length >= 2 && (start.getChar(0) == 0xfeff || start.getChar(0) == 0xfffe)) {
+      return StandardCharsets.UTF_16;
+    } else if (charset.equals(UTF_8) || RequestBody.markLength(body) > 0) {
+      return UTF_8;
+    } else if (charset.equals(StandardCharsets.UTF_16) || charset.equals(StandardCharsets.UTF_32)) {
+      throw ProblemException.invalid(
+          "the body has no byte-order mark; name the charset %1$sLE or %1$sBE".formatted(charset));
+    } else if (charset.name().matches("ISO-8859-.*|windows-125.")
+        && RequestBody.isUtf8(body)
+        && IntStream.range(0, body.length).anyMatch(i -> body[i] < 0)) {
+      throw ProblemException.invalid("the body looks like UTF-8, but its charset is " + charset);
+    }
+    return charset;
+  }
+
   private static Charset charset(String name) {
     Charset known =
         switch (name) {
-          case "utf-8", "utf_8", "utf-8-sig", "utf8mb4", "" -> UTF_8;
+          case "utf-8", "utf_8", "utf-8-sig", "utf8mb4", "binary", "" -> UTF_8;
           case "latin-1" -> ISO_8859_1;
           default -> Charset.forName(name, null);
         };

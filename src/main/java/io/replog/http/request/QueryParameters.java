@@ -65,6 +65,7 @@ public final class QueryParameters {
             throw ProblemException.invalid("parameter \"" + name + "\" must not be repeated");
           }
         });
+    values.values().removeIf("null"::equals); // as JavaScript writes an absent value
     return new QueryParameters(values);
   }
 

@@ -68,6 +68,8 @@ public final class RequestBody {
   }
 
   /**
+   * Checks the encoding of a body.
+   *
    * @throws ProblemException 400, if the body is not UTF-8
    */
   public static void requireUtf8(byte[] body) {

@@ -17,8 +17,8 @@ public final class MemoryBudget {
   public static final int MAX_CHUNK_BYTES = 256 << 10;
 
   /**
-   * A body or chunk of this length always fits, even above the budget. The connection limit bounds
-   * their number.
+   * A body or chunk of this length always fits, even above the budget. The connection limit and the
+   * node's queue bound their number.
    */
   public static final int MIN_CHUNK_BYTES = 16 << 10;
 

@@ -104,9 +104,12 @@ public final class BodyCollector {
       onParsed.accept(parser.apply(take()));
       return;
     }
-    var _ =
+    CompletableFuture<T> parsed =
         CompletableFuture.supplyAsync(
-                () -> parser.apply(unpacks ? unpack(take()) : take()), readers)
+            () -> parser.apply(unpacks ? unpack(take()) : take()), readers);
+    parsing = parsed;
+    var _ =
+        parsed
             .thenAcceptAsync(onParsed, loop)
             .exceptionallyAsync(
                 failure -> {

@@ -133,6 +133,14 @@ paths:
                 else as text/plain, without decoding
             example: hello
       responses: &appendResponses
+        "200":
+          description: As 201, for a request with status=200
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Appended"}
+              examples:
+                one:
+                  value: {sequence: 7, epoch: 1, w: 1, j: true, satisfied: true, committed: true, copies: []}
         "201":
           description: In the log, and w is met
           headers:

@@ -123,6 +123,7 @@ class SettingsTest {
 
   private static final Map<String, String> EXAMPLES =
       Map.ofEntries(
+          Map.entry("replog.http.origins", "https://app.example"),
           Map.entry("replog.host", "10.0.0.1"),
           Map.entry("replog.data", "somewhere"),
           Map.entry("replog.id", "node-7"),

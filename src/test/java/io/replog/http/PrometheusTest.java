@@ -177,7 +177,7 @@ class PrometheusTest {
                   .forEach(shown::add);
               assertThat(shown).contains("replog_secondary_lag");
             });
-    String operations = Files.readString(Path.of("docs/operations.md"), UTF_8);
+    String operations = Files.readString(Path.of("docs/monitoring.md"), UTF_8);
     assertThat(shown).allSatisfy(name -> assertThat(operations).contains("`" + name + "`"));
     long declared =
         Arrays.stream(Meters.class.getFields())

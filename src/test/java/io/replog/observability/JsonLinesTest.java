@@ -154,10 +154,8 @@ class JsonLinesTest {
         }
       }
     }
-    String documented = Files.readString(Path.of("docs", "operations.md"), UTF_8);
-    documented =
-        documented.substring(
-            documented.indexOf("## The log as JSON"), documented.indexOf("## Traces"));
+    String documented = Files.readString(Path.of("docs", "log-output.md"), UTF_8);
+    documented = documented.substring(documented.indexOf("## The log as JSON"));
     assertThat(ROW.matcher(documented).results().map(row -> row.group(1)))
         .containsExactlyElementsOf(used);
     assertThat(used).doesNotContain("time", "level", "logger", "thread", "message", "exception");

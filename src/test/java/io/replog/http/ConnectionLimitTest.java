@@ -59,12 +59,19 @@ class ConnectionLimitTest {
   @ValueSource(strings = {"an-unknown-token", GREEDY})
   void aFloodOfConnectionsLocksOutNeitherClientsNorProbesNorNodes(String token) throws IOException {
 
+    Socket client = connect();
+    Socket node = connectAsNode();
+    assertThat(isServed(client, WEB) && isServed(node, "")).isTrue();
     List<Socket> flood = new ArrayList<>();
     for (int i = 0; i < 3 * LIMIT; i++) {
       flood.add(connect());
       assertThat(token == null || isServed(flood.getLast(), token)).isTrue();
     }
 
+    if (!GREEDY.equals(token)) { // clients with valid tokens are equals
+      assertThat(isServed(client, WEB)).as("established client").isTrue();
+      assertThat(isServed(node, "")).as("established node").isTrue();
+    }
     assertThat(isServed(connectAsNode(), "")).as("new node").isTrue();
     assertThat(isServed(connect(), WEB)).as("new client").isTrue();
     assertThat(isServed(connect(), "")).as("probe").isTrue();
@@ -95,7 +102,9 @@ class ConnectionLimitTest {
       nanos.addAndGet(name.endsWith("5") ? Duration.ofSeconds(2).toNanos() : 0);
       var channel = new EmbeddedChannel(new ChannelInboundHandlerAdapter());
       channel.closeFuture().addListener(_ -> evicted.add(name));
-      limit.admit(channel).mark(ConnectionLimit.Use.valueOf(name.replaceFirst(" .*", "")));
+      ConnectionLimit.Place place = limit.admit(channel);
+      place.mark(ConnectionLimit.Use.CLIENT);
+      place.mark(ConnectionLimit.Use.valueOf(name.replaceFirst(" .*", "")));
     }
     assertThat(evicted).containsExactly("IDLE 3", "IDLE 4", "CLIENT 2", "IDLE 5");
     assertThat(limit.open()).isEqualTo(4);

@@ -1,7 +1,9 @@
 package io.replog.http.connection;
 
 import io.netty.channel.Channel;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,6 +30,10 @@ public final class ConnectionLimit {
   public final class Place {
     private final Channel channel;
     private volatile Use use = Use.IDLE;
+
+    /** True until the first request with valid credentials. */
+    private volatile boolean isStranger = true;
+
     private volatile long sinceNanos = nanoClock.getAsLong();
 
     private Place(Channel channel) {
@@ -37,6 +43,9 @@ public final class ConnectionLimit {
     /** Records that a request begins, or that the last one has ended. */
     public void mark(Use now) {
       use = now;
+      if (now != Use.IDLE) {
+        isStranger = false;
+      }
       sinceNanos = nanoClock.getAsLong();
     }
 
@@ -72,16 +81,20 @@ public final class ConnectionLimit {
   }
 
   private synchronized Optional<Place> add(Place place) {
-    long now = place.sinceNanos;
     Optional<Place> evicted =
-        places.size() < limit
-            ? Optional.empty()
-            : places.stream()
-                .min(
-                    Comparator.comparing((Place one) -> one.rank(now))
-                        .thenComparingLong(one -> one.sinceNanos - now));
+        places.size() < limit ? Optional.empty() : leastUseful(place.sinceNanos);
     evicted.ifPresent(places::remove);
     places.add(place);
     return evicted;
+  }
+
+  /** Strangers that have a quarter of the places evict each other, and no established client. */
+  private Optional<Place> leastUseful(long nowNanos) {
+    List<Place> strangers = places.stream().filter(one -> one.isStranger).toList();
+    Collection<Place> candidates = strangers.size() > limit / 4 ? strangers : places;
+    return candidates.stream()
+        .min(
+            Comparator.comparing((Place one) -> one.rank(nowNanos))
+                .thenComparingLong(one -> one.sinceNanos - nowNanos));
   }
 }

@@ -107,7 +107,7 @@ public final class TokenRevocation {
       LOG.info(
           "closing the connection of a client whose token may no longer read from={}",
           channel.remoteAddress());
-      LingeringClose.abort(channel);
+      requests.cutOff();
     } else if (hasRemovedToken(channel)) {
       var _ =
           channel

@@ -224,7 +224,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   }
 
   /** Closes the connection so that the client cannot take a begun response for a complete one. */
-  void cutOff() {
+  public void cutOff() {
     if (sending != null && !HttpUtil.isTransferEncodingChunked(sending)) {
       LingeringClose.abort(context().channel());
     } else {

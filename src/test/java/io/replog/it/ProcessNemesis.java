@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
@@ -293,6 +294,10 @@ final class ProcessNemesis {
    * disk.
    */
   private void damage(TestNode node) {
+    if (SegmentFiles.end(SegmentFiles.last(node)) < 16 << 10) {
+      // The mark lags by a heartbeat. Above it, recovery rightly takes a flip for a torn tail.
+      LockSupport.parkNanos(Duration.ofSeconds(3).toNanos());
+    }
     node.process().kill();
     Path file = SegmentFiles.last(node);
     String what = "kill -9 %s, a byte of %s flips".formatted(node.id(), file.getFileName());

@@ -107,7 +107,7 @@ public final class BodyCollector {
     CompletableFuture<T> parsed =
         CompletableFuture.supplyAsync(
             () -> parser.apply(unpacks ? unpack(take()) : take()), readers);
-    parsing = parsed;
+    parsing = parsed.thenRun(() -> {}); // without the result, which holds the messages
     var _ =
         parsed
             .thenAcceptAsync(onParsed, loop)

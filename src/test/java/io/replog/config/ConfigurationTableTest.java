@@ -70,8 +70,11 @@ class ConfigurationTableTest {
     `replog.writeConcern.default` for `replog.write-concern.default`, and `REPLOG_WRITECONCERN_DEFAULT` for
     `REPLOG_WRITE_CONCERN_DEFAULT`.
 
-    | property | environment | option | default | allowed values | description |
-    | --- | --- | --- | --- | --- | --- |
+    A duration is `250ms`, `1s`, `PT1S` or a number of milliseconds. A size is `16MiB` or a number of bytes. A URL may omit
+    `http://`, and a host name has neither scheme nor port. Commas separate the items of a list.
+
+    | property, environment, option | default | allowed values | description |
+    |---|---|---|---|
     """
         + Property.all().stream().map(ConfigurationTableTest::row).collect(Collectors.joining())
         + """
@@ -92,15 +95,26 @@ class ConfigurationTableTest {
             .collect(Collectors.joining(", "));
     String option = property.option();
     String text = property.defaultText();
-    return "| `%s` | `%s`%s | %s | %s | %s | %s |\n"
+    return "| `%s`, `%s`%s%s | %s | %s | %s |\n"
         .formatted(
             property.name(),
             property.variables().getFirst(),
             variables.isEmpty() ? "" : ", " + variables,
-            option == null ? "" : "`" + option + "`",
+            option == null ? "" : ", `" + option + "`",
             text == null ? "" : "`" + text + "`",
-            property.type().allowed(),
+            allowed(property),
             property.description());
+  }
+
+  /** Returns the allowed values without the forms that the page explains once, above the table. */
+  private static String allowed(Property<?> property) {
+    return property
+        .type()
+        .allowed()
+        .replaceFirst("^a (duration|size|whole number) .*?from ", "")
+        .replaceFirst(",? such as http://localhost\\S+ or localhost\\S+\\d", "")
+        .replace(", without scheme and port", "")
+        .replace(" separated by commas", "");
   }
 
   private static String variable(Property.Variable<?> variable) {

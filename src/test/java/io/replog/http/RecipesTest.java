@@ -127,7 +127,7 @@ class RecipesTest {
   void theReadingLoopBeginsWhereATrimmedLogBegins() throws IOException, InterruptedException {
     String request =
         Pattern.compile("(?s)```sh\n(where=.*?)while page=\\$\\((.*?)\\); do")
-            .matcher(Files.readString(Path.of("docs/http.md")))
+            .matcher(Files.readString(Path.of("docs/http-read.md")))
             .results()
             .map(loop -> loop.group(1) + loop.group(2))
             .findFirst()

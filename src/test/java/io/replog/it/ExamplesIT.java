@@ -21,11 +21,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Runs every example of {@code docs/http.md} in the page's order, on other ports, after the three
+ * Runs every example of the HTTP API's pages in their order, on other ports, after the three
  * appends of the README. Status, headers and body must equal the printed ones, except for times,
  * hashes and ids. The text after {@code console} says how to change the cluster before the example.
- * Examples marked {@code elsewhere} need another cluster, and the test skips them. Finally runs the
- * benchmark of {@code docs/commands.md}.
+ * Finally runs the benchmark of {@code docs/commands.md}.
  */
 @Timeout(180)
 class ExamplesIT {
@@ -49,14 +48,16 @@ class ExamplesIT {
   @Test
   void everyExamplePrintsWhatThePageShows() throws Exception {
     start();
-    List<MatchResult> blocks = BLOCK.matcher(page("http.md")).results().toList();
+    List<MatchResult> blocks = new ArrayList<>();
+    for (String name : List.of("http.md", "http-append.md", "http-read.md", "http-cluster.md")) {
+      BLOCK.matcher(page(name)).results().forEach(blocks::add);
+    }
     assertThat(blocks).hasSizeGreaterThan(40);
     List<String> completed = new ArrayList<>();
     for (MatchResult block : blocks) {
-      if (prepare(block.group(1), block.group(2))) {
-        examples(block.group(2)).forEach(example -> completed.add(run(example)));
-        undo(block.group(1));
-      }
+      prepare(block.group(1), block.group(2));
+      examples(block.group(2)).forEach(example -> completed.add(run(example)));
+      undo(block.group(1));
     }
     assertThat(completed).hasSizeGreaterThan(40);
     benchmark();
@@ -88,15 +89,9 @@ class ExamplesIT {
     cluster.api().append(Append.of("third").w(3)).expect(201);
   }
 
-  /**
-   * Brings the cluster into the state that the page names. Returns false if the example needs
-   * another cluster.
-   */
-  private boolean prepare(String where, String commands) {
+  /** Brings the cluster into the state that the page names. */
+  private void prepare(String where, String commands) {
     switch (where) {
-      case "elsewhere" -> {
-        return false;
-      }
       case "" -> {
         if (!commands.contains(" -d ")) {
           awaitAllCommitted();
@@ -116,7 +111,6 @@ class ExamplesIT {
       case "killed" -> cluster.secondary(1).process().kill();
       default -> throw new AssertionError("what is " + where);
     }
-    return true;
   }
 
   private void undo(String where) {

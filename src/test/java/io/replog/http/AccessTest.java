@@ -26,6 +26,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -127,20 +128,21 @@ class AccessTest {
 
   @Test
   void everyRouteFollowsTheAccessTableAndTheDocumentShowsIt() throws IOException {
-    StringBuilder table = new StringBuilder();
     Map<String, Caller> callers = callers();
-    table.append("| | needs | ").append(String.join(" | ", callers.keySet())).append(" |\n|---");
-    table.append("|---".repeat(callers.size() + 1)).append("|\n");
+    Map<String, List<String>> routes = new LinkedHashMap<>();
     for (Rule line : AccessTable.RULES) {
-      table.append("| `").append(line.name()).append("` | ").append(line.permission().text());
       callers.forEach(
-          (name, caller) -> {
-            String seen = answer(line, caller);
-            assertThat(seen).as("%s sent by %s", line.name(), name).isEqualTo(expected(line, name));
-            table.append(" | ").append(seen);
-          });
-      table.append(" |\n");
+          (name, caller) ->
+              assertThat(answer(line, caller))
+                  .as("%s sent by %s", line.name(), name)
+                  .isEqualTo(expected(line, name)));
+      routes
+          .computeIfAbsent(line.permission().text(), _ -> new ArrayList<>())
+          .add("`" + line.name() + "`");
     }
+    StringBuilder table = new StringBuilder("| needs | requests |\n|---|---|\n");
+    routes.forEach(
+        (needs, names) -> table.append("| %s | %s |\n".formatted(needs, String.join(", ", names))));
     String document = Files.readString(DOCUMENT, UTF_8);
     String expected =
         document.substring(0, document.indexOf(BEGIN) + BEGIN.length())

@@ -215,7 +215,7 @@ final class ReplicationReceiver {
     Mastership mastership = request.mastership();
     if (!start.mayReplace(localLog.state().logEpoch(), committed, mastership.epoch())) {
       // An operator has forced a configuration since this log was reconciled. The master's log may
-      // lack entries that this secondary committed before (docs/protocol.md, Forced configuration).
+      // lack entries that this secondary committed before (docs/membership.md).
       role.send(
           peer,
           new Diverged(

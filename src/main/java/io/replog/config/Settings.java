@@ -181,12 +181,19 @@ public final class Settings {
         trust(),
         find(AccessProperty.HOSTS).orElse(List.of()),
         find(AccessProperty.ORIGINS).orElse(List.of()),
-        new HttpLimits(
-            get(AccessProperty.CONNECTIONS),
-            get(AccessProperty.STREAMS),
-            get(AccessProperty.IDLE),
-            get(AccessProperty.REQUEST_TIME),
-            get(AccessProperty.SLOW_READER)));
+        limits());
+  }
+
+  private HttpLimits limits() {
+    int connections =
+        find(AccessProperty.CONNECTIONS)
+            .orElseGet(() -> HttpLimits.defaultConnections(trust().certificate() != null));
+    return new HttpLimits(
+        connections,
+        find(AccessProperty.STREAMS).orElse(HttpLimits.defaultStreams(connections)),
+        get(AccessProperty.IDLE),
+        get(AccessProperty.REQUEST_TIME),
+        get(AccessProperty.SLOW_READER));
   }
 
   private boolean newCluster(@Nullable String id) {

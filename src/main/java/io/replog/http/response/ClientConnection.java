@@ -5,6 +5,8 @@ import io.micronaut.http.HttpRequestWrapper;
 import io.micronaut.http.server.netty.NettyHttpRequest;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -34,6 +36,12 @@ public final class ClientConnection {
   private static final AttributeKey<Boolean> IS_NODE = AttributeKey.valueOf("replog-is-node");
   private static final AttributeKey<@Nullable Runnable> END_OF_WAIT =
       AttributeKey.valueOf("replog-end-of-wait");
+
+  private static final WriteBufferWaterMark SMALL_UNSENT_OUTPUT =
+      new WriteBufferWaterMark(1 << 10, 2 << 10);
+
+  /** Linux doubles this size. */
+  private static final int SMALL_SEND_BUFFER_BYTES = 12 << 10;
 
   private final Channel channel;
 
@@ -91,6 +99,19 @@ public final class ClientConnection {
 
   public Channel channel() {
     return channel;
+  }
+
+  /** Makes the connection keep little output, in the node and the kernel, if its client stalls. */
+  public void useSmallBuffers() {
+    channel
+        .config()
+        .setWriteBufferWaterMark(SMALL_UNSENT_OUTPUT)
+        .setOption(ChannelOption.SO_SNDBUF, SMALL_SEND_BUFFER_BYTES);
+  }
+
+  /** Returns true after {@link #useSmallBuffers}. */
+  public boolean hasSmallBuffers() {
+    return channel.config().getWriteBufferHighWaterMark() == SMALL_UNSENT_OUTPUT.high();
   }
 
   /** Runs a short task on the connection's event loop, which also writes the response. */

@@ -3,6 +3,7 @@ package io.replog.http.response;
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
 import io.replog.node.api.Node;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -117,7 +118,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   /** Asks the source again after it returned {@link ChunkSource#NOTHING_YET}. From any thread. */
   public void wake() {
-    // The node wakes all live streams for each append. A request of the client wakes a stream too.
+    // A stream without demand needs no task: the client's next request wakes it.
     if (demand.get() > 0 && wakeUps.getAndIncrement() == 0) {
       submit();
     }
@@ -128,7 +129,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       if (needsLongRead) {
         longReaders.execute(this::runLongReads);
       } else {
-        executor.execute(this::run);
+        Objects.requireNonNullElse(source.executor(), executor).execute(this::run);
       }
     } catch (RejectedExecutionException e) {
       cancel(); // the node is shutting down and closes its connections
@@ -187,6 +188,9 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       first = null;
       if (chunk == ChunkSource.LONG_READ) {
         needsLongRead = true;
+        return true;
+      }
+      if (chunk == ChunkSource.AGAIN) {
         return true;
       }
       if (chunk == null) {

@@ -957,7 +957,7 @@ components:
                 detail: a body may have at most 8388608 bytes
                 allowed: 8388608
     UnsupportedMediaType:
-      description: Another media type than those above, another charset than UTF-8, or another version of the stream
+      description: Another media type than those above, an unknown charset or encoding, or another version of the stream
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -1060,7 +1060,7 @@ components:
                 title: The request is not valid
                 status: 400
                 detail: >-
-                  unknown member "W"; allowed are message, msg, messages, key, w, j, timeoutMs, expectedSequence,
+                  unknown member "wait"; allowed are message, msg, messages, key, w, j, timeoutMs, expectedSequence,
                   write_concern, writeConcern, wc
     Trimmed:
       description: It was trimmed; the log begins with firstSequence
@@ -1244,6 +1244,7 @@ components:
             w: {type: [integer, string]}
             j: {type: boolean}
           additionalProperties: false
+        discovery: {type: object, description: "In Kubernetes, whether the API server answers: source, status, lastSuccessMs, detail"}
         evidence:
           type: array
           description: Nodes that were caught lying; only where this node has public keys

@@ -1277,6 +1277,20 @@ components:
               status: {type: string, enum: [HEALTHY, SUSPECTED, UNHEALTHY]}
               lastContactMs: {type: integer, format: int64}
             additionalProperties: false
+        discovery:
+          type: object
+          description: What a master hears from the Kubernetes API
+          required: [source, status]
+          properties:
+            source: {type: string}
+            status: {type: string, enum: [UP, DOWN]}
+            lastSuccessMs: {type: integer, format: int64}
+            detail: {type: string}
+            machines:
+              type: object
+              description: The Kubernetes node of each node, by node id
+              additionalProperties: {type: string}
+          additionalProperties: false
         atRisk:
           type: array
           description: What the loss of each node would cost; only of the active master

@@ -158,6 +158,7 @@ public record NodeSettings(
    *     the configuration
    * @param replacedWithin how long a stopping master keeps serving until the pod that replaces it
    *     needs the same data directory; zero if no pod shares the directory
+   * @param clientService the Service that leads clients to this master, null if there is none
    */
   public record Kubernetes(
       @Nullable URI api,
@@ -167,7 +168,8 @@ public record NodeSettings(
       String record,
       String scheme,
       Duration leaveWithin,
-      Duration replacedWithin) {}
+      Duration replacedWithin,
+      @Nullable String clientService) {}
 
   /** Limits and retries of the replication to one secondary. */
   public record Replication(

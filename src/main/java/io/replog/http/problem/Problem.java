@@ -1,5 +1,7 @@
 package io.replog.http.problem;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
@@ -75,6 +77,15 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
 
     public HttpStatus status() {
       return status;
+    }
+
+    /**
+     * Returns whether a response of this or another node is such a problem. The type comes first.
+     */
+    public boolean matches(HttpResponse<?> response) {
+      return response.code() == status.getCode()
+          && response.body() instanceof byte[] body
+          && new String(body, UTF_8).startsWith("{\"type\":\"" + uri() + "\"");
     }
 
     private String uri() {

@@ -1295,11 +1295,24 @@ components:
           type: array
           description: What the loss of each node would cost; only of the active master
           items: {$ref: "#/components/schemas/AtRisk"}
+        archive: {$ref: "#/components/schemas/Archive"}
+      additionalProperties: false
+    Archive:
+      type: object
+      description: Only with an archive. Only the active master tells more than the URL
+      required: [url]
+      properties:
+        url: {type: string}
+        firstSequence: {type: integer, format: int64}
+        archivedSequence: {type: integer, format: int64}
+        lagMs: {type: integer, format: int64, description: How long the oldest committed entry outside the archive has waited}
+        lastError: {type: string, description: Why the last attempt to write the archive failed; absent after a success}
       additionalProperties: false
     AtRisk:
       type: object
       required: [without, lost, answered, readOnly]
       properties:
+        archive: {$ref: "#/components/schemas/Archive"}
         without: {type: array, items: {type: string}}
         lost:
           type: array
@@ -1448,6 +1461,7 @@ components:
             - urn:replog:problem:disk-failed
             - urn:replog:problem:log-damaged
             - urn:replog:problem:behind
+            - urn:replog:problem:archive-unavailable
             - urn:replog:problem:rolled-back
             - urn:replog:problem:unknown-outcome
             - urn:replog:problem:disk-full

@@ -45,6 +45,7 @@ public record NodeSettings(
     Replication replication,
     long segmentBytes,
     Retention retention,
+    Archive archive,
     Duration repairTimeout,
     Scrub scrub,
     boolean faultsEnabled,
@@ -90,6 +91,16 @@ public record NodeSettings(
    * @param age the minimum age; null: never trim by age
    */
   public record Retention(@Nullable Long bytes, @Nullable Duration age) {}
+
+  /**
+   * The archive of the log.
+   *
+   * @param url null if it is not set
+   */
+  public record Archive(@Nullable URI url, Duration interval) {
+    /** The URL with which an operator ends the use of an archive. */
+    public static final URI NONE = URI.create("none");
+  }
 
   /**
    * Authentication of clients and nodes.

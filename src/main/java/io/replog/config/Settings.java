@@ -172,6 +172,8 @@ public final class Settings {
         get(Property.SEGMENT_SIZE),
         new NodeSettings.Retention(
             find(Property.RETENTION_BYTES).orElse(null), find(Property.RETENTION_AGE).orElse(null)),
+        new NodeSettings.Archive(
+            find(Property.ARCHIVE_URL).orElse(null), get(Property.ARCHIVE_INTERVAL)),
         get(Property.REPAIR_TIMEOUT),
         new NodeSettings.Scrub(get(Property.SCRUB_RATE), get(Property.SCRUB_PAUSE)),
         get(Property.FAULTS),

@@ -199,6 +199,7 @@ public final class NodeServer {
     }
     boolean knowsMembers = directory.state().membership().newest().version() > 0;
     Node node = node(directory, thread, syncThread, transport, keys);
+    ArchiveSetup.apply(settings.archive(), directory, node);
     created = node;
     joinService(context, node, knowsMembers);
     try {
@@ -483,6 +484,7 @@ public final class NodeServer {
       kubernetes.close();
     }
     syncThread.shutdown();
+    Optional.ofNullable(node.archive()).ifPresent(archive -> archive.awaitUploads(GRACE));
     ended.countDown();
   }
 

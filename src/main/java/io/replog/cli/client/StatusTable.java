@@ -126,6 +126,7 @@ final class StatusTable {
     MachineWarning.of(activeView == null ? view : activeView)
         .ifPresent(warning -> out.println(TerminalWriter.escapeLine(out, warning)));
     printAtRisk(activeView == null ? view.atRisk() : activeView.atRisk(), out);
+    AtRiskCommand.printArchive((activeView == null ? view : activeView).archive(), out);
   }
 
   /**

@@ -61,6 +61,7 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     OVERLOADED(HttpStatus.SERVICE_UNAVAILABLE, "The node is overloaded"),
     DISK_FAILED(HttpStatus.SERVICE_UNAVAILABLE, "The disk failed"),
     LOG_DAMAGED(HttpStatus.SERVICE_UNAVAILABLE, "The log of this node is damaged"),
+    ARCHIVE_UNAVAILABLE(HttpStatus.SERVICE_UNAVAILABLE, "The archive is not available"),
     BEHIND(HttpStatus.SERVICE_UNAVAILABLE, "The log of this node is behind"),
     ROLLED_BACK(HttpStatus.SERVICE_UNAVAILABLE, "The log was truncated during the read"),
     UNKNOWN_OUTCOME(HttpStatus.GATEWAY_TIMEOUT, "The outcome of the append is unknown"),

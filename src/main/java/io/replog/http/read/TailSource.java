@@ -131,7 +131,7 @@ final class TailSource implements ChunkSource {
       reader.skipUntil(requireNonNull(query.since()));
     }
     format = new EventFormat(hash);
-    entries = new EntryChunker(reader, format, chunkBytes, memory);
+    entries = new EntryChunker(reader.through(node.archive()), format, chunkBytes, memory);
     entries.allowLongReads(longReads);
   }
 
@@ -141,7 +141,10 @@ final class TailSource implements ChunkSource {
 
   @Override
   public @Nullable Executor executor() {
-    return shared == null ? null : fanOut;
+    if (shared != null) {
+      return fanOut;
+    }
+    return entries == null ? null : entries.executor();
   }
 
   @Override

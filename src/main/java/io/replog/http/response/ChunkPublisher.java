@@ -127,7 +127,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   private void submit() {
     try {
       if (needsLongRead) {
-        longReaders.execute(this::runLongReads);
+        Objects.requireNonNullElse(source.executor(), longReaders).execute(this::runLongReads);
       } else {
         Objects.requireNonNullElse(source.executor(), executor).execute(this::run);
       }
@@ -152,7 +152,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
     needsLongRead = false;
     source.allowLongReads(true);
     long began = System.nanoTime();
-    while (awaitDemand(began) && sendChunk()) {
+    while (awaitDemand(began) && sendChunk() && !needsLongRead) {
       // sendChunk has sent a chunk
     }
     source.allowLongReads(false);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.config.SettingType;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -32,7 +33,7 @@ class S3ArchiveTest extends ArchiveContract {
     assertFails(connect(ENDPOINT, "replog", "wrong"), "403 SignatureDoesNotMatch");
     assertFails(connect(ENDPOINT, "missing", "test-secret"), "404 NoSuchBucket");
     try (Socket notListening = new Socket()) {
-      notListening.bind(new InetSocketAddress("127.0.0.1", 0));
+      notListening.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0));
       String server = "127.0.0.1:" + notListening.getLocalPort();
       assertFails(connect("http://" + server, "replog", "test-secret"), "no answer from " + server);
     }

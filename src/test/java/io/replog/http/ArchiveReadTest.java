@@ -30,7 +30,7 @@ class ArchiveReadTest {
   private final MemoryStore store = new MemoryStore();
   private final Archive archive =
       new Archive(
-          new Archive.Options("memory", store, Duration.ZERO, 4096, Runnable::run),
+          new Archive.Options("memory", store, Duration.ZERO, 65_536, Runnable::run),
           api.node.log(),
           () -> NodeState.formatted("master-0", FakeNode.CLUSTER).withCluster(FakeNode.CLUSTER));
   private final Archiver archiver = archive.lead(1);

@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,13 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Archives in the server of {@code src/build/s3-server} if it runs, otherwise in a directory. */
 class ArchiveIT {
-  private static final Duration TO_HAPPEN = Duration.ofSeconds(120);
+  private static final Duration TO_HAPPEN = Duration.ofMinutes(2);
   private static final String ENDPOINT = System.getenv("TEST_S3_ENDPOINT");
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
@@ -90,6 +92,7 @@ class ArchiveIT {
 
   /** The log has 160 MiB; a node keeps 4 MiB of it, and has a heap of 128 MiB. */
   @Test
+  @Tag("slow")
   void aSecondaryServesALogLargerThanItsRetentionAndItsHeap() throws IOException {
     TestCluster cluster =
         plan(newArchive())
@@ -138,7 +141,8 @@ class ArchiveIT {
   @Test
   void exchangesAWebIdentityForCredentials(@TempDir Path directory) throws IOException {
     List<String> requests = new CopyOnWriteArrayList<>();
-    HttpServer mock = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpServer mock =
+        HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     mock.createContext(
         "/",
         exchange -> {

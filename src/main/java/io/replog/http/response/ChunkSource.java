@@ -21,7 +21,10 @@ public interface ChunkSource {
   /** The result of {@link #next} that asks for another call, on the current {@link #executor}. */
   byte[] AGAIN = {};
 
-  /** Returns where to call {@link #next} if that call will not block; null for a reader thread. */
+  /**
+   * Returns where to call {@link #next} if that call will not block, or will read the archive; null
+   * for a reader thread.
+   */
   default @Nullable Executor executor() {
     return null;
   }

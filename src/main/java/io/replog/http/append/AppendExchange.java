@@ -47,6 +47,7 @@ final class AppendExchange extends Exchange {
   private final BodyCollector body;
   private final boolean wantsStatus200;
   private final boolean wantsList;
+  private final boolean wantsMinimal;
   private final boolean mayForward;
 
   /** Null once the node has the append. */
@@ -104,7 +105,9 @@ final class AppendExchange extends Exchange {
             AppendFormat.of(type, options, CloudEvent.isBinary(headers)),
             AppendHeaders.key(headers.getAll(AppendHeaders.IDEMPOTENCY_KEY)));
     this.wantsStatus200 = options.wholeNumber(AppendBodyReader.STATUS, 200, 201, 201) == 200;
-    this.wantsList = AppendHeaders.wantsRepresentation(headers);
+    String preferred = AppendHeaders.preferredReturn(headers);
+    this.wantsList = preferred.equals(AppendHeaders.REPRESENTATION);
+    this.wantsMinimal = preferred.equals(AppendHeaders.MINIMAL);
     this.mayForward = isStandby && Forwarder.canForward(headers, query);
     if (Forwarder.isPartitionedFromForwarder(headers, endpoint.node.faults())) {
       throw new ProblemException(
@@ -212,6 +215,10 @@ final class AppendExchange extends Exchange {
           endpoint.traces.finish(trace, outcome);
           if (wantsList && outcome instanceof AppendOutcome.Appended appended) {
             answerLater(endpoint.responseWithList(appended, connection));
+          } else if (wantsMinimal
+              && outcome instanceof AppendOutcome.Appended appended
+              && appended.satisfied()) {
+            answer(OutcomeMapper.minimal(appended));
           } else {
             answer(OutcomeMapper.response(outcome));
           }

@@ -121,8 +121,9 @@ public final class AccessProperty {
           .describedAs(
               "The maximum number of open connections. At the limit, a new connection replaces the"
                   + " one that has been idle longest, or else the oldest request of a client."
-                  + " Default: what the heap and `ulimit -n` allow, at least 2000. A heap of 384"
-                  + " MiB allows 11000, or 5000 on a node with a cluster secret or a certificate.");
+                  + " Default: what the memory and `ulimit -n` allow, at least 2000. A heap of 384"
+                  + " MiB allows 11000, in a container of 1 GiB 7000; on a node with TLS, 5000 and"
+                  + " 4000.");
   public static final Property<Integer> STREAMS =
       ALL.setting("limits.streams", number(1, 1_000_000))
           .describedAs(

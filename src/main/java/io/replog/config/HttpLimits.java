@@ -41,21 +41,37 @@ public record HttpLimits(
   private static final int HEAP_BYTES_PER_STREAM = 24 << 10;
   private static final int HEAP_BYTES_PER_TLS_STREAM = 60 << 10;
 
-  /** Returns the default of {@link #connections} for the heap and file limit of this process. */
+  /** Memory beside the heap that does not count for streams. */
+  private static final long RESERVED_OTHER_BYTES = 256 << 20;
+
+  // What a stream whose client has stopped reading takes beside the heap, also in the kernel.
+  private static final int OTHER_BYTES_PER_STREAM = 64 << 10;
+  private static final int OTHER_BYTES_PER_TLS_STREAM = 128 << 10;
+
+  /** Returns the default of {@link #connections} for the memory and file limit of this process. */
   static int defaultConnections(boolean hasTls) {
-    long openFiles =
-        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-            ? unix.getMaxFileDescriptorCount()
-            : Long.MAX_VALUE;
-    return defaultConnections(Runtime.getRuntime().maxMemory(), openFiles, hasTls);
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+        ? defaultConnections(
+            heapBytes, unix.getTotalMemorySize(), unix.getMaxFileDescriptorCount(), hasTls)
+        : defaultConnections(heapBytes, Long.MAX_VALUE, Long.MAX_VALUE, hasTls);
   }
 
-  static int defaultConnections(long heapBytes, long openFiles, boolean hasTls) {
-    long streams =
+  /**
+   * @param totalBytes memory of the machine or of the container
+   */
+  static int defaultConnections(long heapBytes, long totalBytes, long openFiles, boolean hasTls) {
+    long inHeap =
         (heapBytes - RESERVED_HEAP_BYTES)
             / (hasTls ? HEAP_BYTES_PER_TLS_STREAM : HEAP_BYTES_PER_STREAM);
-    long inHeap = Math.min(streams / 1000 * 1000, MAX_DEFAULT_STREAMS) + OTHER_CONNECTIONS;
-    return (int) Math.max(DEFAULT.connections, Math.min(inHeap, openFiles - OTHER_OPEN_FILES));
+    long besideHeap =
+        (totalBytes - heapBytes - RESERVED_OTHER_BYTES)
+            / (hasTls ? OTHER_BYTES_PER_TLS_STREAM : OTHER_BYTES_PER_STREAM);
+    long streams = Math.min(Math.min(inHeap, besideHeap) / 1000 * 1000, MAX_DEFAULT_STREAMS);
+    return (int)
+        Math.max(
+            DEFAULT.connections,
+            Math.min(streams + OTHER_CONNECTIONS, openFiles - OTHER_OPEN_FILES));
   }
 
   /** Returns the default of {@link #streams}. */

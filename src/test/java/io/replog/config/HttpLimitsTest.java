@@ -6,12 +6,14 @@ import org.junit.jupiter.api.Test;
 
 class HttpLimitsTest {
   @Test
-  void theDefaultsFollowTheHeapTlsAndTheFileLimit() {
+  void theDefaultsFollowTheMemoryTlsAndTheFileLimit() {
     long heap = 374L << 20; // what the JVM reports for 384 MiB
-    assertThat(HttpLimits.defaultConnections(heap, 1 << 20, false)).isEqualTo(11_000);
-    assertThat(HttpLimits.defaultConnections(heap, 1 << 20, true)).isEqualTo(5000);
-    assertThat(HttpLimits.defaultConnections(heap, 4096, false)).isEqualTo(3996);
-    assertThat(HttpLimits.defaultConnections(64 << 20, 1 << 20, false)).isEqualTo(2000);
+    assertThat(HttpLimits.defaultConnections(heap, 8L << 30, 1 << 20, false)).isEqualTo(11_000);
+    assertThat(HttpLimits.defaultConnections(heap, 8L << 30, 1 << 20, true)).isEqualTo(5000);
+    assertThat(HttpLimits.defaultConnections(heap, 8L << 30, 4096, false)).isEqualTo(3996);
+    assertThat(HttpLimits.defaultConnections(64 << 20, 8L << 30, 1 << 20, false)).isEqualTo(2000);
+    assertThat(HttpLimits.defaultConnections(heap, 1 << 30, 1 << 20, false)).isEqualTo(7000);
+    assertThat(HttpLimits.defaultConnections(heap, 1 << 30, 1 << 20, true)).isEqualTo(4000);
     assertThat(HttpLimits.defaultStreams(11_000)).isEqualTo(10_000);
     assertThat(HttpLimits.defaultStreams(300)).isEqualTo(1000);
   }

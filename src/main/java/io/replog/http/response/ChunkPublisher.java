@@ -36,6 +36,10 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   private static final long POLL_NANOS = 100_000;
 
+  /** A chunk of this length shows a bulk read. */
+  private static final int BULK_CHUNK_BYTES = 64 << 10;
+
+  private final ClientConnection connection;
   private final Executor executor;
   private final Executor longReaders;
 
@@ -79,6 +83,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       ClientConnection client,
       Executor executor,
       Executor longReaders) {
+    this.connection = client;
     this.first = first;
     this.source = source;
     this.executor = client.whileOpen(executor);
@@ -199,6 +204,9 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
         close();
       } else if (chunk.length > 0) {
         demand.decrementAndGet();
+        if (chunk.length >= BULK_CHUNK_BYTES) {
+          eventLoop.execute(connection::tryLargeSendBuffer);
+        }
         eventLoop.execute(() -> client.onNext(ReadBufferFactory.getJdkFactory().adapt(chunk)));
         return true;
       }

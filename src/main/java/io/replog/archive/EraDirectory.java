@@ -19,6 +19,8 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
     return store.list(cluster + "/", "", Integer.MAX_VALUE).stream()
         .filter(name -> name.matches(ObjectName.NUMBER + "/"))
         .map(name -> new EraDirectory(store, cluster, Long.parseLong(name.replace("/", ""))))
+        // a failed first upload may leave an empty directory
+        .filter(era -> !store.list(era.key(""), "", PAGE).isEmpty())
         .toList();
   }
 
@@ -29,6 +31,11 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
   Optional<Origin> findOrigin() {
     return Optional.ofNullable(store.read(key(ORIGIN), 0, Envelope.MAX_BYTES))
         .map(bytes -> Origin.decode(key(ORIGIN), bytes));
+  }
+
+  /** Returns whether the era has neither an origin nor entries. */
+  boolean isUnused() {
+    return findOrigin().isEmpty() && objects(0).findAny().isEmpty();
   }
 
   Origin origin() {

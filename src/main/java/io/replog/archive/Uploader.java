@@ -46,7 +46,8 @@ final class Uploader {
       throws DamagedFrameException {
     this.directory = directory;
     this.log = log;
-    if (directory.findOrigin().isEmpty()) {
+    // a new origin in place of a lost one would give up the entries before the local log
+    if (directory.isUnused()) {
       Origin origin = new OriginSearch(log, committed, nowMillis).originOf(directory);
       boolean isNew = directory.create(origin);
       if (isNew && directory.create(origin)) {
@@ -161,6 +162,8 @@ final class Uploader {
             frames.start().sequence(),
             frames.end().before(),
             frames.end().hashBefore());
+    // fails if the archive has vanished: nobody could restore the new object
+    var _ = directory.origin();
     // if the name exists, an earlier attempt or another master has stored the same bytes
     var _ = directory.store().create(name.key(), ObjectIndex.encode(frames), frames.bytes());
     archived = Math.max(archived, name.last());

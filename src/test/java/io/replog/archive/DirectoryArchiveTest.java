@@ -70,6 +70,17 @@ class DirectoryArchiveTest extends ArchiveContract {
     assertThat(replog(0, "archive verify URL --cluster " + SourceLog.CLUSTER)).contains("intact");
   }
 
+  @Test
+  void ignoresTheDirectoryOfAnEraWhoseFirstUploadFailed() throws IOException {
+    new SourceLog(store()).fill(2);
+    String era = new EraDirectory(store(), SourceLog.CLUSTER, 5).key("");
+    Path unused = Files.createDirectory(directory.resolve("the archive").resolve(era));
+    Files.createFile(unused.resolve(".upload-1"));
+
+    assertThat(replog(0, "restore URL DIR --accept-data-loss")).contains("Restored entries 1 to 4");
+    assertThat(replog(0, "archive prune URL")).contains("Objects deleted: 0");
+  }
+
   @Command(name = "replog")
   static final class Top {}
 

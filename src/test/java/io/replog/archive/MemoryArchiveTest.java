@@ -109,6 +109,29 @@ class MemoryArchiveTest extends ArchiveContract {
     assertThat(restored.lastHash()).isEqualTo(source.log.lastHash());
   }
 
+  @Test
+  void aMasterWithAShorterLogDoesNotReplaceALostOrigin() {
+    SourceLog source = new SourceLog(store).fill(9);
+    source.log.restartAt(newest().startAt(19));
+    String key = source.directory.key("origin");
+    store.delete(key);
+
+    assertThatThrownBy(() -> new Uploader(source.directory, source.log, 500, 18, 0))
+        .hasMessageContaining("no object " + key);
+    assertThat(store.objects).doesNotContainKey(key);
+  }
+
+  @Test
+  void anUploaderNoticesAnEmptiedStoreAndTheNextOneUploadsTheLocalLogAgain() throws Exception {
+    SourceLog source = new SourceLog(store).fill(5);
+    store.objects.clear();
+
+    assertThatThrownBy(() -> source.fill(1))
+        .hasMessageContaining("no object " + source.directory.key("origin"));
+    new Uploader(source.directory, source.log, 500, 12, 0).upload(12, 12);
+    assertThat(newest().verify(1, 12, _ -> {}).hashBefore()).isEqualTo(source.log.lastHash());
+  }
+
   /** Never change the fixture: every release must read it. */
   @Test
   void readsAndWritesFormatVersion1() throws IOException {

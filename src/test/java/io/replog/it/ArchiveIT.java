@@ -70,7 +70,12 @@ class ArchiveIT {
     cluster.start();
 
     NodeApi secondary = cluster.secondary(0).api();
-    assertThat(secondary.get("/messages", "Accept", "application/x-ndjson").body()).startsWith(log);
+    Wait.untilAsserted(
+        "the secondary serves the restored log",
+        TO_HAPPEN,
+        () ->
+            assertThat(secondary.get("/messages", "Accept", "application/x-ndjson").body())
+                .startsWith(log));
     assertThat(
             secondary
                 .get("/messages?limit=1&after=" + cursor)

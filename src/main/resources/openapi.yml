@@ -1254,7 +1254,6 @@ components:
             w: {type: [integer, string]}
             j: {type: boolean}
           additionalProperties: false
-        discovery: {type: object, description: "In Kubernetes, whether the API server answers: source, status, lastSuccessMs, detail"}
         evidence:
           type: array
           description: Nodes that were caught lying; only where this node has public keys

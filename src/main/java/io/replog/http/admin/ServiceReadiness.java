@@ -39,7 +39,11 @@ public final class ServiceReadiness {
   synchronized boolean isReady(ClusterView view, boolean takesAppends) {
     if (takesAppends) {
       long end =
-          view.nodes().stream().mapToLong(ClusterView.Secondary::lastSequence).max().orElse(0);
+          view.nodes().stream()
+              .filter(node -> node.voting() && node.status() == NodeStatus.HEALTHY)
+              .mapToLong(ClusterView.Secondary::lastSequence)
+              .max()
+              .orElse(Long.MAX_VALUE);
       sequenceToCopy = Math.min(sequenceToCopy, end);
       wasReady |= view.role() == NodeRole.MASTER || view.lastSequence() >= sequenceToCopy;
     }

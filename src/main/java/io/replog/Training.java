@@ -2,6 +2,7 @@ package io.replog;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.util.Arrays;
 
@@ -21,7 +22,7 @@ public final class Training {
     Thread first = Thread.ofPlatform().start(() -> Application.main(secondary));
     while (first.isAlive()) { // two starts at once could deadlock in class initializers
       try {
-        new Socket(HOST, Integer.parseInt(args[0])).close();
+        new Socket(InetAddress.ofLiteral(HOST), Integer.parseInt(args[0])).close();
         Application.main(Arrays.copyOfRange(args, 2, args.length));
       } catch (ConnectException notYet) {
         Thread.sleep(100);

@@ -174,7 +174,7 @@ metadata:
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
 rules:
-  # addresses and machines of the pods; list and watch are not limited to one name
+  # addresses of the secondaries; list and watch are not limited to one name
   - apiGroups: [""]
     resources: [endpoints]
     verbs: [list, watch]
@@ -191,9 +191,6 @@ rules:
     resources: [configmaps]
     resourceNames: [replog-cluster]
     verbs: [get, update]
-  - apiGroups: [""]
-    resources: [events]
-    verbs: [create]
 ---
 # Source: replog/templates/master-rolebinding.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -289,6 +286,8 @@ metadata:
     replog.io/scrape: "true"
 spec:
   type: ClusterIP
+  # The Service names the pod before it is ready, so that clients reach a new master at once.
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
@@ -328,7 +327,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "53a4999e61"
+        replog.io/template: "a02c606408"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -426,8 +425,6 @@ spec:
               value: replog-secondary
             - name: REPLOG_KUBERNETES_SERVICE
               value: replog-headless
-            - name: REPLOG_KUBERNETES_CLIENT_SERVICE
-              value: replog
             - name: REPLOG_KUBERNETES_RECORD
               value: replog-cluster
           ports:

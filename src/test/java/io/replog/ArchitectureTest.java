@@ -55,7 +55,6 @@ class ArchitectureTest {
   static final ArchRule nodeKnowsNoHttp =
       mayUse(
           "node",
-          "archive",
           "core",
           "storage",
           "replication",
@@ -68,7 +67,6 @@ class ArchitectureTest {
   static final ArchRule httpKnowsNoCommand =
       mayUse(
           "http",
-          "archive",
           "tls",
           "node",
           "core",
@@ -92,7 +90,6 @@ class ArchitectureTest {
   static final ArchRule commandsUseTheClient =
       mayUse(
           "cli",
-          "archive",
           "client",
           "tls",
           "config",
@@ -104,18 +101,16 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule trustKnowsOnlyTls = mayUse("trust", "tls");
 
-  @ArchTest static final ArchRule archiveKnowsNoNode = mayUse("archive", "core", "storage", "tls");
-
   @ArchTest static final ArchRule jsonKnowsNoPart = mayUse("json");
 
   @ArchTest static final ArchRule tlsKnowsNoPart = mayUse("tls");
 
-  /** These classes give their clients a {@code StrictSslContext}. */
+  /** These two classes give their clients a {@code StrictSslContext}. */
   @ArchTest
   static final ArchRule everyHttpClientChecksItsServer =
       noClasses()
           .that()
-          .haveNameNotMatching(".*[.](Transport|CollectorClient|JdkHttpService)")
+          .haveNameNotMatching(".*[.](Transport|CollectorClient)")
           .should()
           .callMethod(HttpClient.class, "newBuilder")
           .orShould()

@@ -17,7 +17,6 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.append.AppendEndpoint;
-import io.replog.http.connection.ConnectionDrain;
 import io.replog.http.connection.ConnectionLimit;
 import io.replog.http.connection.HeaderLimit;
 import io.replog.http.connection.PipeliningHandler;
@@ -53,7 +52,6 @@ public final class ServerPipeline
   private final RequestBody bodies;
   private final BeanProvider<AppendEndpoint> appends;
   private final ConnectionLimit connections;
-  private final ConnectionDrain drain;
 
   /**
    * @param appends needs the node, which does not exist yet
@@ -64,9 +62,7 @@ public final class ServerPipeline
       @Nullable AccessSettings access,
       RequestAuthenticator authenticator,
       RequestBody bodies,
-      BeanProvider<AppendEndpoint> appends,
-      ConnectionDrain drain) {
-    this.drain = drain;
+      BeanProvider<AppendEndpoint> appends) {
     this.settings = settings;
     this.server = server;
     this.access = access;
@@ -103,9 +99,10 @@ public final class ServerPipeline
     String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
     pipeline.replace(codec, codec, httpCodec());
     var router = new RequestRouter(channel, settings.hosts(), authenticator, appends.get(), bodies);
-    var handler = new PipeliningHandler(settings.limits(), router, connections.admit(channel));
-    pipeline.addAfter(codec, "replog-pipelining", handler);
-    drain.add(channel, handler);
+    pipeline.addAfter(
+        codec,
+        "replog-pipelining",
+        new PipeliningHandler(settings.limits(), router, connections.admit(channel)));
   }
 
   /**
@@ -131,9 +128,6 @@ public final class ServerPipeline
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel of, ChannelRole role) {
-      if (role == ChannelRole.LISTENER) {
-        drain.onListening(of);
-      }
       return new Customizer(of);
     }
 

@@ -20,10 +20,6 @@ import io.replog.config.Settings;
 import io.replog.core.NodeRole;
 import io.replog.evidence.BadKeyException;
 import io.replog.http.access.TokenRevocation;
-import io.replog.http.admin.ServiceReadiness;
-import io.replog.http.connection.ConnectionDrain;
-import io.replog.http.connection.ConnectionRelay;
-import io.replog.http.response.OpenResponses;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
@@ -100,10 +96,6 @@ public final class NodeServer {
   private final DirectoryHandover handover;
   private @Nullable String notedMaster;
 
-  // Both are null unless this node is a master behind a Kubernetes Service
-  private final @Nullable ServiceReadiness readiness;
-  private @Nullable KubernetesReporter reporter;
-
   /** Null until the data directory is open. */
   private volatile @Nullable Node created;
 
@@ -118,13 +110,7 @@ public final class NodeServer {
         where != null && settings.kind() == NodeKind.MASTER ? new KubernetesCluster(where) : null;
     this.handover =
         new DirectoryHandover(
-            settings.data(),
-            where == null ? Duration.ZERO : where.replacedWithin(),
-            settings.advertise());
-    this.readiness =
-        where == null || where.clientService() == null
-            ? null
-            : new ServiceReadiness(System::nanoTime);
+            settings.data(), where == null ? Duration.ZERO : where.replacedWithin());
   }
 
   /**
@@ -199,9 +185,7 @@ public final class NodeServer {
     }
     boolean knowsMembers = directory.state().membership().newest().version() > 0;
     Node node = node(directory, thread, syncThread, transport, keys);
-    ArchiveSetup.apply(settings.archive(), directory, node);
     created = node;
-    joinService(context, node, knowsMembers);
     try {
       server.start();
     } catch (RuntimeException e) {
@@ -244,21 +228,6 @@ public final class NodeServer {
     await();
     masterSubscription.close();
     return 0;
-  }
-
-  private void joinService(ApplicationContext context, Node node, boolean hasLog) {
-    if (readiness == null || !(node instanceof MasterNode master)) {
-      return;
-    }
-    if (hasLog) {
-      readiness.onStartedWithLog();
-    }
-    InetSocketAddress predecessor = handover.predecessor();
-    if (predecessor != null) {
-      context.getBean(ConnectionDrain.class).expectRelay(predecessor.getAddress());
-    }
-    reporter = new KubernetesReporter(master, settings);
-    reporter.start();
   }
 
   /**
@@ -391,9 +360,8 @@ public final class NodeServer {
                     settings.tracingEndpoint(),
                     ProcessLimits.check(settings.limits()),
                     allowedHosts(),
-                    readiness == null ? ProxyTimeouts.DEFAULT : ProxyTimeouts.BEHIND_SERVICE),
+                    ProxyTimeouts.DEFAULT),
                 endpoint);
-    Optional.ofNullable(readiness).ifPresent(builder::singletons);
     registration().ifPresent(builder::singletons);
     trust.singletons().forEach(builder::singletons);
     Map<String, Object> properties = new LinkedHashMap<>();
@@ -465,54 +433,21 @@ public final class NodeServer {
     if (where != null && node instanceof SecondaryNode secondary && !damaged) {
       secondary.leave(where.leaveWithin());
     }
-    boolean hasStopped = !damaged && handOverClients(context, node);
-    if (!hasStopped) {
-      node.handOver(GRACE);
+    if (!damaged) {
+      handover.awaitRequest();
     }
+    node.handOver(GRACE);
     endpoint.close();
     // stop the server first: requests that it still answers need the node
     context.stop();
-    if (!hasStopped) {
-      node.stop(GRACE);
-    }
-    if (reporter != null) {
-      reporter.close();
-    }
+    node.stop(GRACE);
     transport.close();
     loops.close();
     if (kubernetes != null) {
       kubernetes.close();
     }
     syncThread.shutdown();
-    Optional.ofNullable(node.archive()).ifPresent(archive -> archive.awaitUploads(GRACE));
     ended.countDown();
-  }
-
-  /** Serves until a successor can. Returns whether the node had to stop for that. */
-  private boolean handOverClients(ApplicationContext context, Node node) {
-    if (reporter == null || !(node instanceof MasterNode master)) {
-      handover.awaitRequest();
-      return false;
-    }
-    var clients = new ClientHandover(master, context.getBean(ConnectionDrain.class));
-    if (clients.hasOtherMaster()) {
-      clients.toOtherMaster();
-      return false;
-    }
-    handover.awaitRequest();
-    InetSocketAddress successor = handover.answerRequest();
-    if (successor == null) {
-      return false;
-    }
-    clients.toNewPod(
-        new ConnectionRelay(successor, settings.limits().connections()),
-        context.getBean(OpenResponses.class),
-        () -> {
-          node.handOver(GRACE);
-          node.stop(GRACE);
-        },
-        reporter::hasOtherReadyMaster);
-    return true;
   }
 
   /**

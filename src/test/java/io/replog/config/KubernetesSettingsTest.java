@@ -50,8 +50,7 @@ class KubernetesSettingsTest {
                 "log-record",
                 "http",
                 Duration.ofSeconds(45),
-                Duration.ZERO,
-                null));
+                Duration.ZERO));
   }
 
   @Test

@@ -50,7 +50,8 @@ final class ClusterEvents implements ChunkSource {
     }
     ByteArrayOutputStream event = new ByteArrayOutputStream(1024);
     event.writeBytes(DATA);
-    event.writeBytes(mapper.writeValueAsBytes(ClusterDocument.of(node.cluster(), defaults, node)));
+    event.writeBytes(
+        mapper.writeValueAsBytes(ClusterDocument.of(node.cluster(), defaults, node.evidence())));
     event.writeBytes(END);
     return event.toByteArray();
   }

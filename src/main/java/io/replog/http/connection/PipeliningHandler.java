@@ -94,11 +94,8 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** True if no further request begins. */
   private boolean isClosing;
 
-  /** True if a client's next request is its last one. */
-  private boolean isDraining;
-
   /** True after the last response. */
-  private volatile boolean isFinished;
+  private boolean isFinished;
 
   public PipeliningHandler(HttpLimits limits, Exchange.Router router, ConnectionLimit.Place place) {
     this.limits = limits;
@@ -216,22 +213,6 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     return channel.parent() != null && !channel.parent().isOpen();
   }
 
-  /** Answers a client's next request with {@code Connection: close}. */
-  void closeAfterNextRequest() {
-    isDraining = true;
-  }
-
-  /** Closes the connection as soon as it has no unanswered request. */
-  void closeWhenIdle() {
-    isClosing = true;
-    advance();
-  }
-
-  /** Any thread may ask. */
-  boolean isFinished() {
-    return isFinished;
-  }
-
   ChannelHandlerContext context() {
     return requireNonNull(context);
   }
@@ -339,7 +320,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     exchange.attach(this);
     unanswered.add(exchange);
     receiving = exchange;
-    isClosing |= exchange.isLast() || (isDraining && exchange.use() != Use.NODE);
+    isClosing |= exchange.isLast();
     hadTurn = exchange instanceof FrameworkExchange;
     expectsContinue = HttpUtil.is100ContinueExpected(request);
     if (expectsContinue) {

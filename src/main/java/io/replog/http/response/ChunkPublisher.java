@@ -3,7 +3,6 @@ package io.replog.http.response;
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
 import io.replog.node.api.Node;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -36,10 +35,6 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   private static final long POLL_NANOS = 100_000;
 
-  /** A chunk of this length shows a bulk read. */
-  private static final int BULK_CHUNK_BYTES = 64 << 10;
-
-  private final ClientConnection connection;
   private final Executor executor;
   private final Executor longReaders;
 
@@ -83,7 +78,6 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       ClientConnection client,
       Executor executor,
       Executor longReaders) {
-    this.connection = client;
     this.first = first;
     this.source = source;
     this.executor = client.whileOpen(executor);
@@ -123,7 +117,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   /** Asks the source again after it returned {@link ChunkSource#NOTHING_YET}. From any thread. */
   public void wake() {
-    // A stream without demand needs no task: the client's next request wakes it.
+    // The node wakes all live streams for each append. A request of the client wakes a stream too.
     if (demand.get() > 0 && wakeUps.getAndIncrement() == 0) {
       submit();
     }
@@ -132,9 +126,9 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   private void submit() {
     try {
       if (needsLongRead) {
-        Objects.requireNonNullElse(source.executor(), longReaders).execute(this::runLongReads);
+        longReaders.execute(this::runLongReads);
       } else {
-        Objects.requireNonNullElse(source.executor(), executor).execute(this::run);
+        executor.execute(this::run);
       }
     } catch (RejectedExecutionException e) {
       cancel(); // the node is shutting down and closes its connections
@@ -157,7 +151,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
     needsLongRead = false;
     source.allowLongReads(true);
     long began = System.nanoTime();
-    while (awaitDemand(began) && sendChunk() && !needsLongRead) {
+    while (awaitDemand(began) && sendChunk()) {
       // sendChunk has sent a chunk
     }
     source.allowLongReads(false);
@@ -195,18 +189,12 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
         needsLongRead = true;
         return true;
       }
-      if (chunk == ChunkSource.AGAIN) {
-        return true;
-      }
       if (chunk == null) {
         finished = true;
         eventLoop.execute(client::onComplete);
         close();
       } else if (chunk.length > 0) {
         demand.decrementAndGet();
-        if (chunk.length >= BULK_CHUNK_BYTES) {
-          eventLoop.execute(connection::tryLargeSendBuffer);
-        }
         eventLoop.execute(() -> client.onNext(ReadBufferFactory.getJdkFactory().adapt(chunk)));
         return true;
       }

@@ -137,8 +137,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
         new Certification(
             context, mastership, replicators.values(), tracker, this::scheduleEvaluation);
     this.retention =
-        new Retention(
-            context, replicators, appends::deduplicationWindowStart, tracker, mastership.epoch());
+        new Retention(context, replicators, appends::deduplicationWindowStart, tracker);
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {
@@ -183,7 +182,6 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     LOG.info("no longer active node={} epoch={}", context.config().id(), mastership.epoch());
     context.active(null);
     commitNotifier.end();
-    retention.end();
     appends.failPending();
     certification.failPending();
     reads.failPending();
@@ -397,7 +395,6 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     recordUpdater.tick();
     certification.tick();
     reconfiguration.tick();
-    retention.archive();
     if (++ticks % HEARTBEATS_PER_MAINTENANCE == 0) {
       logComparison.markDivergedSecondaries();
       retention.tick();
@@ -459,7 +456,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   @Override
   public void trim(long before, Consumer<TrimResult> onResult) {
-    retention.trim(before, context.localLog().committedSequence(), onResult);
+    onResult.accept(retention.trim(before, context.localLog().committedSequence()));
     sendHeartbeats();
   }
 

@@ -68,8 +68,7 @@ final class Admission {
 
   /** Refuses a write concern that can never be met. */
   private @Nullable Refusal checkSatisfiable(AppendRequest request) {
-    Integer declared =
-        request.concern() instanceof WriteConcern.Copies ? context.declaredCopies() : null;
+    Integer declared = context.declaredCopies();
     String missing = context.keys().missing();
     return switch (request.concern()) {
       case WriteConcern.Copies(int count) when declared != null && count > declared ->

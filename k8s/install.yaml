@@ -174,7 +174,7 @@ metadata:
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
 rules:
-  # addresses of the secondaries; list and watch are not limited to one name
+  # addresses and machines of the pods; list and watch are not limited to one name
   - apiGroups: [""]
     resources: [endpoints]
     verbs: [list, watch]
@@ -191,6 +191,9 @@ rules:
     resources: [configmaps]
     resourceNames: [replog-cluster]
     verbs: [get, update]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
 ---
 # Source: replog/templates/master-rolebinding.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -286,8 +289,6 @@ metadata:
     replog.io/scrape: "true"
 spec:
   type: ClusterIP
-  # The Service names the pod before it is ready, so that clients reach a new master at once.
-  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
@@ -327,7 +328,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "a02c606408"
+        replog.io/template: "53a4999e61"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -425,6 +426,8 @@ spec:
               value: replog-secondary
             - name: REPLOG_KUBERNETES_SERVICE
               value: replog-headless
+            - name: REPLOG_KUBERNETES_CLIENT_SERVICE
+              value: replog
             - name: REPLOG_KUBERNETES_RECORD
               value: replog-cluster
           ports:

@@ -57,6 +57,7 @@ jobs:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
           persist-credentials: false
+          fetch-depth: 0 # k8s/e2e upgrades from the chart of the released commit
       - run: kind create cluster --config kind-config.yaml
       - run: docker build -t replog:0.1.0 .
       - run: kind load docker-image replog:0.1.0 --name replog

@@ -45,6 +45,8 @@ master:
 secondaries:
   # -- Number of secondaries. Each has its own PersistentVolumeClaim
   replicaCount: 2
+  # -- For `helm upgrade --force-conflicts` of Helm 4: return to `replicaCount` after `kubectl scale`. Otherwise the chart rejects such an upgrade
+  forceReplicaCount: false
   # -- Artificial latency before a secondary stores received entries, in ms. One number for all secondaries, or a list by pod ordinal (0 for pods that are not in the list). For experiments
   delaysMs: []
   # -- Resource requests and limits of a secondary. Its Java heap is 3/8 of the memory limit
@@ -73,7 +75,7 @@ secondaries:
   # -- Tolerations of the secondary pods
   tolerations: []
 
-# -- Anti-affinity between the pods. `soft`: prefer different Kubernetes nodes. `hard`: require different nodes, else the pod stays pending. `none`: no rule
+# -- Anti-affinity between the pods. `soft`: prefer different Kubernetes nodes. `hard`: require different nodes, else the pod stays pending. `perRole`: require different nodes among the masters and among the secondaries. `none`: no rule
 antiAffinity: soft
 # -- Affinity of all pods. Replaces the rule of `antiAffinity`
 affinity: {}
@@ -90,6 +92,32 @@ persistence:
     whenDeleted: Retain
     # -- `Retain` or `Delete` the PersistentVolumeClaim of a secondary that is removed by scaling down
     whenScaled: Retain
+
+archive:
+  # -- Where the active master archives the log: `s3://BUCKET/PREFIX`. Empty: no archive. `none`: turn an archive off, so that retention no longer waits for it
+  url: ""
+  # -- URL of an S3 server other than Amazon's
+  endpoint: ""
+  # -- Region of the bucket. Empty: `us-east-1`
+  region: ""
+  # -- Name of an existing Secret with `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Empty: a web identity (`serviceAccount.annotations`)
+  existingSecret: ""
+  # -- Egress rules (NetworkPolicy) with which the secondaries reach the store. Empty: port 443 and the port of `endpoint`, at any address. The chart does not limit the masters' egress
+  egress: []
+
+restore:
+  # -- Archive from which a new release with one master takes its log, with the endpoint and credentials of `archive`. Entries that the archive lacks are lost. Has no effect once the cluster exists
+  url: ""
+  # -- Last sequence to restore. Empty: all
+  toSequence: ""
+  # -- Last time to restore: `2026-01-01T00:00:00Z`. Empty: all
+  toTime: ""
+  # -- Put only the newest part on the disks: `5GiB`. Empty: the whole log
+  newest: ""
+  # -- Cluster id, if the archive has several
+  cluster: ""
+  # -- Era. Empty: the newest
+  era: ""
 
 writeConcern:
   # -- Write concern of an append without `w`: `all`, `majority` or a number of copies. **With `all` an append waits while any pod is down**
@@ -179,12 +207,14 @@ serviceAccount:
   create: true
   # -- Name of the masters' ServiceAccount. Empty: derived from the release name. Required if `create` is false
   name: ""
-  # -- Annotations of both ServiceAccounts
+  # -- Annotations of both ServiceAccounts, such as `eks.amazonaws.com/role-arn` for a web identity that may use the archive
   annotations: {}
 
 rbac:
   # -- Create the Role of the masters. Secondaries do not need one
   create: true
+  # -- With standbys, let the masters patch the status of the namespace's pods, to take a dead master out of the Service at once. `false`: Kubernetes does so after about 50 s
+  podStatus: true
 
 networkPolicy:
   # -- Create NetworkPolicies. They do not affect port-forwards and probes, which come from the Kubernetes node

@@ -186,8 +186,8 @@ Rejects such an upgrade before it replaces the master. Helm 3 and Flux (helm-con
 {{- $owner = .manager -}}
 {{- end -}}
 {{- end -}}
-{{- if and $applied $owner (ne $wanted $running) (not .root.Values.secondaries.autoscaling.enabled) -}}
-{{- fail (printf "secondaries.replicaCount: is %d, but %s has scaled the secondaries to %d. To keep them, add --set secondaries.replicaCount=%d. Otherwise first run: kubectl -n %s scale statefulset %s --replicas %d" $wanted $owner $running $running .root.Release.Namespace .live.metadata.name $wanted) -}}
+{{- if and $applied $owner (ne $wanted $running) (not .root.Values.secondaries.autoscaling.enabled) (not .root.Values.secondaries.forceReplicaCount) -}}
+{{- fail (printf "secondaries.replicaCount: is %d, but %s has scaled the secondaries to %d. To keep them, add --set secondaries.replicaCount=%d. Otherwise add --force-conflicts --set secondaries.forceReplicaCount=true, or first run: kubectl -n %s scale statefulset %s --replicas %d" $wanted $owner $running $running .root.Release.Namespace .live.metadata.name $wanted) -}}
 {{- end -}}
 {{- end -}}
 
@@ -463,6 +463,9 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 {{- with include "replog.clientEnv" . | trim }}
 {{ . }}
 {{- end }}
+{{- with include "replog.archiveEnv" . | trim }}
+{{ . }}
+{{- end }}
 {{- with .Values.extraEnv }}
 {{ toYaml . }}
 {{- end }}
@@ -470,8 +473,8 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 
 {{/*
 Startup: the node has read its log and responds. Liveness: the node's own threads work; peers do not
-matter. Readiness: a secondary has caught up since its start; a master is active or forwards requests
-to the active master.
+matter. Readiness: a secondary has caught up since its start; a master has the log, and has led or
+known the active master since its start, or has waited 10 s for one.
 */}}
 {{- define "replog.probes" -}}
 startupProbe:
@@ -525,6 +528,8 @@ affinity:
 {{ else if ne .Values.antiAffinity "none" -}}
 {{- $others := include "replog.selectorLabels" . -}}
 {{- if .replacesMaster }}{{ $others = printf "%s\napp.kubernetes.io/component: secondary" $others }}{{ end -}}
+{{- $perRole := and (eq .Values.antiAffinity "perRole") (not .replacesMaster) -}}
+{{- if $perRole }}{{ $others = printf "%s\napp.kubernetes.io/component: %s" $others .component }}{{ end -}}
 affinity:
   {{- if .replacesMaster }}
   podAffinity:
@@ -538,7 +543,7 @@ affinity:
               app.kubernetes.io/component: master
   {{- end }}
   podAntiAffinity:
-    {{- if eq .Values.antiAffinity "hard" }}
+    {{- if or $perRole (eq .Values.antiAffinity "hard") }}
     requiredDuringSchedulingIgnoredDuringExecution:
       - topologyKey: kubernetes.io/hostname
         labelSelector:

@@ -85,7 +85,7 @@ spec:
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       securityContext:
         {{- include "replog.podSecurityContext" . | nindent 8 }}
-      {{- include "replog.placement" (merge (dict "replacesMaster" $claim) .) | nindent 6 }}
+      {{- include "replog.placement" (merge (dict "component" "master" "replacesMaster" $claim) .) | nindent 6 }}
       {{- with .Values.master.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
@@ -93,6 +93,10 @@ spec:
       {{- with .Values.master.tolerations }}
       tolerations:
         {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- if (.Values.restore).url }}
+      initContainers:
+        {{- include "replog.restore" . | nindent 8 }}
       {{- end }}
       containers:
         - name: replog
@@ -122,8 +126,15 @@ spec:
               value: {{ include "replog.secondary" . }}
             - name: REPLOG_KUBERNETES_SERVICE
               value: {{ include "replog.headless" . }}
+            - name: REPLOG_KUBERNETES_CLIENT_SERVICE
+              value: {{ include "replog.fullname" . }}
             - name: REPLOG_KUBERNETES_RECORD
               value: {{ include "replog.record" . }}
+          {{- with (.Values.archive).existingSecret }}
+          envFrom:
+            - secretRef:
+                name: {{ quote . }}
+          {{- end }}
           ports:
             - name: http
               containerPort: 8080

@@ -1,4 +1,6 @@
-{{- if include "replog.master.claim" . }}
+{{- /* When an upgrade adds standbys, Helm must not delete the claim: it may have entries that no other node has. */ -}}
+{{- $unused := and .Release.IsUpgrade .Values.master.persistence.enabled (eq .Values.persistence.retention.whenDeleted "Delete") (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-master" (include "replog.fullname" .))) -}}
+{{- if or (include "replog.master.claim" .) $unused }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

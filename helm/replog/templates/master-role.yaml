@@ -8,7 +8,7 @@ metadata:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: master
 rules:
-  # addresses of the secondaries; list and watch are not limited to one name
+  # addresses and machines of the pods; list and watch are not limited to one name
   - apiGroups: [""]
     resources: [endpoints]
     verbs: [list, watch]
@@ -25,4 +25,13 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ include "replog.record" . }}]
     verbs: [get, update]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create]
+  {{- if and (gt (int .Values.master.replicaCount) 1) (ne (toString .Values.rbac.podStatus) "false") }}
+  # marks a silent master as not ready; the pods of a Deployment have no fixed names
+  - apiGroups: [""]
+    resources: [pods/status]
+    verbs: [patch]
+  {{- end }}
 {{- end }}

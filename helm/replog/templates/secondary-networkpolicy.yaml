@@ -39,4 +39,7 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
+    {{- if hasPrefix "s3:" ((.Values.archive).url | default "") }}
+    {{- include "replog.archiveEgress" . | nindent 4 }}
+    {{- end }}
 {{- end }}

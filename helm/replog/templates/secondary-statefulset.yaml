@@ -51,7 +51,7 @@ spec:
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       securityContext:
         {{- include "replog.podSecurityContext" . | nindent 8 }}
-      {{- include "replog.placement" . | nindent 6 }}
+      {{- include "replog.placement" (merge (dict "component" "secondary") .) | nindent 6 }}
       {{- with .Values.secondaries.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
@@ -92,6 +92,11 @@ spec:
             - name: REPLOG_DELAY
               value: {{ int64 .Values.secondaries.delaysMs | quote }}
             {{- end }}
+          {{- with (.Values.archive).existingSecret }}
+          envFrom:
+            - secretRef:
+                name: {{ quote . }}
+          {{- end }}
           ports:
             - name: http
               containerPort: 8080

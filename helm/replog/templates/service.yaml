@@ -16,8 +16,8 @@ spec:
   {{- if ne .Values.service.type "ClusterIP" }}
   externalTrafficPolicy: {{ .Values.service.externalTrafficPolicy | default "Local" }}
   {{- end }}
-  {{- if eq (int .Values.master.replicaCount) 1 }}
-  # The Service names the pod before it is ready, so that clients reach a new master at once.
+  {{- if and (eq (int .Values.master.replicaCount) 1) (or (.Values.ingress).enabled (.Values.httpRoute).parentRefs (eq .Values.service.type "LoadBalancer")) }}
+  # A single master serves while its pod terminates. kube-proxy uses such a pod, but many other proxies do not.
   publishNotReadyAddresses: true
   {{- end }}
   selector:

@@ -106,7 +106,7 @@ paths:
           schema: {type: string, minLength: 1, maxLength: 200}
         - name: Prefer
           in: header
-          description: return=representation answers with the whole list
+          description: return=representation adds the whole list; with return=minimal a 201 has only the sequence
           schema: {type: string}
       requestBody: &appendBody
         required: true
@@ -137,7 +137,7 @@ paths:
           description: As 201, for a request with status=200
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/Appended"}
+              schema: {$ref: "#/components/schemas/Satisfied"}
               examples:
                 one:
                   value: {sequence: 7, epoch: 1, w: 1, j: true, satisfied: true, committed: true, copies: []}
@@ -149,7 +149,7 @@ paths:
             Replog-Forwarded-By: {schema: {type: string}}
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/Appended"}
+              schema: {$ref: "#/components/schemas/Satisfied"}
               examples:
                 one:
                   value:
@@ -1156,6 +1156,16 @@ components:
         durable: {type: boolean}
         ms: {type: number}
       additionalProperties: false
+    Satisfied:
+      oneOf:
+        - {$ref: "#/components/schemas/Appended"}
+        - title: With return=minimal
+          type: object
+          properties:
+            sequence: {type: integer, format: int64}
+            firstSequence: {type: integer, format: int64}
+            lastSequence: {type: integer, format: int64}
+          additionalProperties: false
     Appended:
       type: object
       required: [epoch, w, j, satisfied, committed, copies]
@@ -1244,7 +1254,6 @@ components:
             w: {type: [integer, string]}
             j: {type: boolean}
           additionalProperties: false
-        discovery: {type: object, description: "In Kubernetes, whether the API server answers: source, status, lastSuccessMs, detail"}
         evidence:
           type: array
           description: Nodes that were caught lying; only where this node has public keys
@@ -1277,15 +1286,42 @@ components:
               status: {type: string, enum: [HEALTHY, SUSPECTED, UNHEALTHY]}
               lastContactMs: {type: integer, format: int64}
             additionalProperties: false
+        discovery:
+          type: object
+          description: What a master hears from the Kubernetes API
+          required: [source, status]
+          properties:
+            source: {type: string}
+            status: {type: string, enum: [UP, DOWN]}
+            lastSuccessMs: {type: integer, format: int64}
+            detail: {type: string}
+            machines:
+              type: object
+              description: The Kubernetes node of each node, by node id
+              additionalProperties: {type: string}
+          additionalProperties: false
         atRisk:
           type: array
           description: What the loss of each node would cost; only of the active master
           items: {$ref: "#/components/schemas/AtRisk"}
+        archive: {$ref: "#/components/schemas/Archive"}
+      additionalProperties: false
+    Archive:
+      type: object
+      description: Only with an archive. Only the active master tells more than the URL
+      required: [url]
+      properties:
+        url: {type: string}
+        firstSequence: {type: integer, format: int64}
+        archivedSequence: {type: integer, format: int64}
+        lagMs: {type: integer, format: int64, description: How long the oldest committed entry outside the archive has waited}
+        lastError: {type: string, description: Why the last attempt to write the archive failed; absent after a success}
       additionalProperties: false
     AtRisk:
       type: object
       required: [without, lost, answered, readOnly]
       properties:
+        archive: {$ref: "#/components/schemas/Archive"}
         without: {type: array, items: {type: string}}
         lost:
           type: array
@@ -1434,6 +1470,7 @@ components:
             - urn:replog:problem:disk-failed
             - urn:replog:problem:log-damaged
             - urn:replog:problem:behind
+            - urn:replog:problem:archive-unavailable
             - urn:replog:problem:rolled-back
             - urn:replog:problem:unknown-outcome
             - urn:replog:problem:disk-full

@@ -53,7 +53,13 @@ function facts() {
     fact('epoch', String(of.epoch)),
     quorum && fact('copies', `${quorum.available} of ${quorum.copies} answer, majority ${quorum.majority}`),
     fact('committed', String(of.committedSequence)),
+    lead?.archive && fact('archived', archived(lead.archive)),
   ];
+}
+
+function archived({ archivedSequence, lagMs, lastError }) {
+  const state = `${archivedSequence ?? '–'}, ${Math.ceil((lagMs ?? 0) / 1000)} s behind`;
+  return lastError ? h('strong', { class: 'bad' }, `✕ ${state}: ${lastError}`) : state;
 }
 
 /** Says what the loss of this node would cost now. */

@@ -55,6 +55,7 @@ class ArchitectureTest {
   static final ArchRule nodeKnowsNoHttp =
       mayUse(
           "node",
+          "archive",
           "core",
           "storage",
           "replication",
@@ -67,6 +68,7 @@ class ArchitectureTest {
   static final ArchRule httpKnowsNoCommand =
       mayUse(
           "http",
+          "archive",
           "tls",
           "node",
           "core",
@@ -90,6 +92,7 @@ class ArchitectureTest {
   static final ArchRule commandsUseTheClient =
       mayUse(
           "cli",
+          "archive",
           "client",
           "tls",
           "config",
@@ -101,16 +104,18 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule trustKnowsOnlyTls = mayUse("trust", "tls");
 
+  @ArchTest static final ArchRule archiveKnowsNoNode = mayUse("archive", "core", "storage", "tls");
+
   @ArchTest static final ArchRule jsonKnowsNoPart = mayUse("json");
 
   @ArchTest static final ArchRule tlsKnowsNoPart = mayUse("tls");
 
-  /** These two classes give their clients a {@code StrictSslContext}. */
+  /** These classes give their clients a {@code StrictSslContext}. */
   @ArchTest
   static final ArchRule everyHttpClientChecksItsServer =
       noClasses()
           .that()
-          .haveNameNotMatching(".*[.](Transport|CollectorClient)")
+          .haveNameNotMatching(".*[.](Transport|CollectorClient|JdkHttpService)")
           .should()
           .callMethod(HttpClient.class, "newBuilder")
           .orShould()

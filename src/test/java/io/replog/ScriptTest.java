@@ -24,9 +24,9 @@ class ScriptTest {
       export STANDARD_INPUT=$(readlink /dev/fd/0)
       { printf '%s\\n' "$*"; export -p; } >"$calls/$$.part"
       mv "$calls/$$.part" "$calls/$$"
-      # the training stops its secondaries when its master ends, so the master awaits their records
+      # the training stops its secondary when its master ends, so the master awaits its record
       if [[ $* == *AOTCacheOutput* ]]; then
-        for _ in {1..300}; do [ "$(ls "$calls" | grep -vc part)" -lt 4 ] || break; sleep 0.1; done
+        for _ in {1..300}; do [ "$(ls "$calls" | grep -vc part)" -lt 3 ] || break; sleep 0.1; done
       fi
       """;
 
@@ -99,7 +99,7 @@ class ScriptTest {
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(() -> trainingRuns(jdk) == 3 && !Files.exists(cacheBeingMade()));
+        .until(() -> trainingRuns(jdk) == 2 && !Files.exists(cacheBeingMade()));
     for (String call : calls(jdk)) {
       boolean isUsersCall = call.lines().findFirst().orElseThrow().endsWith("secondary --id mine");
       assertThat(call.contains("127.0.0.1:1\"")).as(call).isEqualTo(isUsersCall);

@@ -1,5 +1,7 @@
 package io.replog.cli;
 
+import io.replog.cli.archive.ArchiveCommand;
+import io.replog.cli.archive.RestoreCommand;
 import io.replog.cli.backup.ExportCommand;
 import io.replog.cli.backup.ImportCommand;
 import io.replog.cli.bench.BenchCommand;
@@ -139,7 +141,9 @@ public final class Commands {
         "Maintain",
         List.of(
             new Listed("export", "Write or continue a backup", ExportCommand::new),
-            new Listed("import", "Restore a backup into an empty cluster", ImportCommand::new),
+            new Listed("import", "Append an export to an empty cluster", ImportCommand::new),
+            new Listed("restore", "Restore a log from its archive", RestoreCommand::new),
+            new Listed("archive", "Check or prune an archive", ArchiveCommand::new),
             new Listed("trim", "Delete old entries on all nodes", TrimCommand::new),
             new Listed(
                 "remove-secondary",

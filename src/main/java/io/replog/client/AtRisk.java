@@ -2,6 +2,7 @@ package io.replog.client;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entries that would be lost if some nodes failed now and never came back.
@@ -17,6 +18,11 @@ public record AtRisk(
 
   /** Entries in a row. */
   public record Range(long from, long to) {}
+
+  /** Returns the state of the archive; null if the response names none. */
+  public @Nullable ArchiveStatus archive() {
+    return ArchiveStatus.in(json);
+  }
 
   /** Parses the response. */
   static AtRisk of(Json answer, String json) {

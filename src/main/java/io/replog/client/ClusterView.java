@@ -49,6 +49,11 @@ public record ClusterView(
       @Nullable Long lag,
       @Nullable Long lastContactMs) {}
 
+  /** Returns the state of the archive; null if the response names none. */
+  public @Nullable ArchiveStatus archive() {
+    return ArchiveStatus.in(json);
+  }
+
   /** Parses the response. Returns null if a required member is missing. */
   static @Nullable ClusterView of(Json answer, String json) {
     String node = answer.text("node");

@@ -117,15 +117,18 @@ public final class AccessProperty {
                   + " option overrides `REPLOG_TOKEN`.");
   // Limits
   public static final Property<Integer> CONNECTIONS =
-      ALL.setting("limits.connections", number(10, 1_000_000), "2000")
+      ALL.setting("limits.connections", number(10, 1_000_000))
           .describedAs(
               "The maximum number of open connections. At the limit, a new connection replaces the"
-                  + " one that has been idle longest, or else the oldest request of a client.");
+                  + " one that has been idle longest, or else the oldest request of a client."
+                  + " Default: what the memory and `ulimit -n` allow, at least 2000. A heap of 384"
+                  + " MiB allows 11000, in a container of 1 GiB 7000; on a node with TLS, 5000 and"
+                  + " 4000.");
   public static final Property<Integer> STREAMS =
-      ALL.setting("limits.streams", number(1, 1_000_000), "1000")
+      ALL.setting("limits.streams", number(1, 1_000_000))
           .describedAs(
               "The maximum number of open event streams. The node rejects further streams as"
-                  + " `overloaded`.");
+                  + " `overloaded`. Default: 1000 fewer than `limits.connections`, at least 1000.");
   public static final Property<Duration> IDLE =
       ALL.setting("limits.idle", duration(ofMillis(50), ofHours(1)), "75s")
           .describedAs(

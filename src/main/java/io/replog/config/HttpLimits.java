@@ -1,5 +1,7 @@
 package io.replog.config;
 
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
 /**
@@ -17,7 +19,7 @@ public record HttpLimits(
     Duration idleTimeout,
     Duration requestTimeout,
     Duration slowReaderTimeout) {
-  /** The default limits. */
+  /** The default limits of a node with a small heap. */
   public static final HttpLimits DEFAULT =
       new HttpLimits(
           2000, 1000, Duration.ofSeconds(75), Duration.ofSeconds(60), Duration.ofSeconds(30));
@@ -26,6 +28,56 @@ public record HttpLimits(
   private static final int OTHER_OPEN_FILES = 100;
 
   private static final int MIN_CONNECTIONS = 10;
+
+  /** Connections that event streams leave to appends, probes and nodes. */
+  private static final int OTHER_CONNECTIONS = 1000;
+
+  private static final int MAX_DEFAULT_STREAMS = 100_000;
+
+  /** The part of the heap that does not count for streams. */
+  private static final long RESERVED_HEAP_BYTES = 128 << 20;
+
+  // The heap size also bounds the buffers outside the heap, so these figures cover both.
+  private static final int HEAP_BYTES_PER_STREAM = 24 << 10;
+  private static final int HEAP_BYTES_PER_TLS_STREAM = 60 << 10;
+
+  /** Memory beside the heap that does not count for streams. */
+  private static final long RESERVED_OTHER_BYTES = 256 << 20;
+
+  // What a stream whose client has stopped reading takes beside the heap, also in the kernel.
+  private static final int OTHER_BYTES_PER_STREAM = 64 << 10;
+  private static final int OTHER_BYTES_PER_TLS_STREAM = 128 << 10;
+
+  /** Returns the default of {@link #connections} for the memory and file limit of this process. */
+  static int defaultConnections(boolean hasTls) {
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+        ? defaultConnections(
+            heapBytes, unix.getTotalMemorySize(), unix.getMaxFileDescriptorCount(), hasTls)
+        : defaultConnections(heapBytes, Long.MAX_VALUE, Long.MAX_VALUE, hasTls);
+  }
+
+  /**
+   * @param totalBytes memory of the machine or of the container
+   */
+  static int defaultConnections(long heapBytes, long totalBytes, long openFiles, boolean hasTls) {
+    long inHeap =
+        (heapBytes - RESERVED_HEAP_BYTES)
+            / (hasTls ? HEAP_BYTES_PER_TLS_STREAM : HEAP_BYTES_PER_STREAM);
+    long besideHeap =
+        (totalBytes - heapBytes - RESERVED_OTHER_BYTES)
+            / (hasTls ? OTHER_BYTES_PER_TLS_STREAM : OTHER_BYTES_PER_STREAM);
+    long streams = Math.min(Math.min(inHeap, besideHeap) / 1000 * 1000, MAX_DEFAULT_STREAMS);
+    return (int)
+        Math.max(
+            DEFAULT.connections,
+            Math.min(streams + OTHER_CONNECTIONS, openFiles - OTHER_OPEN_FILES));
+  }
+
+  /** Returns the default of {@link #streams}. */
+  static int defaultStreams(int connections) {
+    return Math.max(DEFAULT.streams, connections - OTHER_CONNECTIONS);
+  }
 
   /**
    * Returns these limits with fewer connections if the process may not open enough files for all.
@@ -37,7 +89,12 @@ public record HttpLimits(
     long fitting = Math.max(MIN_CONNECTIONS, openFiles - OTHER_OPEN_FILES);
     return fitting >= connections
         ? this
-        : new HttpLimits((int) fitting, streams, idleTimeout, requestTimeout, slowReaderTimeout);
+        : new HttpLimits(
+            (int) fitting,
+            Math.min(streams, defaultStreams((int) fitting)),
+            idleTimeout,
+            requestTimeout,
+            slowReaderTimeout);
   }
 
   /** Returns the interval of the timeout checks: a quarter of the shortest limit. */

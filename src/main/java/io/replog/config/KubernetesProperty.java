@@ -41,6 +41,13 @@ final class KubernetesProperty {
           .describedAs(
               "The headless Service of the secondaries. It needs a port named `http` and"
                   + " `publishNotReadyAddresses`.");
+  public static final Property<String> CLIENT_SERVICE =
+      ALL.setting("kubernetes.client-service", objectName())
+          .describedAs(
+              "The Service that leads clients to the masters. With it, a master holds appends for"
+                  + " up to 10 s during a takeover, moves its clients before it stops, stays ready"
+                  + " without a leader, takes silent masters out of the Service, and reports"
+                  + " Events. The Helm chart sets it.");
   public static final Property<String> RECORD =
       ALL.setting("kubernetes.record", objectName(), "replog-cluster")
           .describedAs(
@@ -90,7 +97,8 @@ final class KubernetesProperty {
         all.get(RECORD),
         all.scheme(),
         all.get(LEAVE_WITHIN),
-        all.get(REPLACED_WITHIN));
+        all.get(REPLACED_WITHIN),
+        kind == NodeKind.MASTER ? all.find(CLIENT_SERVICE).orElse(null) : null);
   }
 
   private static String namespaceOfThisPod() {

@@ -45,6 +45,7 @@ public record NodeSettings(
     Replication replication,
     long segmentBytes,
     Retention retention,
+    Archive archive,
     Duration repairTimeout,
     Scrub scrub,
     boolean faultsEnabled,
@@ -90,6 +91,16 @@ public record NodeSettings(
    * @param age the minimum age; null: never trim by age
    */
   public record Retention(@Nullable Long bytes, @Nullable Duration age) {}
+
+  /**
+   * The archive of the log.
+   *
+   * @param url null if it is not set
+   */
+  public record Archive(@Nullable URI url, Duration interval) {
+    /** The URL with which an operator ends the use of an archive. */
+    public static final URI NONE = URI.create("none");
+  }
 
   /**
    * Authentication of clients and nodes.
@@ -158,6 +169,7 @@ public record NodeSettings(
    *     the configuration
    * @param replacedWithin how long a stopping master keeps serving until the pod that replaces it
    *     needs the same data directory; zero if no pod shares the directory
+   * @param clientService the Service that leads clients to this master, null if there is none
    */
   public record Kubernetes(
       @Nullable URI api,
@@ -167,7 +179,8 @@ public record NodeSettings(
       String record,
       String scheme,
       Duration leaveWithin,
-      Duration replacedWithin) {}
+      Duration replacedWithin,
+      @Nullable String clientService) {}
 
   /** Limits and retries of the replication to one secondary. */
   public record Replication(

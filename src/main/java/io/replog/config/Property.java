@@ -252,6 +252,16 @@ public record Property<T>(
               "The master trims segments whose last entry is this much older than the newest entry,"
                   + " so an idle log keeps all its entries. It only trims segments that every"
                   + " secondary has. Default: no trimming by age.");
+  public static final Property<URI> ARCHIVE_URL =
+      ALL.setting("archive.url", SettingType.archiveUrlOrNone())
+          .describedAs(
+              "Where the master copies the committed log, and where nodes read entries that their"
+                  + " disks no longer have. The same on all nodes. `none` ends the use of an"
+                  + " archive. Default: no archive.");
+  public static final Property<Duration> ARCHIVE_INTERVAL =
+      ALL.setting("archive.interval", duration(Duration.ofMillis(50), Duration.ofHours(1)), "10s")
+          .describedAs(
+              "How long a committed entry waits at most before its upload to the archive begins.");
   public static final Property<Duration> REPAIR_TIMEOUT =
       ALL.setting("repair.timeout", duration(Duration.ZERO, LONGEST_TIMEOUT), "30s")
           .describedAs(

@@ -1,9 +1,12 @@
 package io.replog.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.replog.core.WriteConcern;
 import java.math.BigDecimal;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLDecoder;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,6 +39,52 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
   /** Parses a text. Returns an empty optional if the text is not allowed. */
   public Optional<T> read(String text) {
     return reader.apply(text.strip());
+  }
+
+  /** Reads the value of a command's option, or throws an {@link InvalidSettingException}. */
+  public T require(String option, String text) {
+    return read(text)
+        .orElseThrow(
+            () ->
+                new InvalidSettingException(
+                    "%s is '%s'; it must be %s".formatted(option, text, allowed)));
+  }
+
+  /** The place of an archive. As in the AWS CLI, the prefix of an S3 URL is literal. */
+  public static SettingType<URI> archiveUrl() {
+    return new SettingType<>(
+        "s3://BUCKET/PREFIX or file:///DIRECTORY",
+        text -> {
+          Matcher s3 = Pattern.compile("(?i)s3://([\\w.-]+)(/\\P{Cntrl}*)?").matcher(text);
+          Matcher file =
+              Pattern.compile("(?i)(?:file:(?://(?:localhost)?)?)?(/(?!/)\\P{Cntrl}*)")
+                  .matcher(text);
+          try {
+            if (s3.matches()) {
+              return Optional.of(new URI("s3", s3.group(1), s3.group(2), null, null));
+            }
+            if (!file.matches()) {
+              return Optional.empty();
+            }
+            return Optional.of(
+                Path.of(
+                        text.startsWith("/")
+                            ? text
+                            : URLDecoder.decode(file.group(1).replace("+", "%2B"), UTF_8))
+                    .toUri());
+          } catch (URISyntaxException | IllegalArgumentException e) {
+            return Optional.empty();
+          }
+        });
+  }
+
+  static SettingType<URI> archiveUrlOrNone() {
+    return new SettingType<>(
+        archiveUrl().allowed + ", or none",
+        text ->
+            text.equalsIgnoreCase("none")
+                ? Optional.of(NodeSettings.Archive.NONE)
+                : archiveUrl().read(text));
   }
 
   static SettingType<Integer> number(int least, int most) {

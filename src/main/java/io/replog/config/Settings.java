@@ -172,6 +172,8 @@ public final class Settings {
         get(Property.SEGMENT_SIZE),
         new NodeSettings.Retention(
             find(Property.RETENTION_BYTES).orElse(null), find(Property.RETENTION_AGE).orElse(null)),
+        new NodeSettings.Archive(
+            find(Property.ARCHIVE_URL).orElse(null), get(Property.ARCHIVE_INTERVAL)),
         get(Property.REPAIR_TIMEOUT),
         new NodeSettings.Scrub(get(Property.SCRUB_RATE), get(Property.SCRUB_PAUSE)),
         get(Property.FAULTS),
@@ -181,12 +183,19 @@ public final class Settings {
         trust(),
         find(AccessProperty.HOSTS).orElse(List.of()),
         find(AccessProperty.ORIGINS).orElse(List.of()),
-        new HttpLimits(
-            get(AccessProperty.CONNECTIONS),
-            get(AccessProperty.STREAMS),
-            get(AccessProperty.IDLE),
-            get(AccessProperty.REQUEST_TIME),
-            get(AccessProperty.SLOW_READER)));
+        limits());
+  }
+
+  private HttpLimits limits() {
+    int connections =
+        find(AccessProperty.CONNECTIONS)
+            .orElseGet(() -> HttpLimits.defaultConnections(trust().certificate() != null));
+    return new HttpLimits(
+        connections,
+        find(AccessProperty.STREAMS).orElse(HttpLimits.defaultStreams(connections)),
+        get(AccessProperty.IDLE),
+        get(AccessProperty.REQUEST_TIME),
+        get(AccessProperty.SLOW_READER));
   }
 
   private boolean newCluster(@Nullable String id) {

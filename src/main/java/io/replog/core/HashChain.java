@@ -89,6 +89,18 @@ public final class HashChain {
         entry.payload());
   }
 
+  /** Returns the hash that the cursor's current entry must have. */
+  public Hash next(Hash previous, EntryCursor entry) {
+    int keyLength = entry.hasKey() ? entry.keyLength() : 0;
+    digest.update(previous.raw());
+    numbers.clear().putLong(entry.sequence()).putLong(entry.epoch()).putLong(entry.timestamp());
+    digest.update(numbers.putInt(keyLength).array());
+    digest.update(entry.bytes(), entry.hasKey() ? entry.keyAt() : 0, keyLength);
+    digest.update(length.clear().putInt(entry.payloadLength()).array());
+    digest.update(entry.bytes(), entry.payloadAt(), entry.payloadLength());
+    return Hash.owning(digest.digest());
+  }
+
   private static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");

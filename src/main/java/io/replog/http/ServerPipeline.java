@@ -17,6 +17,7 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.append.AppendEndpoint;
+import io.replog.http.connection.ConnectionDrain;
 import io.replog.http.connection.ConnectionLimit;
 import io.replog.http.connection.HeaderLimit;
 import io.replog.http.connection.PipeliningHandler;
@@ -52,6 +53,7 @@ public final class ServerPipeline
   private final RequestBody bodies;
   private final BeanProvider<AppendEndpoint> appends;
   private final ConnectionLimit connections;
+  private final ConnectionDrain drain;
 
   /**
    * @param appends needs the node, which does not exist yet
@@ -62,7 +64,9 @@ public final class ServerPipeline
       @Nullable AccessSettings access,
       RequestAuthenticator authenticator,
       RequestBody bodies,
-      BeanProvider<AppendEndpoint> appends) {
+      BeanProvider<AppendEndpoint> appends,
+      ConnectionDrain drain) {
+    this.drain = drain;
     this.settings = settings;
     this.server = server;
     this.access = access;
@@ -99,10 +103,9 @@ public final class ServerPipeline
     String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
     pipeline.replace(codec, codec, httpCodec());
     var router = new RequestRouter(channel, settings.hosts(), authenticator, appends.get(), bodies);
-    pipeline.addAfter(
-        codec,
-        "replog-pipelining",
-        new PipeliningHandler(settings.limits(), router, connections.admit(channel)));
+    var handler = new PipeliningHandler(settings.limits(), router, connections.admit(channel));
+    pipeline.addAfter(codec, "replog-pipelining", handler);
+    drain.add(channel, handler);
   }
 
   /**
@@ -128,6 +131,9 @@ public final class ServerPipeline
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel of, ChannelRole role) {
+      if (role == ChannelRole.LISTENER) {
+        drain.onListening(of);
+      }
       return new Customizer(of);
     }
 

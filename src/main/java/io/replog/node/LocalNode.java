@@ -1,5 +1,6 @@
 package io.replog.node;
 
+import io.replog.archive.Archive;
 import io.replog.evidence.Equivocation;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
@@ -211,6 +212,19 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
   @Override
   public final SegmentedLog log() {
     return localLog.log();
+  }
+
+  @Override
+  public final @Nullable Archive archive() {
+    return localLog.archive();
+  }
+
+  @Override
+  public final void requireArchive(@Nullable Archive archive) {
+    localLog.requireArchive(archive);
+    if (archive != null) {
+      archive.onChange(this::clusterChanged);
+    }
   }
 
   @Override

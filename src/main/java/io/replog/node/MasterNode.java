@@ -71,6 +71,8 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
    */
   private static final Refusal.Overloaded QUEUE_FULL = new Refusal.Overloaded(1024);
 
+  private static final Duration IDLE_CHECK = Duration.ofMillis(5);
+
   private final MasterContext context;
   private final PhaseMachine phases;
   private final Semaphore queuePlaces = new Semaphore(QUEUE_FULL.limit());
@@ -262,6 +264,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         });
   }
 
+  /** Records the machine of each node, for {@link #cluster()}. */
+  public void machines(Map<String, String> byNode) {
+    loop.execute(() -> context.desired().machines(byNode));
+  }
+
   @Override
   public void unavailable(String why) {
     loop.execute(() -> context.desired().unavailable(why));
@@ -377,6 +384,10 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   private void append(
       AppendRequest request, Consumer<AppendOutcome> onResult, DeferredCancellation handle) {
 
+    if (phases.isRetired() && phases.phase() instanceof ActiveMaster) {
+      onResult.accept(new AppendOutcome.Refused(new Refusal.NotActive("this master is stopping")));
+      return;
+    }
     try {
       handle.attach(phases.phase().append(request, onResult));
     } catch (StorageException failure) {
@@ -474,6 +485,28 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         && (now.role() == NodeRole.MASTER
             ? now.readOnlyReason() != ClusterView.ReadOnlyReason.NOT_ACTIVE
             : now.membership().committed().version() > 0);
+  }
+
+  /**
+   * Lets a standby take over without failing an append: refuses new appends, lets the waiting ones
+   * finish, and then stands by for good. Returns at once.
+   *
+   * @param limit appends that still wait after this time get an unknown outcome
+   */
+  public void retire(Duration limit) {
+    loop.execute(
+        () -> {
+          phases.retire();
+          stepDownWhenIdle(loop.nanoTime() + limit.toNanos());
+        });
+  }
+
+  private void stepDownWhenIdle(long deadlineNanos) {
+    if (currentLoad().appendsWaiting() > 0 && loop.nanoTime() - deadlineNanos < 0) {
+      loop.schedule(IDLE_CHECK, () -> stepDownWhenIdle(deadlineNanos));
+    } else {
+      restartRole();
+    }
   }
 
   @Override

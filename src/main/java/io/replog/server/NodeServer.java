@@ -20,6 +20,10 @@ import io.replog.config.Settings;
 import io.replog.core.NodeRole;
 import io.replog.evidence.BadKeyException;
 import io.replog.http.access.TokenRevocation;
+import io.replog.http.admin.ServiceReadiness;
+import io.replog.http.connection.ConnectionDrain;
+import io.replog.http.connection.ConnectionRelay;
+import io.replog.http.response.OpenResponses;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
@@ -96,6 +100,10 @@ public final class NodeServer {
   private final DirectoryHandover handover;
   private @Nullable String notedMaster;
 
+  // Both are null unless this node is a master behind a Kubernetes Service
+  private final @Nullable ServiceReadiness readiness;
+  private @Nullable KubernetesReporter reporter;
+
   /** Null until the data directory is open. */
   private volatile @Nullable Node created;
 
@@ -110,7 +118,13 @@ public final class NodeServer {
         where != null && settings.kind() == NodeKind.MASTER ? new KubernetesCluster(where) : null;
     this.handover =
         new DirectoryHandover(
-            settings.data(), where == null ? Duration.ZERO : where.replacedWithin());
+            settings.data(),
+            where == null ? Duration.ZERO : where.replacedWithin(),
+            settings.advertise());
+    this.readiness =
+        where == null || where.clientService() == null
+            ? null
+            : new ServiceReadiness(System::nanoTime);
   }
 
   /**
@@ -185,7 +199,9 @@ public final class NodeServer {
     }
     boolean knowsMembers = directory.state().membership().newest().version() > 0;
     Node node = node(directory, thread, syncThread, transport, keys);
+    ArchiveSetup.apply(settings.archive(), directory, node);
     created = node;
+    joinService(context, node, knowsMembers);
     try {
       server.start();
     } catch (RuntimeException e) {
@@ -228,6 +244,21 @@ public final class NodeServer {
     await();
     masterSubscription.close();
     return 0;
+  }
+
+  private void joinService(ApplicationContext context, Node node, boolean hasLog) {
+    if (readiness == null || !(node instanceof MasterNode master)) {
+      return;
+    }
+    if (hasLog) {
+      readiness.onStartedWithLog();
+    }
+    InetSocketAddress predecessor = handover.predecessor();
+    if (predecessor != null) {
+      context.getBean(ConnectionDrain.class).expectRelay(predecessor.getAddress());
+    }
+    reporter = new KubernetesReporter(master, settings);
+    reporter.start();
   }
 
   /**
@@ -360,8 +391,9 @@ public final class NodeServer {
                     settings.tracingEndpoint(),
                     ProcessLimits.check(settings.limits()),
                     allowedHosts(),
-                    ProxyTimeouts.DEFAULT),
+                    readiness == null ? ProxyTimeouts.DEFAULT : ProxyTimeouts.BEHIND_SERVICE),
                 endpoint);
+    Optional.ofNullable(readiness).ifPresent(builder::singletons);
     registration().ifPresent(builder::singletons);
     trust.singletons().forEach(builder::singletons);
     Map<String, Object> properties = new LinkedHashMap<>();
@@ -433,21 +465,54 @@ public final class NodeServer {
     if (where != null && node instanceof SecondaryNode secondary && !damaged) {
       secondary.leave(where.leaveWithin());
     }
-    if (!damaged) {
-      handover.awaitRequest();
+    boolean hasStopped = !damaged && handOverClients(context, node);
+    if (!hasStopped) {
+      node.handOver(GRACE);
     }
-    node.handOver(GRACE);
     endpoint.close();
     // stop the server first: requests that it still answers need the node
     context.stop();
-    node.stop(GRACE);
+    if (!hasStopped) {
+      node.stop(GRACE);
+    }
+    if (reporter != null) {
+      reporter.close();
+    }
     transport.close();
     loops.close();
     if (kubernetes != null) {
       kubernetes.close();
     }
     syncThread.shutdown();
+    Optional.ofNullable(node.archive()).ifPresent(archive -> archive.awaitUploads(GRACE));
     ended.countDown();
+  }
+
+  /** Serves until a successor can. Returns whether the node had to stop for that. */
+  private boolean handOverClients(ApplicationContext context, Node node) {
+    if (reporter == null || !(node instanceof MasterNode master)) {
+      handover.awaitRequest();
+      return false;
+    }
+    var clients = new ClientHandover(master, context.getBean(ConnectionDrain.class));
+    if (clients.hasOtherMaster()) {
+      clients.toOtherMaster();
+      return false;
+    }
+    handover.awaitRequest();
+    InetSocketAddress successor = handover.answerRequest();
+    if (successor == null) {
+      return false;
+    }
+    clients.toNewPod(
+        new ConnectionRelay(successor, settings.limits().connections()),
+        context.getBean(OpenResponses.class),
+        () -> {
+          node.handOver(GRACE);
+          node.stop(GRACE);
+        },
+        reporter::hasOtherReadyMaster);
+    return true;
   }
 
   /**

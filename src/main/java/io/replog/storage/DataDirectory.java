@@ -203,6 +203,11 @@ public final class DataDirectory implements Closeable {
    */
   private static NodeState format(Disk disk, StateFile stateFile, @Nullable String node, UUID store)
       throws IOException {
+    if (disk.exists(LogFiles.RESTORING)) {
+      throw new DamagedFileException(
+          disk.describe(""),
+          disk.describe("") + " holds an incomplete restore; run 'replog restore' again");
+    }
     if (!LogFiles.segments(disk).isEmpty()) {
       throw new DamagedFileException(
           disk.describe(LogFiles.STATE),

@@ -21,6 +21,7 @@ import org.yaml.snakeyaml.Yaml;
  */
 final class Chart {
   static final Path HOME = Path.of("helm", "replog");
+  static final Path PRODUCTION = HOME.resolve("values-production.yaml");
   static final String NAMESPACE = "replog";
 
   private static final String SECRET_IS_A_HOOK =
@@ -34,7 +35,7 @@ final class Chart {
   /** Returns the files with typical values of users. */
   static Stream<Path> valueSets() throws IOException {
     try (Stream<Path> files = Files.list(HOME.resolve("ci"))) {
-      return files.sorted().toList().stream();
+      return Stream.concat(files.sorted(), Stream.of(PRODUCTION)).toList().stream();
     }
   }
 

@@ -35,7 +35,21 @@ class ChartRightsTest {
                 "apiGroups", List.of(""),
                 "resources", List.of("configmaps"),
                 "resourceNames", List.of("replog-cluster"),
-                "verbs", List.of("get", "update")));
+                "verbs", List.of("get", "update")),
+            Map.of(
+                "apiGroups",
+                List.of(""),
+                "resources",
+                List.of("events"),
+                "verbs",
+                List.of("create")));
+  }
+
+  @Test
+  void withStandbysTheMastersMayPatchPodStatusUnlessTheUserForbidsIt() {
+    assertThat(Chart.text(Map.of("master.replicaCount", 2))).contains("[pods/status]");
+    assertThat(Chart.text(Map.of("master.replicaCount", 2, "rbac.podStatus", false)))
+        .doesNotContain("[pods/status]");
   }
 
   @Test

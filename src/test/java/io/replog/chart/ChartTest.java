@@ -3,6 +3,7 @@ package io.replog.chart;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.marcnuri.helm.LintResult;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests the objects that the chart renders for typical values. */
 class ChartTest {
   private static final String VALUE_SETS = "io.replog.chart.Chart#valueSets";
+  private static final Path ARCHIVE = Path.of("src", "test", "resources", "archive-values.yaml");
 
   @Test
   void helmLintFindsNoFault() {
@@ -163,8 +165,9 @@ class ChartTest {
     assertThat(master.part("spec.strategy.rollingUpdate").fields())
         .isEqualTo(Map.of("maxSurge", 1, "maxUnavailable", 1));
     assertThat(env(master)).containsEntry("REPLOG_KUBERNETES_REPLACED_WITHIN", "15s");
-    assertThat(Chart.one(objects, "Service", "replog").text("spec.publishNotReadyAddresses"))
-        .isEqualTo("true");
+    assertThat(Chart.one(objects, "Service", "replog").has("spec.publishNotReadyAddresses"))
+        .as("the Service names no pod that does not listen yet")
+        .isFalse();
     assertThat(volume(master)).contains("claimName=replog-master");
     assertThat(master.text("spec.template.spec.affinity.podAntiAffinity"))
         .as("the new pod may run beside the old one")
@@ -186,6 +189,47 @@ class ChartTest {
     assertThat(volume(master)).contains("emptyDir");
     assertThat(env(master)).containsEntry("REPLOG_ID", "$(POD_NAME)");
     assertThat(objects).noneSatisfy(o -> assertThat(o.kind()).isEqualTo("PersistentVolumeClaim"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Deployment, master", "StatefulSet, secondary"})
+  void inProductionNoMachineHasTwoPodsOfOneRole(String kind, String role) {
+    Manifest pod =
+        Chart.one(Chart.objects(Chart.PRODUCTION), kind, "replog-" + role).podSpecs().getFirst();
+    assertThat(pod.text("affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution"))
+        .contains("component=" + role, "kubernetes.io/hostname");
+  }
+
+  @Test
+  void allNodesReachTheArchive() {
+    List<Manifest> objects = Chart.objects(ARCHIVE);
+    assertThat(objects)
+        .filteredOn(object -> object.has("spec.template"))
+        .hasSize(2)
+        .allSatisfy(
+            workload -> {
+              assertThat(env(workload))
+                  .containsEntry("REPLOG_ARCHIVE_URL", "s3://logs/orders")
+                  .containsEntry("AWS_ENDPOINT_URL_S3", "http://s3.storage.svc:8333")
+                  .containsEntry("AWS_REGION", "eu-central-1");
+              assertThat(workload.text("spec.template.spec.containers"))
+                  .contains("secretRef={name=s3}");
+            });
+    assertThat(Chart.one(objects, "NetworkPolicy", "replog-secondary").text("spec.egress"))
+        .contains("port=443", "port=8333");
+  }
+
+  @Test
+  void exactlyOneMasterRestores() {
+    Manifest restore =
+        Chart.one(Chart.objects(ARCHIVE), "Deployment", "replog-master")
+            .parts("spec.template.spec.initContainers")
+            .getFirst();
+    assertRestricted(restore);
+    assertThat(restore.text("args")).endsWith("--id=master-0, --to-sequence=12000000, --era=0]");
+    assertThatThrownBy(
+            () -> Chart.text(Map.of("restore.url", "s3://a/b", "master.replicaCount", 2)))
+        .hasMessageContaining("only one master may restore");
   }
 
   @Test
@@ -269,7 +313,8 @@ class ChartTest {
         Files.writeString(
             directory.resolve("values.yaml"),
             """
-            {ingress: null, httpRoute: null, commonLabels: null, affinity: null, extraVolumes: null,
+            {archive: null, restore: null, rbac: {podStatus: null},
+             ingress: null, httpRoute: null, commonLabels: null, affinity: null, extraVolumes: null,
              extraVolumeMounts: null, persistence: {annotations: null}, http: {hosts: [a]}}
             """,
             UTF_8);

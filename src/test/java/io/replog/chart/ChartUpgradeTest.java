@@ -33,6 +33,8 @@ class ChartUpgradeTest {
           .hasMessageContaining("--set secondaries.replicaCount=4")
           .hasMessageContaining(
               "kubectl -n replog scale statefulset replog-secondary --replicas 2");
+      assertThat(cluster.upgrade(Map.of("secondaries.forceReplicaCount", true)).at("spec.replicas"))
+          .isEqualTo(2);
       assertThatCode(() -> cluster.upgrade(Map.of("secondaries.replicaCount", 4)))
           .doesNotThrowAnyException();
     }

@@ -50,6 +50,7 @@ class BenchTest {
   private volatile long stallAt = -1;
   private volatile long stallMs;
   private volatile String mode = "READ_WRITE";
+  private volatile String events = "";
   private HttpServer server;
 
   @BeforeEach
@@ -60,6 +61,10 @@ class BenchTest {
     server.createContext(
         "/messages",
         exchange -> {
+          if (exchange.getRequestMethod().equals("GET")) {
+            follow(exchange);
+            return;
+          }
           bodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
           stall(appends.incrementAndGet());
           answer(exchange, refusals.getAndDecrement() > 0 ? 503 : status, "{\"sequence\":1}");
@@ -74,7 +79,17 @@ class BenchTest {
   }
 
   private String cluster() {
-    return "{\"node\":\"m\",\"role\":\"MASTER\",\"mode\":\"%s\"}".formatted(mode);
+    return "{\"node\":\"m\",\"role\":\"MASTER\",\"mode\":\"%s\",\"lastSequence\":%d}"
+        .formatted(mode, appends.get());
+  }
+
+  /** Sends each byte of the events as a chunk, and leaves the stream open. */
+  private void follow(HttpExchange exchange) throws IOException {
+    exchange.sendResponseHeaders(events.isEmpty() ? 503 : 200, events.isEmpty() ? -1 : 0);
+    for (byte next : events.getBytes(UTF_8)) {
+      exchange.getResponseBody().write(next);
+      exchange.getResponseBody().flush();
+    }
   }
 
   private void stall(int number) {
@@ -171,6 +186,28 @@ class BenchTest {
     assertThat(number("appendsPerSecond")).isPositive();
     assertThat(bodies).hasSize(200);
     assertThat(bodies).allSatisfy(body -> assertThat(body).contains("\"w\":\"majority\""));
+  }
+
+  @Test
+  void followersCountTheirEvents() {
+    events = ": ok\n\nid: 1-0000000a\ndata: id: 7\n\n:\n\nid: 2-0000000b\ndata: {}\n\n";
+    assertThat(bench(" --count 2 --clients 1 --followers 3 --output json")).isZero();
+    assertThat(number("streams")).isEqualTo(3);
+    assertThat(number("events")).isEqualTo(6);
+  }
+
+  @Test
+  void aGapFailsAFollower() {
+    events = "id: 1-0000000a\ndata: {}\n\nid: 12-0000000b\ndata: {}\n\n";
+    assertThat(bench(" --count 2 --clients 1 --followers 3")).isEqualTo(1);
+    assertThat(out.toString()).contains("3 got 3 events", "3 (follower: entry out of order)");
+  }
+
+  @Test
+  void aRejectedFollowerEndsTheRunBeforeItsFirstAppend() {
+    assertThat(bench(" --followers 3")).isEqualTo(1);
+    assertThat(err.toString()).contains("cannot open follower 1 of 3", "replog.limits.streams");
+    assertThat(appends).hasValue(0);
   }
 
   /** The test node responds only after it has received all appends. */

@@ -50,7 +50,8 @@ class KubernetesSettingsTest {
                 "log-record",
                 "http",
                 Duration.ofSeconds(45),
-                Duration.ZERO));
+                Duration.ZERO,
+                null));
   }
 
   @Test

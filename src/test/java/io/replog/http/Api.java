@@ -55,7 +55,7 @@ import java.util.stream.Stream;
  */
 final class Api implements AutoCloseable {
   private static final Duration TOO_LONG = Duration.ofSeconds(20);
-  private static final ProxyTimeouts PATIENT = new ProxyTimeouts(TOO_LONG, TOO_LONG);
+  private static final ProxyTimeouts PATIENT = new ProxyTimeouts(TOO_LONG, TOO_LONG, Duration.ZERO);
 
   final FakeNode node;
   private final Path directory;
@@ -158,6 +158,12 @@ final class Api implements AutoCloseable {
   static Api impatient() {
     return new Api(
         true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), ProxyTimeouts.DEFAULT, Map.of());
+  }
+
+  /** A server whose appends wait for a master to lead. */
+  static Api holding(Duration limit) {
+    var timeouts = new ProxyTimeouts(TOO_LONG, TOO_LONG, limit);
+    return new Api(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), timeouts, Map.of());
   }
 
   static Api withoutFaults() {

@@ -125,7 +125,7 @@ final class ApiDocument {
     if (schema.getOneOf() != null) {
       assertThat(schema.getOneOf())
           .as("%s %s", where, value)
-          .anyMatch(one -> typeFits(value, (Schema<?>) one));
+          .anySatisfy(one -> assertFits(value, (Schema<?>) one, where));
       return;
     }
     assertThat(typeFits(value, schema)).as("%s: %s is not %s", where, value, schema).isTrue();

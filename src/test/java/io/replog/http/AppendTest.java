@@ -30,14 +30,14 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests appends that are answered in front of the framework, and the same appends behind it. */
+/** Tests appends, without and with a header that the node does not know. */
 @ParameterizedClass
 @ValueSource(strings = {"", "X-Unusual"})
 class AppendTest {
   @AutoClose private static final Api api = Api.start();
   private static final FakeNode node = api.node;
 
-  /** Name of a header that only the framework handles; empty for the common form. */
+  /** Name of a header that the node does not know; empty for the common form. */
   @Parameter String header;
 
   @BeforeEach
@@ -159,6 +159,35 @@ class AppendTest {
     Answer answer = post("{\"message\":\"t\"}", "Idempotency-Key", "a", "Idempotency-Key", "b");
 
     assertThat(answer.status()).isEqualTo(400);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "return=minimal",
+        "wait=5, Return = \"minimal\"",
+        "return=minimal, return=representation"
+      })
+  void aMinimalResponseHasOnlyTheSequence(String preference) {
+    node.outcome = request -> appended(request.concern(), true, true);
+
+    Answer answer = post("{\"message\":\"t\"}", "Prefer", preference);
+
+    assertThat(answer.status()).isEqualTo(201);
+    assertThat(answer.header("Preference-Applied")).isEqualTo("return=minimal");
+    assertThat(answer.header("Idempotent-Replayed")).isEqualTo("true");
+    assertThat(answer.body()).isEqualTo("{\"sequence\":7}");
+  }
+
+  @Test
+  void anUnsatisfiedAppendShowsItsCopiesInSpiteOfThePreference() {
+    node.outcome = request -> appended(request.concern(), false, false);
+
+    Answer answer = post("{\"message\":\"t\"}", "Prefer", "return=minimal");
+
+    assertThat(answer.status()).isEqualTo(202);
+    assertThat(answer.header("Preference-Applied")).isNull();
+    assertThat(answer.json()).containsEntry("satisfied", false).containsKey("copies");
   }
 
   @Test

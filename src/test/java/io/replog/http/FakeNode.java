@@ -1,5 +1,6 @@
 package io.replog.http;
 
+import io.replog.archive.Archive;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendOutcome.Copy;
@@ -80,6 +81,7 @@ final class FakeNode implements Node, AutoCloseable {
   volatile List<Equivocation> evidence;
   volatile TrimResult trimming = new TrimResult.Done(1, null);
   volatile VerifyReport report;
+  private volatile Archive archive;
   volatile EntryTimeline trace;
   volatile boolean acceptsManualEntries;
   volatile ClusterView view = view(NodeRole.MASTER, List.of());
@@ -252,6 +254,16 @@ final class FakeNode implements Node, AutoCloseable {
   @Override
   public NodeRole role() {
     return view.role();
+  }
+
+  @Override
+  public Archive archive() {
+    return archive;
+  }
+
+  @Override
+  public void requireArchive(Archive configured) {
+    archive = configured;
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
@@ -97,6 +98,43 @@ class TailTest {
       assertThat(nextId(tail)).isEqualTo("id: 2");
       assertThat(data(tail)).containsEntry("message", "B");
     }
+  }
+
+  /** More streams than a small round has. One of them stalls until the shared tail has moved on. */
+  @Test
+  void manyStreamsGetEachEntryBesideAStalledOne() throws Exception {
+    List<BufferedReader> many = new ArrayList<>();
+    try (Socket stalled = api.connect()) {
+      stalled
+          .getOutputStream()
+          .write(
+              "GET /messages?limit=100 HTTP/1.0\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n"
+                  .getBytes(US_ASCII));
+      for (int i = 0; i < 80; i++) {
+        many.add(tail("/messages?limit=20&concern=" + (i % 2 == 0 ? "local" : "majority")));
+      }
+      for (int sequence = 1; sequence <= 20; sequence++) {
+        node.append("short");
+        for (BufferedReader tail : many) {
+          assertThat(nextId(tail)).isEqualTo("id: " + sequence);
+        }
+      }
+      String message = "m".repeat(100_000);
+      for (int sequence = 21; sequence <= 100; sequence++) {
+        node.append(message);
+      }
+      var late = new BufferedReader(new InputStreamReader(stalled.getInputStream(), UTF_8));
+      for (int sequence = 1; sequence <= 100; sequence++) {
+        assertThat(nextId(late)).isEqualTo("id: " + sequence);
+        assertThat(data(late)).containsEntry("message", sequence <= 20 ? "short" : message);
+      }
+      assertThat(late.lines()).containsExactly("");
+    } finally {
+      for (BufferedReader tail : many) {
+        tail.close();
+      }
+    }
+    await().until(() -> node.listeners() == 0);
   }
 
   @Test

@@ -25,7 +25,7 @@ final class ReplogProcess {
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
           "-XX:-UsePerfData",
-          "-Xshare:auto");
+          "-Dio.netty.jfr.enabled=false");
 
   /** JVM options as in production, with a heap that suffices for any log. */
   static final List<String> AS_IN_PRODUCTION =

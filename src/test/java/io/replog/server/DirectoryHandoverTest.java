@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.replog.storage.disk.DirectoryInUseException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -13,30 +16,47 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DirectoryHandoverTest {
   private static final Duration LONG = Duration.ofMinutes(1);
+  private static final URI OLD = URI.create("http://127.0.0.1:1");
+  private static final URI NEW = URI.create("http://127.0.0.1:2");
 
   @TempDir private Path data;
 
   @Test
   void theOldProcessWaitsForTheRequestAndTheNewOneForTheDirectory() throws Exception {
-    CompletableFuture<Void> old =
-        CompletableFuture.runAsync(new DirectoryHandover(data, LONG)::awaitRequest);
+    var stopping = new DirectoryHandover(data, LONG, OLD);
+    var starting = new DirectoryHandover(data, LONG, NEW);
+    var old =
+        CompletableFuture.supplyAsync(
+            () -> {
+              stopping.awaitRequest();
+              return stopping.answerRequest();
+            });
     String opened =
-        new DirectoryHandover(data, LONG)
-            .open(
-                () -> {
-                  if (old.isDone()) {
-                    return "opened";
-                  }
-                  throw new DirectoryInUseException("data", "process 1");
-                });
+        starting.open(
+            () -> {
+              if (old.isDone()) {
+                return "opened";
+              }
+              throw new DirectoryInUseException("data", "process 1");
+            });
     assertThat(opened).isEqualTo("opened");
-    old.get(0, TimeUnit.SECONDS);
+    assertThat(old.get(0, TimeUnit.SECONDS).getPort()).isEqualTo(NEW.getPort());
+    assertThat(starting.predecessor().getPort()).isEqualTo(OLD.getPort());
     assertThat(data).isEmptyDirectory();
   }
 
   @Test
+  void aRequestWithoutAnotherAddressNamesNoSuccessor() throws Exception {
+    for (String text :
+        List.of("", "not a URL", "http://127.0.0.1", "http://127.0.0.1:99999", OLD.toString())) {
+      Files.writeString(data.resolve("handover"), text);
+      assertThat(new DirectoryHandover(data, LONG, OLD).answerRequest()).as(text).isNull();
+    }
+  }
+
+  @Test
   void neitherProcessWaitsLongerThanTheLimit() {
-    DirectoryHandover handover = new DirectoryHandover(data, Duration.ofMillis(100));
+    DirectoryHandover handover = new DirectoryHandover(data, Duration.ofMillis(100), NEW);
     handover.awaitRequest();
     assertThatExceptionOfType(DirectoryInUseException.class)
         .isThrownBy(
@@ -52,7 +72,7 @@ class DirectoryHandoverTest {
     assertThatExceptionOfType(DirectoryInUseException.class)
         .isThrownBy(
             () ->
-                new DirectoryHandover(data, Duration.ZERO)
+                new DirectoryHandover(data, Duration.ZERO, NEW)
                     .open(
                         () -> {
                           throw new DirectoryInUseException("data", "process 1");

@@ -24,6 +24,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -40,11 +41,12 @@ import picocli.CommandLine.Option;
           + " previous one. With --rate, the loop is open: appends are scheduled at a fixed rate,"
           + " independent of the responses, and their latency is measured from the scheduled time.",
       "",
-      "Exit codes: 0 success, 1 some appends failed, 2 invalid usage, 3 some write concerns were"
-          + " not met in time."
+      "Exit codes: 0 success, 1 some appends or followers failed, 2 invalid usage, 3 some write"
+          + " concerns were not met in time."
     })
 public final class BenchCommand extends ReplogCommand {
   private static final int MAX_CLIENTS = 10_000;
+  private static final int MAX_FOLLOWERS = 50_000;
   private static final int MAX_PIPELINE = 1000;
   private static final int MAX_SIZE = 1 << 20;
   private static final int MAX_BODY = 8 << 20;
@@ -103,6 +105,12 @@ public final class BenchCommand extends ReplogCommand {
   private int batch = 1;
 
   @Option(
+      names = "--followers",
+      paramLabel = "N",
+      description = "Number of event streams that follow the log during the run. Default: 0.")
+  private int followers;
+
+  @Option(
       names = "--plot",
       paramLabel = "FILE",
       description =
@@ -118,7 +126,7 @@ public final class BenchCommand extends ReplogCommand {
     BenchLoad load = load();
     checkMaster(load);
     if (plot == null) {
-      return measure(load).exitCode();
+      return (followers == 0 ? measure(load) : measureWithFollowers(load)).exitCode();
     }
     write(plot, ""); // fails before the measurement, and not after it
     write(plot, new BenchPlot(load, this::measure).draw());
@@ -137,7 +145,25 @@ public final class BenchCommand extends ReplogCommand {
 
   /** Runs one benchmark and prints its report. */
   private BenchReport measure(BenchLoad load) throws InterruptedException {
-    PrintWriter out = out();
+    return print(run(load));
+  }
+
+  private BenchReport measureWithFollowers(BenchLoad load)
+      throws ClientException, InterruptedException {
+    try (ReplogClient client = new ReplogClient(load.url(), load.credentials());
+        BenchFollowers streams = new BenchFollowers(load, lastSequence(client))) {
+      streams.open(followers);
+      BenchReport report = run(load);
+      report.recordFollowers(streams.finish(lastSequence(client)));
+      return print(report);
+    }
+  }
+
+  private static long lastSequence(ReplogClient client) throws ClientException {
+    return Objects.requireNonNullElse(client.cluster().lastSequence(), 0L);
+  }
+
+  private BenchReport run(BenchLoad load) throws InterruptedException {
     BenchReport report = new BenchReport(load);
     try (BenchRun run = new BenchRun(load, report)) {
       run.run(progress(load));
@@ -145,6 +171,11 @@ public final class BenchCommand extends ReplogCommand {
     if (StandardStreams.isTerminal(2)) {
       err().print("\r\033[K");
     }
+    return report;
+  }
+
+  private BenchReport print(BenchReport report) {
+    PrintWriter out = out();
     if (output == OutputFormat.json) {
       out.println(report.json());
     } else {
@@ -156,6 +187,8 @@ public final class BenchCommand extends ReplogCommand {
   private BenchLoad load() {
     write.check(this);
     between("--clients", clients, 1, MAX_CLIENTS);
+    between("--followers", followers, 0, MAX_FOLLOWERS);
+    check(plot == null || followers == 0, "--plot does not draw followers; omit --followers");
     between("--pipeline", pipeline, 1, MAX_PIPELINE);
     between("--duration", duration, 0.1, MAX_SECONDS);
     between("--warm-up", warmUp, 0, MAX_SECONDS);

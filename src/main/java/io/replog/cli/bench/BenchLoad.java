@@ -142,13 +142,19 @@ public record BenchLoad(
 
   private String head(int length) {
     return "POST /messages HTTP/1.1\r\nHost: %s:%d\r\nContent-Type: application/json\r\nContent-Length: %d\r\n%s\r\n"
-        .formatted(
-            url.getHost(),
-            port(),
-            length,
-            credentials.token() == null
-                ? ""
-                : "Authorization: Bearer " + credentials.token() + "\r\n");
+        .formatted(url.getHost(), port(), length, authorization());
+  }
+
+  /** Returns the request for an event stream. */
+  String followRequest(long from) {
+    return "GET /messages?from=%d HTTP/1.1\r\nHost: %s:%d\r\nAccept: text/event-stream\r\n%s\r\n"
+        .formatted(from, url.getHost(), port(), authorization());
+  }
+
+  private String authorization() {
+    return credentials.token() == null
+        ? ""
+        : "Authorization: Bearer " + credentials.token() + "\r\n";
   }
 
   int port() {

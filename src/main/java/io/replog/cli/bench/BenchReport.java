@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Results of a benchmark. {@link BenchRun} records each append here. Until the run has ended, only
@@ -33,6 +34,7 @@ public final class BenchReport {
   private long notInTime;
   private long unsent;
   private long nanos;
+  private BenchFollowers.@Nullable Result followers;
 
   public BenchReport(BenchLoad load) {
     this.load = load;
@@ -76,6 +78,11 @@ public final class BenchReport {
   void finish(long tookNanos, long due) {
     nanos = Math.max(1, tookNanos);
     unsent = due;
+  }
+
+  void recordFollowers(BenchFollowers.Result result) {
+    followers = result;
+    errors.putAll(result.failures());
   }
 
   public long done() {
@@ -122,6 +129,15 @@ public final class BenchReport {
         percentiles,
         ms(latencies.getMaxValue()),
         latencies.getMean() / 1e6);
+    if (followers != null) {
+      out.printf(
+          Locale.ROOT,
+          "followers   %d got %d events: %.1f events/s, the last %.0f ms after the run%n",
+          followers.streams(),
+          followers.events(),
+          followers.eventsPerSecond(),
+          ms(followers.lagNanos()));
+    }
     if (notInTime > 0) {
       out.println(
           "not in time " + notInTime + " (202: appended, but the write concern was not met)");
@@ -168,6 +184,16 @@ public final class BenchReport {
             "\"max\":%.3f,\"mean\":%.3f},",
             ms(latencies.getMaxValue()),
             latencies.getMean() / 1e6));
+    if (followers != null) {
+      json.append(
+          String.format(
+              Locale.ROOT,
+              "\"followers\":{\"streams\":%d,\"events\":%d,\"eventsPerSecond\":%.1f,\"lagMs\":%.3f},",
+              followers.streams(),
+              followers.events(),
+              followers.eventsPerSecond(),
+              ms(followers.lagNanos())));
+    }
     return json.append("\"failed\":{")
         .append(
             errors.entrySet().stream()

@@ -5,6 +5,7 @@ import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TerminalWriter;
+import io.replog.client.ArchiveStatus;
 import io.replog.client.AtRisk;
 import io.replog.client.ClientException;
 import io.replog.client.ReplogClient;
@@ -12,6 +13,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -46,6 +48,9 @@ public final class AtRiskCommand extends ReplogCommand {
               ? atRisk.json().strip()
               : TerminalWriter.escapeLineFeeds(
                   sentence(String.join(" and ", atRisk.without()), outcome(atRisk))));
+      if (output == OutputFormat.text) {
+        printArchive(atRisk.archive(), out);
+      }
     }
     return ExitCodes.DONE;
   }
@@ -56,6 +61,23 @@ public final class AtRiskCommand extends ReplogCommand {
    */
   static String sentence(String nodes, String outcome) {
     return "If %s were lost now, %s.".formatted(nodes, outcome);
+  }
+
+  static void printArchive(@Nullable ArchiveStatus archive, PrintWriter out) {
+    if (archive == null) {
+      return;
+    }
+    Long last = archive.archivedSequence();
+    Long lagMs = archive.lagMs();
+    String state =
+        last == null || lagMs == null
+            ? "is in an unknown state"
+            : "has the log up to entry %d, and is %d s behind"
+                .formatted(last, Math.ceilDiv(lagMs, 1000));
+    String error = archive.lastError() == null ? "" : " Last error: " + archive.lastError();
+    out.println(
+        TerminalWriter.escapeLine(
+            out, "The archive %s %s.%s".formatted(archive.url(), state, error)));
   }
 
   static String outcome(AtRisk atRisk) {

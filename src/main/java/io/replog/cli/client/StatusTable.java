@@ -123,7 +123,10 @@ final class StatusTable {
       leading = leading(now == null ? view : now, otherMasters(client, view));
     }
     printSplitBrain(leading, out);
+    MachineWarning.of(activeView == null ? view : activeView)
+        .ifPresent(warning -> out.println(TerminalWriter.escapeLine(out, warning)));
     printAtRisk(activeView == null ? view.atRisk() : activeView.atRisk(), out);
+    AtRiskCommand.printArchive((activeView == null ? view : activeView).archive(), out);
   }
 
   /**

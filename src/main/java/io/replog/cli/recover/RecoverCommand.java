@@ -6,7 +6,6 @@ import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.config.Property;
-import io.replog.config.SettingType;
 import io.replog.core.Era;
 import io.replog.core.ForcedConfiguration;
 import io.replog.core.NodeRole;
@@ -86,10 +85,10 @@ public final class RecoverCommand extends ReplogCommand {
   public Integer call() {
     Path data = Objects.requireNonNull(directory);
     Set<URI> urlsFromOption = new LinkedHashSet<>();
-    urls.forEach(url -> urlsFromOption.addAll(checked("--url", url, Property.URL.type())));
+    urls.forEach(url -> urlsFromOption.addAll(Property.URL.type().require("--url", url)));
     ConnectionOptions.checkEncryption(urlsFromOption, err());
     if (id != null) {
-      var _ = checked("--id", id, Property.ID.type());
+      var _ = Property.ID.type().require("--id", id);
     }
     OfflineLog offlineLog = read(data);
     RecoverReport report =
@@ -118,14 +117,6 @@ public final class RecoverCommand extends ReplogCommand {
       report.printDone(out, forced);
     }
     return ExitCodes.DONE;
-  }
-
-  private static <T> T checked(String option, String text, SettingType<T> form) {
-    return form.read(text)
-        .orElseThrow(
-            () ->
-                new io.replog.config.InvalidSettingException(
-                    "%s is '%s'; it must be %s".formatted(option, text, form.allowed())));
   }
 
   private static OfflineLog read(Path data) {

@@ -2,6 +2,7 @@ package io.replog.cli.terminal;
 
 import static io.replog.cli.terminal.TerminalWriter.escapeLineFeeds;
 
+import io.replog.archive.ArchiveException;
 import io.replog.client.BadAnswerException;
 import io.replog.client.ClientException;
 import io.replog.client.LostAnswerException;
@@ -39,6 +40,7 @@ public final class Failure {
       case CheckedOutput.OutputFailedException reported -> {
         return ExitCodes.DONE; // Commands decides whether the failed output is a failure
       }
+      case ArchiveException archive -> err.println("replog: " + archive.getMessage());
       case CommandFailedException told -> err.println("replog: " + told.getMessage());
       default -> {
         err.println("replog: unexpected error: " + failure);

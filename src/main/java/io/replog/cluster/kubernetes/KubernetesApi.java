@@ -1,8 +1,13 @@
 package io.replog.cluster.kubernetes;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
 import io.kubernetes.client.openapi.ApiClient;
+import io.kubernetes.client.openapi.ApiException;
+import io.kubernetes.client.openapi.Pair;
 import io.kubernetes.client.util.ClientBuilder;
 import io.kubernetes.client.util.Config;
 import io.kubernetes.client.util.generic.KubernetesApiResponse;
@@ -13,9 +18,14 @@ import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
+import okhttp3.Call;
 import okhttp3.ConnectionSpec;
+import okhttp3.Response;
 import okhttp3.TlsVersion;
 import org.jspecify.annotations.Nullable;
 
@@ -81,23 +91,81 @@ final class KubernetesApi {
     return call("", "v1", "configmaps", api -> api.update(new DynamicKubernetesObject(object)));
   }
 
+  /** Lists the Endpoints with this name: the masters' Role allows "list", and not "get". */
+  Answer endpoints(String service) {
+    return send(
+        "GET", "endpoints", List.of(new Pair("fieldSelector", "metadata.name=" + service)), null);
+  }
+
+  Answer createEvent(Map<String, ?> event) {
+    return send("POST", "events", List.of(), event);
+  }
+
+  /** Applies a strategic merge patch. */
+  Answer patchPodStatus(String pod, Map<String, ?> status) {
+    return send("PATCH", "pods/" + pod + "/status", List.of(), Map.of("status", status));
+  }
+
+  /** Calls the core group directly, because the generic client cannot patch a subresource. */
+  private Answer send(String method, String path, List<Pair> query, @Nullable Map<String, ?> body) {
+    String type =
+        method.equals("PATCH") ? "application/strategic-merge-patch+json" : "application/json";
+    return guarded(
+        () -> {
+          Call call =
+              client()
+                  .buildCall(
+                      null,
+                      "/api/v1/namespaces/" + namespace + "/" + path,
+                      method,
+                      new ArrayList<>(query),
+                      new ArrayList<>(),
+                      body,
+                      new HashMap<>(Map.of("Content-Type", type)),
+                      new HashMap<>(),
+                      new HashMap<>(),
+                      new String[] {"BearerToken"},
+                      null);
+          try (Response response = call.execute()) {
+            JsonObject object =
+                JsonParser.parseString(requireNonNull(response.body()).string()).getAsJsonObject();
+            return response.isSuccessful()
+                ? new Answer.Found(object)
+                : refused(response.code(), object.get("message"));
+          }
+        });
+  }
+
   private Answer call(
       String group,
       String version,
       String plural,
       Function<DynamicKubernetesApi, KubernetesApiResponse<DynamicKubernetesObject>> call) {
+    return guarded(
+        () -> {
+          var answer = call.apply(new DynamicKubernetesApi(group, version, plural, client()));
+          var body = answer.getStatus();
+          return answer.isSuccess()
+              ? new Answer.Found(answer.getObject().getRaw())
+              : refused(answer.getHttpStatusCode(), body == null ? null : body.getMessage());
+        });
+  }
+
+  private static Answer refused(int status, @Nullable Object why) {
+    return status == HttpURLConnection.HTTP_NOT_FOUND
+        ? new Answer.Missing()
+        : new Answer.Refused(status, status + " " + (why == null ? "without a reason" : why));
+  }
+
+  @FunctionalInterface
+  private interface Request {
+    Answer send() throws IOException, ApiException;
+  }
+
+  private static Answer guarded(Request request) {
     try {
-      var answer = call.apply(new DynamicKubernetesApi(group, version, plural, client()));
-      if (answer.isSuccess()) {
-        return new Answer.Found(answer.getObject().getRaw());
-      }
-      int status = answer.getHttpStatusCode();
-      var body = answer.getStatus();
-      return status == HttpURLConnection.HTTP_NOT_FOUND
-          ? new Answer.Missing()
-          : new Answer.Refused(
-              status, status + " " + (body == null ? "without a reason" : body.getMessage()));
-    } catch (IOException e) {
+      return request.send();
+    } catch (IOException | ApiException e) {
       return new Answer.Unreachable(String.valueOf(e.getMessage()));
     } catch (IllegalStateException | IllegalArgumentException | JsonParseException e) {
       // the client library throws these if there was no connection or no JSON

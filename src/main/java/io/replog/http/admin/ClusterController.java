@@ -9,6 +9,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
 import io.micronaut.json.JsonMapper;
 import io.micronaut.serde.annotation.SerdeImport;
+import io.replog.archive.Archive;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.TailStreams;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 @Controller("/cluster")
 @SerdeImport(ClusterView.Active.class)
 @SerdeImport(ClusterView.Master.class)
+@SerdeImport(Archive.Status.class)
 @SerdeImport(ClusterView.Quorum.class)
 @SerdeImport(ClusterView.Deduplication.class)
 @SerdeImport(ClusterView.Discovery.class)
@@ -63,9 +65,7 @@ final class ClusterController {
     QueryParameters.of(request, List.of());
     AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
     node.cluster(
-        view ->
-            pending.answer(
-                () -> HttpResponse.ok(ClusterDocument.of(view, defaults, node.evidence()))));
+        view -> pending.answer(() -> HttpResponse.ok(ClusterDocument.of(view, defaults, node))));
     return pending.response();
   }
 
@@ -120,7 +120,7 @@ final class ClusterController {
     view.masters().forEach(master -> known.add(master.node()));
     List<String> unknown = lost.stream().filter(id -> !known.contains(id)).toList();
     return unknown.isEmpty()
-        ? HttpResponse.ok(ClusterDocument.AtRisk.of(forecast.ifLost(lost)))
+        ? HttpResponse.ok(ClusterDocument.AtRisk.of(forecast.ifLost(lost), node.archive()))
         : Problem.invalid(
                 "parameter \"without\" names unknown nodes: %s; the nodes are %s"
                     .formatted(String.join(", ", unknown), String.join(", ", known)))

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import io.micronaut.jackson.core.tree.JsonNodeTreeCodec;
 import io.micronaut.json.tree.JsonNode;
 import io.micronaut.serde.annotation.Serdeable;
+import io.replog.archive.Archive;
 import io.replog.core.Configuration;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
@@ -16,6 +17,7 @@ import io.replog.http.settings.AppendDefaults;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.LossForecast;
+import io.replog.node.api.Node;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -49,7 +51,8 @@ record ClusterDocument(
     @Nullable List<ClusterView.Master> masters,
     ClusterView.@Nullable Discovery discovery,
     @Nullable List<JsonNode> evidence,
-    @Nullable List<AtRisk> atRisk) {
+    @Nullable List<AtRisk> atRisk,
+    Archive.@Nullable Status archive) {
 
   /**
    * The JSON of {@code GET /cluster/at-risk}.
@@ -59,13 +62,19 @@ record ClusterDocument(
    */
   @Serdeable.Serializable
   @JsonInclude(JsonInclude.Include.ALWAYS)
-  record AtRisk(List<String> without, List<Range> lost, long answered, boolean readOnly) {
-    static AtRisk of(LossForecast.Loss loss) {
+  record AtRisk(
+      List<String> without,
+      List<Range> lost,
+      long answered,
+      boolean readOnly,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Archive.@Nullable Status archive) {
+    static AtRisk of(LossForecast.Loss loss, @Nullable Archive archive) {
       return new AtRisk(
           loss.without(),
           loss.firstLost() == 0 ? List.of() : List.of(new Range(loss.firstLost(), loss.lastLost())),
           loss.confirmed(),
-          loss.readOnly());
+          loss.readOnly(),
+          archive == null ? null : archive.status());
     }
   }
 
@@ -121,13 +130,10 @@ record ClusterDocument(
       long lag,
       @Nullable Long lastContactMs) {}
 
-  /**
-   * Converts a view of the cluster.
-   *
-   * @param evidence the proofs that this node holds, null if it has no keys to verify any
-   */
-  static ClusterDocument of(
-      ClusterView view, AppendDefaults defaults, @Nullable List<Equivocation> evidence) {
+  /** Converts a view of the cluster. */
+  static ClusterDocument of(ClusterView view, AppendDefaults defaults, Node node) {
+    List<Equivocation> evidence = node.evidence();
+    Archive archive = node.archive();
     return new ClusterDocument(
         view.clusterId(),
         view.node(),
@@ -148,14 +154,15 @@ record ClusterDocument(
         view.masters().isEmpty() ? null : view.masters(),
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
-        atRisk(view.lossForecast()));
+        atRisk(view.lossForecast()),
+        archive == null ? null : archive.status());
   }
 
   private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast) {
     return forecast == null
         ? null
         : forecast.consideredNodes().stream()
-            .map(node -> AtRisk.of(forecast.ifLost(Set.of(node))))
+            .map(node -> AtRisk.of(forecast.ifLost(Set.of(node)), null))
             .toList();
   }
 

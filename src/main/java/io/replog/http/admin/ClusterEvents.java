@@ -50,8 +50,7 @@ final class ClusterEvents implements ChunkSource {
     }
     ByteArrayOutputStream event = new ByteArrayOutputStream(1024);
     event.writeBytes(DATA);
-    event.writeBytes(
-        mapper.writeValueAsBytes(ClusterDocument.of(node.cluster(), defaults, node.evidence())));
+    event.writeBytes(mapper.writeValueAsBytes(ClusterDocument.of(node.cluster(), defaults, node)));
     event.writeBytes(END);
     return event.toByteArray();
   }

@@ -11,6 +11,7 @@ import io.micronaut.runtime.event.annotation.EventListener;
 import io.micronaut.runtime.server.event.ServerStartupEvent;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
+import io.replog.archive.Archive;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.node.api.ClusterView.Quorum;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -119,6 +121,17 @@ final class NodeMetrics {
         Meters.SCRUB_LAST_ROUND,
         "End of the last complete scrub, in seconds since 1970; 0 before the first",
         n -> n.log().sealedSegments().statistics().lastRoundMillis() / 1e3);
+    gauge(
+        Meters.ARCHIVE_SEQUENCE,
+        "Last archived sequence, on the active master",
+        n -> ofArchive(n, archive -> archive.status().archivedSequence()));
+    gauge(
+        Meters.ARCHIVE_LAG,
+        "Seconds that the oldest committed entry outside the archive has waited",
+        n -> ofArchive(n, archive -> archive.status().lagMs()) / 1e3);
+    FunctionCounter.builder(Meters.ARCHIVE_FAILURES, node, n -> ofArchive(n, Archive::failures))
+        .description("Failed attempts to write the archive")
+        .register(registry);
     statusGauge =
         MultiGauge.builder(Meters.SECONDARY_STATUS)
             .description("1 for the current status of the secondary")
@@ -223,6 +236,12 @@ final class NodeMetrics {
     return reason == null
         || reason == ReadOnlyReason.NO_QUORUM
         || reason == ReadOnlyReason.NOT_ACTIVE;
+  }
+
+  private static double ofArchive(Node node, Function<Archive, @Nullable Long> number) {
+    Archive archive = node.archive();
+    Long value = archive == null ? null : number.apply(archive);
+    return value == null ? 0 : value.doubleValue();
   }
 
   private static double toNumber(boolean value) {

@@ -60,6 +60,8 @@ final class TrimController {
                   "\"before\" must be a number from 1 to %d: later entries are not committed"
                       .formatted(highest))
               .response();
+      case TrimResult.ArchiveFailed(String why) ->
+          new Problem(Problem.Kind.ARCHIVE_UNAVAILABLE, why).response();
       case MasterApi.NotMaster(var active) -> Problem.notMaster(active).response();
     };
   }

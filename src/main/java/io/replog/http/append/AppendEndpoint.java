@@ -51,6 +51,7 @@ public final class AppendEndpoint {
   final AppendMetrics metrics;
   final AppendTraces traces;
   final BeanProvider<Forwarder> forwarder;
+  final AppendHold hold;
   private final RequestAuthenticator authenticator;
   private final RequestBody bodies;
   private final ListResponses lists;
@@ -63,6 +64,7 @@ public final class AppendEndpoint {
       AppendMetrics metrics,
       AppendTraces traces,
       BeanProvider<Forwarder> forwarder,
+      AppendHold hold,
       RequestAuthenticator authenticator,
       RequestBody bodies,
       ListResponses lists) {
@@ -71,6 +73,7 @@ public final class AppendEndpoint {
     this.metrics = metrics;
     this.traces = traces;
     this.forwarder = forwarder;
+    this.hold = hold;
     this.authenticator = authenticator;
     this.bodies = bodies;
     this.lists = lists;
@@ -112,11 +115,18 @@ public final class AppendEndpoint {
   /**
    * Appends like {@link Node#append}, within the rate of the client's token. The node begins after
    * the event loop has read all requests that have arrived, so that these requests form one batch.
+   *
+   * @param isFirst false for a further attempt, which the rate has counted already
    */
   Cancellable append(
-      AppendRequest request, Consumer<AppendOutcome> onResult, Executor loop, Runnable onTaken) {
+      AppendRequest request,
+      boolean isFirst,
+      Consumer<AppendOutcome> onResult,
+      Executor loop,
+      Runnable onTaken) {
     String token = request.token();
     if (token == null
+        || !isFirst
         || rate.tryAcquire(
             token,
             request.size() + RATE_BYTES_PER_MESSAGE * request.payloads().size(),

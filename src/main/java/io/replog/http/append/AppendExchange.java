@@ -27,8 +27,10 @@ import io.replog.http.request.QueryParameters;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.trust.Caller;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,7 @@ final class AppendExchange extends Exchange {
   private final BodyCollector body;
   private final boolean wantsStatus200;
   private final boolean wantsList;
+  private final boolean wantsMinimal;
   private final boolean mayForward;
 
   /** Null once the node has the append. */
@@ -91,7 +94,7 @@ final class AppendExchange extends Exchange {
     var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
     QueryParameters options = QueryParameters.of(request.uri(), AppendBodyReader.PARAMETERS);
     ContentType type = ContentType.of(headers.get(HttpHeaderNames.CONTENT_TYPE));
-    boolean isStandby = endpoint.node.role() == NodeRole.STANDBY;
+    boolean isStandby = endpoint.node.role() == NodeRole.STANDBY || endpoint.hold.expectsTakeover();
     String query = isStandby ? options.encoded() : "";
     this.head =
         new Head(
@@ -102,7 +105,9 @@ final class AppendExchange extends Exchange {
             AppendFormat.of(type, options, CloudEvent.isBinary(headers)),
             AppendHeaders.key(headers.getAll(AppendHeaders.IDEMPOTENCY_KEY)));
     this.wantsStatus200 = options.wholeNumber(AppendBodyReader.STATUS, 200, 201, 201) == 200;
-    this.wantsList = AppendHeaders.wantsRepresentation(headers);
+    String preferred = AppendHeaders.preferredReturn(headers);
+    this.wantsList = preferred.equals(AppendHeaders.REPRESENTATION);
+    this.wantsMinimal = preferred.equals(AppendHeaders.MINIMAL);
     this.mayForward = isStandby && Forwarder.canForward(headers, query);
     if (Forwarder.isPartitionedFromForwarder(headers, endpoint.node.faults())) {
       throw new ProblemException(
@@ -179,12 +184,15 @@ final class AppendExchange extends Exchange {
       return;
     }
     head = null;
+    attempt(parsed, System.nanoTime(), true);
+  }
+
+  private void attempt(Parsed parsed, long began, boolean isFirst) {
     // the callback must not keep the messages in memory while the append waits
     AtomicReference<@Nullable Parsed> toForward = new AtomicReference<>(mayForward ? parsed : null);
     int count = parsed.request().payloads().size();
     long size = parsed.request().size();
     AppendTraces.Traced trace = endpoint.traces.start(parsed.head().headers());
-    long began = System.nanoTime();
     Consumer<AppendOutcome> onOutcome =
         outcome -> {
           waiting = null;
@@ -193,7 +201,12 @@ final class AppendExchange extends Exchange {
               && kept != null
               && outcome instanceof AppendOutcome.Refused(Refusal.NotMaster(String active))
               && active != null) {
-            forward(kept, active);
+            forward(kept, active, began);
+            return;
+          }
+          if (kept != null
+              && outcome instanceof AppendOutcome.Refused
+              && hold(kept, OutcomeMapper.response(outcome), began)) {
             return;
           }
           body.memory().close();
@@ -202,6 +215,10 @@ final class AppendExchange extends Exchange {
           endpoint.traces.finish(trace, outcome);
           if (wantsList && outcome instanceof AppendOutcome.Appended appended) {
             answerLater(endpoint.responseWithList(appended, connection));
+          } else if (wantsMinimal
+              && outcome instanceof AppendOutcome.Appended appended
+              && appended.satisfied()) {
+            answer(OutcomeMapper.minimal(appended));
           } else {
             answer(OutcomeMapper.response(outcome));
           }
@@ -210,6 +227,7 @@ final class AppendExchange extends Exchange {
     waiting =
         endpoint.append(
             parsed.request(),
+            isFirst,
             outcome ->
                 loop.execute(
                     () -> {
@@ -224,9 +242,9 @@ final class AppendExchange extends Exchange {
     resume();
   }
 
-  private void forward(Parsed parsed, String active) {
+  private void forward(Parsed parsed, String active, long began) {
     isForwarded = true;
-    answerLater(
+    var forwarded =
         endpoint
             .forwarder
             .get()
@@ -236,7 +254,32 @@ final class AppendExchange extends Exchange {
                 parsed.head().headers(),
                 caller,
                 parsed.text(),
-                connection));
+                connection);
+    var _ =
+        forwarded.whenCompleteAsync(
+            (response, failure) -> {
+              if (failure != null || !hold(parsed, response, began)) {
+                answerLater(forwarded);
+              }
+            },
+            connection::execute);
+  }
+
+  /** Schedules another attempt if no master has taken the append. Returns whether it did. */
+  private boolean hold(Parsed parsed, HttpResponse<?> response, long began) {
+    Duration pause = endpoint.hold.pauseAfter(response, began, parsed.request().timeout());
+    if (pause == null || isReleased) {
+      return false;
+    }
+    isForwarded = false;
+    Runnable again =
+        () -> {
+          if (!isReleased) {
+            attempt(parsed, began, false);
+          }
+        };
+    var _ = connection.channel().eventLoop().schedule(again, pause.toNanos(), TimeUnit.NANOSECONDS);
+    return true;
   }
 
   private void answerLater(CompletableFuture<? extends HttpResponse<?>> later) {

@@ -1,10 +1,14 @@
 package io.replog.http.append;
 
+import io.micronaut.core.convert.ConversionService;
 import io.micronaut.http.HttpHeaders;
-import io.micronaut.http.HttpResponse;
-import io.micronaut.http.HttpStatus;
-import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
+import io.micronaut.http.netty.NettyMutableHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.util.AsciiString;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendOutcome.Injected;
@@ -21,21 +25,29 @@ import io.replog.core.Refusal.Overloaded;
 import io.replog.core.Refusal.RateExceeded;
 import io.replog.core.Refusal.SequenceMismatch;
 import io.replog.core.Refusal.TooManyCopies;
-import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.request.AppendHeaders;
 import io.replog.http.response.AppendedJson;
 
 /** Maps the outcome of an append to an HTTP response. */
 final class OutcomeMapper {
   static final String REPLAYED = "Idempotent-Replayed";
 
+  // Netty copies an AsciiString as a whole, and a String character by character.
+  private static final AsciiString LOCATION = AsciiString.cached(HttpHeaders.LOCATION);
+  private static final AsciiString CONTENT_TYPE = AsciiString.cached(HttpHeaders.CONTENT_TYPE);
+
+  /** No text of a client gets into these headers. */
+  private static final DefaultHttpHeadersFactory HEADERS =
+      DefaultHttpHeadersFactory.headersFactory().withValidation(false);
+
   private OutcomeMapper() {}
 
   /** Returns the response to an append. Its body is a byte array. */
   static MutableHttpResponse<?> response(AppendOutcome outcome) {
     return switch (outcome) {
-      case Appended appended -> appended(appended);
+      case Appended appended -> appended(appended, AppendedJson.of(appended));
       case Unknown(long sequence, long epoch) ->
           new Problem(
                   Kind.UNKNOWN_OUTCOME,
@@ -92,15 +104,26 @@ final class OutcomeMapper {
     };
   }
 
-  private static MutableHttpResponse<?> appended(Appended appended) {
-    MutableHttpResponse<Object> response =
-        HttpResponse.status(appended.satisfied() ? HttpStatus.CREATED : HttpStatus.ACCEPTED);
-    response.header(HttpHeaders.LOCATION, "/messages/" + appended.firstSequence());
+  /** Returns the response to {@code Prefer: return=minimal}. */
+  static MutableHttpResponse<?> minimal(Appended appended) {
+    return appended(appended, AppendedJson.minimal(appended))
+        .header(AppendHeaders.PREFERENCE_APPLIED, AppendHeaders.MINIMAL);
+  }
+
+  private static MutableHttpResponse<?> appended(Appended appended, byte[] body) {
+    var headers =
+        HEADERS
+            .newHeaders()
+            .add(LOCATION, "/messages/" + appended.firstSequence())
+            .add(CONTENT_TYPE, HttpHeaderValues.APPLICATION_JSON);
     if (appended.replayed()) {
-      response.header(REPLAYED, "true");
+      headers.add(REPLAYED, "true");
     }
-    return response
-        .contentType(MediaType.APPLICATION_JSON_TYPE)
-        .body(Json.bytes(json -> AppendedJson.write(json, appended)));
+    return new NettyMutableHttpResponse<>(
+        HttpVersion.HTTP_1_1,
+        appended.satisfied() ? HttpResponseStatus.CREATED : HttpResponseStatus.ACCEPTED,
+        headers,
+        body,
+        ConversionService.SHARED);
   }
 }

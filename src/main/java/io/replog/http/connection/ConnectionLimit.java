@@ -1,6 +1,7 @@
 package io.replog.http.connection;
 
 import io.netty.channel.Channel;
+import io.replog.http.response.ClientConnection;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -17,6 +18,13 @@ import java.util.function.LongSupplier;
 public final class ConnectionLimit {
   /** Enough for the handshake and the request of a distant client. */
   private static final long GRACE_NANOS = 2_000_000_000;
+
+  /**
+   * Connections beyond this number get small buffers, so that the node survives if all clients stop
+   * reading at once, as in a network partition. It is 1000 up to the default heap.
+   */
+  private static final long WITH_FULL_BUFFERS =
+      Math.max(1000, Runtime.getRuntime().maxMemory() / (400 << 10));
 
   /** The use of a connection. The limit evicts in this order, and the oldest among equals. */
   public enum Use {
@@ -72,6 +80,9 @@ public final class ConnectionLimit {
     Place place = new Place(channel);
     add(place).ifPresent(evicted -> LingeringClose.abort(evicted.channel));
     channel.closeFuture().addListener(_ -> places.remove(place));
+    if (places.size() > WITH_FULL_BUFFERS) {
+      new ClientConnection(channel).useSmallBuffers();
+    }
     return place;
   }
 

@@ -15,6 +15,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.util.AsciiString;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public abstract class Exchange {
   private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
   private static final int MS_PER_SECOND = 1000;
-  private static volatile String date = "";
+  private static volatile AsciiString date = AsciiString.EMPTY_STRING;
   private static volatile long dateSecond;
 
   /** Decides who answers a request. */
@@ -219,12 +220,13 @@ public abstract class Exchange {
   }
 
   /** Returns the current time for the header {@code Date}. Formats it once a second. */
-  private static String date() {
+  private static AsciiString date() {
     long second = System.currentTimeMillis() / MS_PER_SECOND;
     if (second != dateSecond) {
       date =
-          DateTimeFormatter.RFC_1123_DATE_TIME.format(
-              Instant.ofEpochSecond(second).atOffset(ZoneOffset.UTC));
+          AsciiString.of(
+              DateTimeFormatter.RFC_1123_DATE_TIME.format(
+                  Instant.ofEpochSecond(second).atOffset(ZoneOffset.UTC)));
       dateSecond = second;
     }
     return date;

@@ -94,8 +94,11 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** True if no further request begins. */
   private boolean isClosing;
 
+  /** True if a client's next request is its last one. */
+  private boolean isDraining;
+
   /** True after the last response. */
-  private boolean isFinished;
+  private volatile boolean isFinished;
 
   public PipeliningHandler(HttpLimits limits, Exchange.Router router, ConnectionLimit.Place place) {
     this.limits = limits;
@@ -213,6 +216,22 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     return channel.parent() != null && !channel.parent().isOpen();
   }
 
+  /** Answers a client's next request with {@code Connection: close}. */
+  void closeAfterNextRequest() {
+    isDraining = true;
+  }
+
+  /** Closes the connection as soon as it has no unanswered request. */
+  void closeWhenIdle() {
+    isClosing = true;
+    advance();
+  }
+
+  /** Any thread may ask. */
+  boolean isFinished() {
+    return isFinished;
+  }
+
   ChannelHandlerContext context() {
     return requireNonNull(context);
   }
@@ -320,7 +339,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     exchange.attach(this);
     unanswered.add(exchange);
     receiving = exchange;
-    isClosing |= exchange.isLast();
+    isClosing |= exchange.isLast() || (isDraining && exchange.use() != Use.NODE);
     hadTurn = exchange instanceof FrameworkExchange;
     expectsContinue = HttpUtil.is100ContinueExpected(request);
     if (expectsContinue) {

@@ -1,5 +1,7 @@
 package io.replog.http.problem;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
@@ -59,6 +61,7 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     OVERLOADED(HttpStatus.SERVICE_UNAVAILABLE, "The node is overloaded"),
     DISK_FAILED(HttpStatus.SERVICE_UNAVAILABLE, "The disk failed"),
     LOG_DAMAGED(HttpStatus.SERVICE_UNAVAILABLE, "The log of this node is damaged"),
+    ARCHIVE_UNAVAILABLE(HttpStatus.SERVICE_UNAVAILABLE, "The archive is not available"),
     BEHIND(HttpStatus.SERVICE_UNAVAILABLE, "The log of this node is behind"),
     ROLLED_BACK(HttpStatus.SERVICE_UNAVAILABLE, "The log was truncated during the read"),
     UNKNOWN_OUTCOME(HttpStatus.GATEWAY_TIMEOUT, "The outcome of the append is unknown"),
@@ -75,6 +78,15 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
 
     public HttpStatus status() {
       return status;
+    }
+
+    /**
+     * Returns whether a response of this or another node is such a problem. The type comes first.
+     */
+    public boolean matches(HttpResponse<?> response) {
+      return response.code() == status.getCode()
+          && response.body() instanceof byte[] body
+          && new String(body, UTF_8).startsWith("{\"type\":\"" + uri() + "\"");
     }
 
     private String uri() {

@@ -104,11 +104,11 @@ final class CursorLocator {
     long sequence = cursor.sequence();
     // read before the hash: an uncommitted entry may be replaced by a committed one in between
     long committed = node.watermarks().committedSequence();
-    Hash hash = log.hashAt(sequence).orElse(null);
+    Hash hash = lookups.hashAt(sequence).orElse(null);
     if (hash != null && cursor.isOf(hash)) {
       return new Location.Found(sequence, hash);
     }
-    long first = log.firstSequence();
+    long first = lookups.firstSequence(sequence);
     if (sequence < first - 1) {
       return new Location.Truncated(Problem.trimmed(sequence + 1, first), null);
     }

@@ -5,6 +5,7 @@ import io.replog.core.EntryCursor;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.MemoryBudget.Share;
 import java.io.IOException;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,11 @@ final class EntryChunker {
   /** Returns whether {@link #write} returned false because it may not read a long frame. */
   boolean needsLongRead() {
     return entries.needsLongRead();
+  }
+
+  /** See {@link EntryReader#executor}. */
+  @Nullable Executor executor() {
+    return entries.executor();
   }
 
   /** Begins a chunk. The client has taken the previous one. */

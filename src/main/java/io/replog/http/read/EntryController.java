@@ -8,6 +8,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.PathVariable;
 import io.micronaut.http.annotation.Produces;
 import io.micronaut.serde.annotation.Serdeable;
+import io.replog.archive.Archive;
 import io.replog.core.Hash;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
@@ -19,6 +20,7 @@ import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.MasterApi.EntryTimeline;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
+import io.replog.storage.log.LogRead;
 import jakarta.inject.Named;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -62,8 +64,27 @@ final class EntryController {
       String message = manualEntries.get((int) wanted - 1);
       return connection.supply(readers, () -> manualEntry(wanted, message, format, connection));
     }
-    if (wanted < node.log().firstSequence() || wanted > node.watermarks().lastSequence()) {
-      throw notInLog(wanted, 1);
+    Archive archive = node.archive();
+    if (archive != null && wanted >= 1 && wanted < node.log().firstSequence()) {
+      return connection
+          .supply(
+              archive.readers(),
+              () ->
+                  archive.read(wanted, null, Long.MAX_VALUE) instanceof LogRead.Trimmed(long first)
+                      ? first
+                      : wanted)
+          .thenComposeAsync(
+              first -> {
+                if (first > wanted) {
+                  throw notInLog(wanted, 1, first);
+                }
+                return entry(wanted, null, format, connection).thenApply(response -> response);
+              },
+              connection::execute);
+    }
+    if (wanted < (archive == null ? node.log().firstSequence() : 1)
+        || wanted > node.watermarks().lastSequence()) {
+      throw notInLog(wanted, 1, node.log().firstSequence());
     }
     AsyncResponse pending = new AsyncResponse(connection);
     node.timeline(
@@ -100,7 +121,8 @@ final class EntryController {
         connection,
         share ->
             new EntryListSource(
-                new EntryReader(node.log(), sequence, EntryReader.SINGLE_READ_BYTES),
+                new EntryReader(node.log(), sequence, EntryReader.SINGLE_READ_BYTES)
+                    .through(node.archive()),
                 single,
                 sequence,
                 marks.lastSequence(),
@@ -117,11 +139,9 @@ final class EntryController {
 
   private HttpResponse<?> hash(long sequence) {
     Hash hash =
-        sequence > node.watermarks().lastSequence()
-            ? null
-            : node.log().hashAt(sequence).orElse(null);
+        sequence > node.watermarks().lastSequence() ? null : lookups.hashAt(sequence).orElse(null);
     if (hash == null) {
-      throw notInLog(sequence, 0);
+      throw notInLog(sequence, 0, lookups.firstSequence(sequence));
     }
     return HttpResponse.ok(new EntryHash(sequence, hash.toString()));
   }
@@ -132,8 +152,7 @@ final class EntryController {
    * @param lowestEver lowest valid sequence of a log that was never trimmed: 1 for an entry; 0 for
    *     a hash, since the hash chain begins before entry 1
    */
-  private ProblemException notInLog(long sequence, long lowestEver) {
-    long first = node.log().firstSequence();
+  private ProblemException notInLog(long sequence, long lowestEver, long first) {
     if (sequence >= lowestEver && sequence < first) {
       return new ProblemException(Problem.trimmed(sequence, first));
     }

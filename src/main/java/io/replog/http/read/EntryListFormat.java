@@ -159,7 +159,7 @@ public interface EntryListFormat extends EntryFormat {
   record AfterAppend(Appended appended) implements Messages {
     @Override
     public void begin(Utf8JsonWriter out) {
-      byte[] object = Json.bytes(json -> AppendedJson.write(json, appended));
+      byte[] object = AppendedJson.of(appended);
       out.raw(Arrays.copyOf(object, object.length - 1)).raw(",\"messages\":[");
     }
 

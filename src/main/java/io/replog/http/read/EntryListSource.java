@@ -5,6 +5,7 @@ import io.replog.http.response.GzipChunks;
 import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.MemoryBudget.Share;
 import java.io.IOException;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,11 @@ public final class EntryListSource implements ChunkSource {
   @Override
   public void allowLongReads(boolean allowed) {
     entries.allowLongReads(allowed);
+  }
+
+  @Override
+  public @Nullable Executor executor() {
+    return entries.executor();
   }
 
   @Override

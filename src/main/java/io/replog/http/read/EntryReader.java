@@ -1,5 +1,6 @@
 package io.replog.http.read;
 
+import io.replog.archive.Archive;
 import io.replog.core.Cursor;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.EntryCursor;
@@ -9,6 +10,7 @@ import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,9 @@ public final class EntryReader {
   private long bytesRead;
   private int maxFrameBytes = Integer.MAX_VALUE;
   private boolean needsLongRead;
+  private @Nullable Archive archive;
+  private boolean isInArchive;
+  private boolean mayReadArchive;
 
   /**
    * @param from sequence of the first entry
@@ -92,6 +97,20 @@ public final class EntryReader {
         : log.hashAt(last).map(hash -> Cursor.of(last, hash)).orElse(null);
   }
 
+  /**
+   * Makes this reader take the entries before the local log from the archive, if there is one. Such
+   * a read counts as a long read, and belongs on {@link #executor}.
+   */
+  EntryReader through(@Nullable Archive nodeArchive) {
+    archive = nodeArchive;
+    return this;
+  }
+
+  /** Returns the archive's threads while the reader is in the archive, otherwise null. */
+  @Nullable Executor executor() {
+    return isInArchive && archive != null ? archive.readers() : null;
+  }
+
   /** Skips the entries before the first one whose timestamp is at least {@code millis}. */
   void skipUntil(long millis) {
     notBeforeMillis = millis;
@@ -110,6 +129,7 @@ public final class EntryReader {
   /** Allows or forbids reads of frames that are longer than {@link #BULK_READ_BYTES}. */
   void allowLongReads(boolean allowed) {
     maxFrameBytes = allowed ? Integer.MAX_VALUE : BULK_READ_BYTES;
+    mayReadArchive = allowed && isInArchive;
   }
 
   /** Returns whether the last call returned null because it may not read a long frame. */
@@ -210,6 +230,13 @@ public final class EntryReader {
 
   private boolean read(long visibleUpTo) throws IOException {
     LogRead result = cursor.next(readBytes, maxFrameBytes, visibleUpTo);
+    isInArchive = result instanceof LogRead.Trimmed;
+    if (archive != null && result instanceof LogRead.Trimmed(long first)) {
+      result =
+          mayReadArchive
+              ? readArchive(archive, Math.min(first - 1, visibleUpTo))
+              : new LogRead.TooLong();
+    }
     needsLongRead = result instanceof LogRead.TooLong;
     return switch (result) {
       case LogRead.Frames read -> {
@@ -221,6 +248,17 @@ public final class EntryReader {
       case LogRead.Truncated cut -> throw LogTruncatedException.rolledBack(sequence);
       case LogRead.Trimmed(long first) -> throw LogTruncatedException.trimmed(sequence, first);
     };
+  }
+
+  private LogRead readArchive(Archive from, long upTo) {
+    if (cursor.nextSequence() > upTo) {
+      return new LogRead.AtEnd();
+    }
+    LogRead result = from.read(cursor.nextSequence(), cursor.previousHash(), upTo);
+    if (result instanceof LogRead.Frames read) {
+      cursor = log.cursor(read.lastSequence() + 1).expectPreviousHash(read.lastHash());
+    }
+    return result;
   }
 
   private boolean advance() throws IOException {

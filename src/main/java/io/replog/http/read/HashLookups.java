@@ -1,5 +1,7 @@
 package io.replog.http.read;
 
+import io.replog.archive.Archive;
+import io.replog.core.Hash;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
@@ -33,6 +35,10 @@ public final class HashLookups {
 
   /** Runs a lookup that reads the hash at {@code sequence}, unless the client has disconnected. */
   <T> CompletableFuture<T> run(long sequence, ClientConnection client, Supplier<T> lookup) {
+    Archive archive = node.archive();
+    if (archive != null && isBeforeLocalLog(sequence)) {
+      return client.supply(archive.readers(), lookup);
+    }
     return client
         .supply(
             readers,
@@ -49,7 +55,33 @@ public final class HashLookups {
    * node's thread needs them.
    */
   public CompletableFuture<?> prefetch(long sequence, ClientConnection client) {
-    return run(sequence, client, () -> node.log().hashAt(sequence));
+    return isBeforeLocalLog(sequence)
+        ? CompletableFuture.completedFuture(false)
+        : run(sequence, client, () -> node.log().hashAt(sequence));
+  }
+
+  /** Returns a hash from the local log or the archive. Call it within {@link #run}. */
+  Optional<Hash> hashAt(long sequence) {
+    Archive archive = node.archive();
+    return node.log()
+        .hashAt(sequence)
+        .or(
+            () ->
+                archive != null && isBeforeLocalLog(sequence)
+                    ? archive.hashAt(sequence)
+                    : Optional.empty());
+  }
+
+  /** Returns where the log begins, for a reader that has found no hash at a sequence. */
+  long firstSequence(long sequence) {
+    Archive archive = node.archive();
+    return archive != null && isBeforeLocalLog(sequence)
+        ? archive.firstSequence()
+        : node.log().firstSequence();
+  }
+
+  private boolean isBeforeLocalLog(long sequence) {
+    return sequence < node.log().firstSequence() - 1;
   }
 
   /** The log has the hash of its last entry in memory. */

@@ -9,10 +9,12 @@ import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
+import io.replog.archive.Archive;
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
 import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.read.CursorLocator.Location.Found;
 import io.replog.http.read.ReadBarrier.Bounds;
@@ -20,6 +22,7 @@ import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
+import io.replog.storage.log.LogRead;
 import jakarta.inject.Named;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -65,10 +68,33 @@ final class MessagesController {
     MessageFormat format = MessageFormat.of(request);
     ClientConnection connection = ClientConnection.of(request);
     LogStart first = node.log().start();
-    if (format == MessageFormat.EVENTS) {
-      return tail(ReadQuery.ofTail(request).startingAt(first), connection);
+    ReadQuery query =
+        format == MessageFormat.EVENTS ? ReadQuery.ofTail(request) : ReadQuery.ofList(request);
+    Archive archive = node.archive();
+    if (archive == null || !query.beginsBefore(first)) {
+      return respond(query.startingAt(first), format, connection);
     }
-    ReadQuery query = ReadQuery.ofList(request).startingAt(first);
+    return connection
+        .supply(archive.readers(), () -> startInArchive(query, archive))
+        .thenComposeAsync(started -> respond(started, format, connection), connection::execute);
+  }
+
+  /** Fetches the first entry before the response begins, so that a failure becomes its status. */
+  private static ReadQuery startInArchive(ReadQuery query, Archive archive) {
+    if (query.since() != null) {
+      return query.startingAt(archive.start());
+    }
+    if (archive.read(query.from(), null, Long.MAX_VALUE) instanceof LogRead.Trimmed(long first)) {
+      throw new ProblemException(Problem.trimmed(query.from(), first));
+    }
+    return query;
+  }
+
+  private CompletableFuture<? extends HttpResponse<?>> respond(
+      ReadQuery query, MessageFormat format, ClientConnection connection) {
+    if (format == MessageFormat.EVENTS) {
+      return tail(query, connection);
+    }
     if (query.since() != null) {
       long deadline = System.nanoTime() + query.maxWait().toNanos();
       return listSince(
@@ -110,8 +136,11 @@ final class MessagesController {
 
   /** Finds the first sequence of the query's time. The search may read long frames. */
   private CompletableFuture<Long> search(ReadQuery query, ClientConnection connection) {
-    return connection.supply(
-        longReaders, () -> node.log().firstSince(requireNonNull(query.since())));
+    long since = requireNonNull(query.since());
+    Archive archive = node.archive();
+    return archive != null && query.beginsBefore(node.log().start())
+        ? connection.supply(archive.readers(), () -> archive.firstSince(since))
+        : connection.supply(longReaders, () -> node.log().firstSince(since));
   }
 
   /**
@@ -210,7 +239,9 @@ final class MessagesController {
     return lists.of(
         response,
         connection,
-        share -> new EntryListSource(entries, listFormat, end, bounds.last(), share));
+        share ->
+            new EntryListSource(
+                entries.through(node.archive()), listFormat, end, bounds.last(), share));
   }
 
   /**

@@ -116,7 +116,7 @@ public record ReadQuery(
    */
   ReadQuery startingAt(LogStart start) {
     long firstSequence = start.sequence();
-    if (since != null && firstSequence > 1 && since <= start.timestampBefore()) {
+    if (since != null && beginsBefore(start)) {
       throw new ProblemException(
           new Problem(
                   Problem.Kind.TRIMMED,
@@ -124,11 +124,19 @@ public record ReadQuery(
                       .formatted(Instant.ofEpochMilli(start.timestampBefore()), firstSequence))
               .with("firstSequence", firstSequence));
     }
-    if (from != FROM_START && from < firstSequence) {
+    if (beginsBefore(start)) {
       throw new ProblemException(Problem.trimmed(from, firstSequence));
     }
     return new ReadQuery(
         Math.max(from, firstSequence), limit, concern, maxWait, atLeast, after, since);
+  }
+
+  /** Returns whether the client has asked for entries before a start. */
+  boolean beginsBefore(LogStart start) {
+    return start.sequence() > 1
+        && (since == null
+            ? from != FROM_START && from < start.sequence()
+            : since <= start.timestampBefore());
   }
 
   /** Returns a query that waits until an entry with the cursor's sequence is committed. */

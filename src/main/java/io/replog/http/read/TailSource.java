@@ -3,27 +3,32 @@ package io.replog.http.read;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.Cursor;
-import io.replog.core.EntryCursor;
+import io.replog.core.Hash;
 import io.replog.http.problem.Problem;
 import io.replog.http.read.CursorLocator.Location;
+import io.replog.http.read.EventWindow.Chunk;
+import io.replog.http.read.EventWindow.Part;
+import io.replog.http.read.EventWindow.Position;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.FanOut;
+import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.MemoryBudget.Share;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.Node.Watermarks;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Streams the log to one client as server-sent events: first the existing entries, read from disk
- * at the client's pace, then new entries as the log grows.
+ * at the client's pace, then new entries from the {@link SharedTail}. A client that falls behind
+ * the shared tail reads the disk again.
  *
  * <p>If the log truncates entries that were already sent, the stream sends an event {@code
  * log-truncated} with the cursor that it continues from. If the node does not know such a cursor,
@@ -31,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class TailSource implements ChunkSource {
   private static final int CHUNK_BYTES = 64 << 10;
+
+  /** Length of a chunk and of a disk read if {@link ClientConnection#hasSmallBuffers}. */
+  private static final int SMALL_CHUNK_BYTES = 8 << 10;
 
   /**
    * Pause between two lookups of a cursor beyond the log, each of which a growing log would start.
@@ -43,11 +51,13 @@ final class TailSource implements ChunkSource {
   private final Node node;
   private final CursorLocator cursors;
   private final ReadQuery query;
-  private final LongSupplier visibleUpTo;
+  private final SharedTail tail;
+  private final FanOut fanOut;
+  private final int chunkBytes;
   private final Share memory;
   private final ClientConnection client;
   private @Nullable ChunkPublisher stream;
-  private @Nullable Cancellable logListener;
+  private SharedTail.@Nullable Follower follower;
 
   /** The last position that the client has read; null if the client named a sequence. */
   private @Nullable Cursor lastRead;
@@ -58,8 +68,22 @@ final class TailSource implements ChunkSource {
   /** No entry below this sequence wakes the stream; 0 once the log has reached the sequence. */
   private volatile long firstWanted;
 
-  /** The entries to send; null until the log contains the client's position. */
+  /**
+   * Reads the disk; null until the log contains the client's position, and while {@link #shared} is
+   * set.
+   */
   private @Nullable EntryChunker entries;
+
+  private EventFormat format = new EventFormat(null);
+
+  /** The position in the shared tail; null while the stream reads the disk. */
+  private @Nullable Position shared;
+
+  /**
+   * What {@link #entries} will write again, because the stream left the shared tail inside an
+   * event.
+   */
+  private @Nullable Part repeated;
 
   private boolean longReads;
   private long pauseMillis;
@@ -67,7 +91,8 @@ final class TailSource implements ChunkSource {
 
   /**
    * @param start result of looking up the query's cursor; null if the query has no cursor
-   * @param visibleUpTo supplies the last sequence that the read concern shows now
+   * @param tail of the query's read concern
+   * @param fanOut of the client's event loop
    * @param memory closed at the end of the stream
    */
   TailSource(
@@ -75,13 +100,16 @@ final class TailSource implements ChunkSource {
       CursorLocator cursors,
       ReadQuery query,
       @Nullable Location start,
-      LongSupplier visibleUpTo,
+      SharedTail tail,
+      FanOut fanOut,
       Share memory,
       ClientConnection client) {
     this.node = node;
     this.cursors = cursors;
     this.query = query;
-    this.visibleUpTo = visibleUpTo;
+    this.tail = tail;
+    this.fanOut = fanOut;
+    this.chunkBytes = client.hasSmallBuffers() ? SMALL_CHUNK_BYTES : CHUNK_BYTES;
     this.memory = memory;
     this.client = client;
     this.lastRead = query.after();
@@ -89,17 +117,34 @@ final class TailSource implements ChunkSource {
     this.remaining = query.limit();
     if (start == null) {
       firstWanted = query.from();
-      entries = chunker(new EntryReader(node.log(), query.from(), EntryReader.BULK_READ_BYTES));
+      readDiskAfter(query.from() - 1, null);
     }
   }
 
-  private EntryChunker chunker(EntryReader reader) {
-    if (query.since() != null && remaining == query.limit()) {
-      reader.skipUntil(query.since());
+  private void readDiskAfter(long sequence, @Nullable Hash hash) {
+    int readBytes = client.hasSmallBuffers() ? SMALL_CHUNK_BYTES : EntryReader.BULK_READ_BYTES;
+    EntryReader reader =
+        hash == null
+            ? new EntryReader(node.log(), sequence + 1, readBytes)
+            : EntryReader.after(node.log(), sequence, hash, readBytes);
+    if (skipsOlderEntries()) {
+      reader.skipUntil(requireNonNull(query.since()));
     }
-    EntryChunker chunker = new EntryChunker(reader, new EventFormat(), CHUNK_BYTES, memory);
-    chunker.allowLongReads(longReads);
-    return chunker;
+    format = new EventFormat(hash);
+    entries = new EntryChunker(reader.through(node.archive()), format, chunkBytes, memory);
+    entries.allowLongReads(longReads);
+  }
+
+  private boolean skipsOlderEntries() {
+    return query.since() != null && remaining == query.limit();
+  }
+
+  @Override
+  public @Nullable Executor executor() {
+    if (shared != null) {
+      return fanOut;
+    }
+    return entries == null ? null : entries.executor();
   }
 
   @Override
@@ -113,10 +158,10 @@ final class TailSource implements ChunkSource {
   @Override
   public void opened(ChunkPublisher publisher) {
     stream = publisher;
-    logListener =
-        node.onAdvance(
-            () -> { // on the node's thread, so idle streams must cost next to nothing
-              if (location.isDone() && visibleUpTo.getAsLong() >= firstWanted) {
+    follower =
+        tail.follow(
+            () -> {
+              if (location.isDone() && tail.visibleUpTo() >= firstWanted) {
                 publisher.wake();
               }
             });
@@ -127,11 +172,54 @@ final class TailSource implements ChunkSource {
     if (remaining == 0) {
       return null;
     }
+    if (shared != null) {
+      return nextShared(shared);
+    }
     EntryChunker chunker = entries;
     if (chunker == null) {
       return resume();
     }
-    long upTo = visibleUpTo.getAsLong();
+    return tryJoin(chunker) ? AGAIN : nextFromDisk(chunker);
+  }
+
+  /** Runs on the event loop, so it leaves each read of the disk to the next call. */
+  private byte[] nextShared(Position sent) {
+    Chunk chunk =
+        requireNonNull(follower)
+            .read(sent, remaining, Math.min(chunkBytes, memory.maxChunkBytes()));
+    if (chunk == null) {
+      shared = null;
+      repeated = sent.part();
+      readDiskAfter(sent.sequence(), sent.hash());
+      return AGAIN;
+    }
+    shared = chunk.end();
+    remaining -= chunk.end().sequence() - sent.sequence();
+    if (chunk.hasMore()) {
+      fanOut.hurry();
+    }
+    // Short chunks would fill the budget until the next round, long after they have left.
+    int length = chunk.bytes().length;
+    memory.setUsed(length > MemoryBudget.MIN_CHUNK_BYTES ? length : 0);
+    return chunk.bytes();
+  }
+
+  private boolean tryJoin(EntryChunker chunker) {
+    Position sent = new Position(chunker.sequence() - 1, format.lastHash(), null);
+    if (chunker.isInsideEntry()
+        || repeated != null
+        || skipsOlderEntries()
+        || !requireNonNull(follower).tryJoin(sent)) {
+      return false;
+    }
+    firstWanted = 0;
+    shared = sent;
+    entries = null;
+    return true;
+  }
+
+  private byte @Nullable [] nextFromDisk(EntryChunker chunker) throws IOException {
+    long upTo = tail.visibleUpTo();
     if (upTo >= firstWanted) {
       firstWanted = 0; // a truncation must wake the stream too
     }
@@ -139,10 +227,13 @@ final class TailSource implements ChunkSource {
     try {
       while (remaining > 0 && chunker.hasRoom(out) && chunker.write(out, upTo)) {
         remaining -= chunker.isInsideEntry() ? 0 : 1;
+        if (repeated != null) {
+          return withoutRepeated(chunker.endChunk(out), repeated);
+        }
       }
     } catch (LogTruncatedException e) {
       Cursor last = chunker.position(upTo);
-      if (chunker.isInsideEntry() || last == null) {
+      if (chunker.isInsideEntry() || repeated != null || last == null) {
         return null; // an event was sent only partially, or the position has been trimmed
       }
       lastRead = last;
@@ -150,7 +241,27 @@ final class TailSource implements ChunkSource {
       lookUp(() -> cursors.locateSent(last, client));
       return out.size() > 0 ? out.take() : resume();
     }
-    return chunker.endChunk(out);
+    byte[] chunk = chunker.endChunk(out);
+    if (repeated != null && !chunker.needsLongRead()) {
+      return null; // the entry of the begun event has been truncated
+    }
+    if (chunker.sequence() - 1 == upTo) {
+      tail.openAfter(upTo);
+    }
+    return chunk.length == 0 && tryJoin(chunker) ? AGAIN : chunk;
+  }
+
+  /** Returns null if another entry has replaced the one whose event has begun. */
+  private byte @Nullable [] withoutRepeated(byte[] chunk, Part sent) {
+    if (!sent.hash().equals(requireNonNull(format.lastHash()))) {
+      return null;
+    }
+    if (chunk.length <= sent.bytes()) {
+      repeated = new Part(sent.hash(), sent.bytes() - chunk.length);
+      return AGAIN;
+    }
+    repeated = null;
+    return Arrays.copyOfRange(chunk, sent.bytes(), chunk.length);
   }
 
   /**
@@ -182,10 +293,7 @@ final class TailSource implements ChunkSource {
 
   private void continueAfter(Location.Found position) {
     pauseMillis = 0;
-    entries =
-        chunker(
-            EntryReader.after(
-                node.log(), position.sequence(), position.hash(), EntryReader.BULK_READ_BYTES));
+    readDiskAfter(position.sequence(), position.hash());
   }
 
   /** The event id is the common cursor, so a client that reconnects resumes there. */
@@ -227,24 +335,11 @@ final class TailSource implements ChunkSource {
     return CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS);
   }
 
-  /** Writes each entry as one event whose id is the cursor after the entry. */
-  private record EventFormat() implements EntryFormat {
-    @Override
-    public void beforeMessage(Utf8JsonWriter out, EntryCursor entry, boolean isFirst) {
-      out.raw("id: ").cursor(entry).raw("\ndata: ").entryStart(entry);
-    }
-
-    @Override
-    public void afterMessage(Utf8JsonWriter out, EntryCursor entry) {
-      out.entryEnd(entry).raw("}\n\n");
-    }
-  }
-
   @Override
   public void closed() {
     memory.close();
-    if (logListener != null) {
-      logListener.close();
+    if (follower != null) {
+      follower.close();
     }
   }
 }

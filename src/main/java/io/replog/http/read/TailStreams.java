@@ -8,6 +8,7 @@ import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.FanOut;
 import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.OpenResponses;
 import io.replog.http.response.Permits;
@@ -15,12 +16,13 @@ import io.replog.http.response.ReaderThreads;
 import io.replog.http.response.ServerSentEvents;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.Watermarks;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.function.LongSupplier;
+import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,9 @@ public final class TailStreams {
   private final Permits openStreams;
   private final ExecutorService readers;
   private final ExecutorService longReaders;
+  private final SharedTail local;
+  private final SharedTail committed;
+  private final Map<ScheduledExecutorService, FanOut> fanOutByLoop = new ConcurrentHashMap<>();
 
   TailStreams(
       Node node,
@@ -58,6 +63,8 @@ public final class TailStreams {
     this.memory = memory;
     this.readers = readers;
     this.longReaders = longReaders;
+    this.local = new SharedTail(node, ReadConcern.LOCAL, readers);
+    this.committed = new SharedTail(node, ReadConcern.MAJORITY, readers);
   }
 
   /**
@@ -72,7 +79,8 @@ public final class TailStreams {
             cursors,
             query,
             location,
-            visibleUpTo(query.concern()),
+            query.concern() == ReadConcern.LOCAL ? local : committed,
+            fanOutByLoop.computeIfAbsent(connection.channel().eventLoop(), FanOut::new),
             memory.newShare(),
             connection),
         connection);
@@ -99,13 +107,5 @@ public final class TailStreams {
         .contentType(CONTENT_TYPE)
         .header(HttpHeaders.CACHE_CONTROL, "no-store")
         .header("X-Accel-Buffering", "no"); // nginx would hold back events until its buffer is full
-  }
-
-  /** Supplies the last sequence that a read concern shows now. */
-  private LongSupplier visibleUpTo(ReadConcern concern) {
-    return () -> {
-      Watermarks marks = node.watermarks();
-      return concern == ReadConcern.LOCAL ? marks.lastSequence() : marks.committedSequence();
-    };
   }
 }

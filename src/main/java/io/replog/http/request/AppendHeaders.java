@@ -5,8 +5,8 @@ import io.replog.http.problem.ProblemException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Names and reads the HTTP headers of appends. */
@@ -15,6 +15,7 @@ public final class AppendHeaders {
   public static final String PREFER = "Prefer";
   public static final String PREFERENCE_APPLIED = "Preference-Applied";
   public static final String REPRESENTATION = "return=representation";
+  public static final String MINIMAL = "return=minimal";
 
   private static final int MAX_KEY_CHARACTERS = 200;
 
@@ -49,17 +50,20 @@ public final class AppendHeaders {
   }
 
   /**
-   * Returns whether the client asks for all messages of the log in the response ({@code Prefer:
-   * return=representation}, RFC 7240).
+   * Returns the first preference {@code return} (RFC 7240), such as {@link #REPRESENTATION} or
+   * {@link #MINIMAL}; empty for none.
    */
-  public static boolean wantsRepresentation(HttpHeaders headers) {
-    List<String> values = headers.getAll(PREFER);
-    if (values.isEmpty()) {
-      return false;
+  public static String preferredReturn(HttpHeaders headers) {
+    for (String value : headers.getAll(PREFER)) {
+      for (String spelled : value.split("[,;]", -1)) {
+        String preference =
+            spelled.strip().replace(" ", "").replace("\"", "").toLowerCase(Locale.ROOT);
+        if (preference.equals(REPRESENTATION) || preference.equals(MINIMAL)) {
+          return preference;
+        }
+      }
     }
-    return values.stream()
-        .flatMap(value -> Arrays.stream(value.split("[,;]", -1)))
-        .anyMatch(preference -> preference.strip().equalsIgnoreCase(REPRESENTATION));
+    return "";
   }
 
   /** Decodes a header value as UTF-8. Netty has decoded the bytes as Latin-1. */

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ContentType(String name, Charset charset) {
   public static final String LINES = "application/x-ndjson";
+  private static final ContentType JSON = parse(MediaType.APPLICATION_JSON);
 
   /**
    * Parses a header.
@@ -36,7 +37,18 @@ public record ContentType(String name, Charset charset) {
    * @throws ProblemException 415, if the charset is unknown
    */
   public static ContentType of(@Nullable String header) {
-    String[] parts = (header == null ? "" : header).toLowerCase(Locale.ROOT).split(";", -1);
+    String text = header == null ? "" : header;
+    return switch (text) {
+      case "application/json",
+          "application/json; charset=utf-8",
+          "application/json; charset=UTF-8" ->
+          JSON;
+      default -> parse(text);
+    };
+  }
+
+  private static ContentType parse(String header) {
+    String[] parts = header.toLowerCase(Locale.ROOT).split(";", -1);
     Charset charset = UTF_8;
     for (int i = 1; i < parts.length; i++) {
       String[] parameter = parts[i].split("=", 2);

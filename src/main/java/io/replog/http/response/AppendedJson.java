@@ -1,32 +1,65 @@
 package io.replog.http.response;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendOutcome.Copy;
 import io.replog.core.WriteConcern;
+import io.replog.http.problem.Json;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the JSON response to a successful append. */
 public final class AppendedJson {
   private static final double MICROS_PER_MS = 1000;
 
-  private AppendedJson() {}
-
-  /** Writes one JSON object. */
-  public static void write(JsonGenerator json, Appended appended) throws IOException {
-    json.writeStartObject();
-    members(json, appended);
-    json.writeEndObject();
+  /** The members after the sequence, as the object that they form without it. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Rest(Appended of, byte[] json) {
+    boolean fits(Appended other) {
+      return of.epoch() == other.epoch()
+          && of.journal() == other.journal()
+          && of.satisfied() == other.satisfied()
+          && of.committed() == other.committed()
+          && of.concern().equals(other.concern())
+          && of.copies().equals(other.copies());
+    }
   }
 
-  private static void members(JsonGenerator json, Appended appended) throws IOException {
-    if (appended.firstSequence() == appended.lastSequence()) {
-      json.writeNumberField("sequence", appended.firstSequence());
-    } else {
-      json.writeNumberField("firstSequence", appended.firstSequence());
-      json.writeNumberField("lastSequence", appended.lastSequence());
+  /** The responses to the appends of one fsync usually differ only in their sequences. */
+  private static volatile @Nullable Rest last;
+
+  private AppendedJson() {}
+
+  /** Returns the whole object. */
+  public static byte[] of(Appended appended) {
+    Rest rest = last;
+    if (rest == null || !rest.fits(appended)) {
+      rest = new Rest(appended, Json.bytes(json -> rest(json, appended)));
+      last = rest;
     }
+    byte[] start = minimal(appended);
+    byte[] whole = Arrays.copyOf(start, start.length + rest.json().length - 1);
+    whole[start.length - 1] = ',';
+    System.arraycopy(rest.json(), 1, whole, start.length, rest.json().length - 1);
+    return whole;
+  }
+
+  /** Returns an object with the sequence alone, or with the first and last one of a batch. */
+  public static byte[] minimal(Appended appended) {
+    long first = appended.firstSequence();
+    String json =
+        first == appended.lastSequence()
+            ? "{\"sequence\":" + first + "}"
+            : "{\"firstSequence\":" + first + ",\"lastSequence\":" + appended.lastSequence() + "}";
+    return json.getBytes(ISO_8859_1);
+  }
+
+  private static void rest(JsonGenerator json, Appended appended) throws IOException {
+    json.writeStartObject();
     json.writeNumberField("epoch", appended.epoch());
     json.writeFieldName("w");
     if (appended.concern() instanceof WriteConcern.Copies copies) {
@@ -38,6 +71,7 @@ public final class AppendedJson {
     json.writeBooleanField("satisfied", appended.satisfied());
     json.writeBooleanField("committed", appended.committed());
     copies(json, appended.copies());
+    json.writeEndObject();
   }
 
   /**

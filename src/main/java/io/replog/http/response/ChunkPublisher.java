@@ -3,6 +3,7 @@ package io.replog.http.response;
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
 import io.replog.node.api.Node;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -35,6 +36,10 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   private static final long POLL_NANOS = 100_000;
 
+  /** A chunk of this length shows a bulk read. */
+  private static final int BULK_CHUNK_BYTES = 64 << 10;
+
+  private final ClientConnection connection;
   private final Executor executor;
   private final Executor longReaders;
 
@@ -78,6 +83,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       ClientConnection client,
       Executor executor,
       Executor longReaders) {
+    this.connection = client;
     this.first = first;
     this.source = source;
     this.executor = client.whileOpen(executor);
@@ -117,7 +123,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   /** Asks the source again after it returned {@link ChunkSource#NOTHING_YET}. From any thread. */
   public void wake() {
-    // The node wakes all live streams for each append. A request of the client wakes a stream too.
+    // A stream without demand needs no task: the client's next request wakes it.
     if (demand.get() > 0 && wakeUps.getAndIncrement() == 0) {
       submit();
     }
@@ -126,9 +132,9 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   private void submit() {
     try {
       if (needsLongRead) {
-        longReaders.execute(this::runLongReads);
+        Objects.requireNonNullElse(source.executor(), longReaders).execute(this::runLongReads);
       } else {
-        executor.execute(this::run);
+        Objects.requireNonNullElse(source.executor(), executor).execute(this::run);
       }
     } catch (RejectedExecutionException e) {
       cancel(); // the node is shutting down and closes its connections
@@ -151,7 +157,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
     needsLongRead = false;
     source.allowLongReads(true);
     long began = System.nanoTime();
-    while (awaitDemand(began) && sendChunk()) {
+    while (awaitDemand(began) && sendChunk() && !needsLongRead) {
       // sendChunk has sent a chunk
     }
     source.allowLongReads(false);
@@ -189,12 +195,18 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
         needsLongRead = true;
         return true;
       }
+      if (chunk == ChunkSource.AGAIN) {
+        return true;
+      }
       if (chunk == null) {
         finished = true;
         eventLoop.execute(client::onComplete);
         close();
       } else if (chunk.length > 0) {
         demand.decrementAndGet();
+        if (chunk.length >= BULK_CHUNK_BYTES) {
+          eventLoop.execute(connection::tryLargeSendBuffer);
+        }
         eventLoop.execute(() -> client.onNext(ReadBufferFactory.getJdkFactory().adapt(chunk)));
         return true;
       }

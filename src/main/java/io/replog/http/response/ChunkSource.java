@@ -1,6 +1,7 @@
 package io.replog.http.response;
 
 import java.io.IOException;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,13 +10,24 @@ import org.jspecify.annotations.Nullable;
  * disconnects.
  */
 public interface ChunkSource {
-  // both arrays are empty: the publisher recognizes LONG_READ by identity, and takes every other
-  // empty chunk for NOTHING_YET
+  // the arrays are empty: the publisher recognizes LONG_READ and AGAIN by identity, and takes every
+  // other empty chunk for NOTHING_YET
   /** The result of {@link #next} while no data is available. */
   byte[] NOTHING_YET = {};
 
   /** The result of {@link #next} if the next chunk needs {@link #allowLongReads}. */
   byte[] LONG_READ = {};
+
+  /** The result of {@link #next} that asks for another call, on the current {@link #executor}. */
+  byte[] AGAIN = {};
+
+  /**
+   * Returns where to call {@link #next} if that call will not block, or will read the archive; null
+   * for a reader thread.
+   */
+  default @Nullable Executor executor() {
+    return null;
+  }
 
   /**
    * Allows or forbids reads of long frames (above 128 KiB), which take much time and memory. While

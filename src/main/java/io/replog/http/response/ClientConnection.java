@@ -5,6 +5,8 @@ import io.micronaut.http.HttpRequestWrapper;
 import io.micronaut.http.server.netty.NettyHttpRequest;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -16,6 +18,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -34,6 +37,20 @@ public final class ClientConnection {
   private static final AttributeKey<Boolean> IS_NODE = AttributeKey.valueOf("replog-is-node");
   private static final AttributeKey<@Nullable Runnable> END_OF_WAIT =
       AttributeKey.valueOf("replog-end-of-wait");
+
+  private static final WriteBufferWaterMark SMALL_UNSENT_OUTPUT =
+      new WriteBufferWaterMark(1 << 10, 2 << 10);
+
+  /** Linux doubles this size. */
+  private static final int SMALL_SEND_BUFFER_BYTES = 12 << 10;
+
+  private static final int LARGE_SEND_BUFFER_BYTES = 512 << 10;
+
+  /** For the whole process, because the kernel's buffers count toward its container's memory. */
+  private static final Semaphore LARGE_SEND_BUFFERS = new Semaphore(32);
+
+  private static final AttributeKey<Boolean> HAS_LARGE_SEND_BUFFER =
+      AttributeKey.valueOf("replog-has-large-send-buffer");
 
   private final Channel channel;
 
@@ -91,6 +108,33 @@ public final class ClientConnection {
 
   public Channel channel() {
     return channel;
+  }
+
+  /** Makes the connection keep little output, in the node and the kernel, if its client stalls. */
+  public void useSmallBuffers() {
+    channel
+        .config()
+        .setWriteBufferWaterMark(SMALL_UNSENT_OUTPUT)
+        .setOption(ChannelOption.SO_SNDBUF, SMALL_SEND_BUFFER_BYTES);
+  }
+
+  /** Returns true after {@link #useSmallBuffers}. */
+  public boolean hasSmallBuffers() {
+    return channel.config().getWriteBufferHighWaterMark() == SMALL_UNSENT_OUTPUT.high();
+  }
+
+  /**
+   * Gives the connection a large send buffer until it closes, if one is free. A round trip carries
+   * at most one buffer. On the event loop only.
+   */
+  void tryLargeSendBuffer() {
+    if (channel.isActive()
+        && !channel.hasAttr(HAS_LARGE_SEND_BUFFER)
+        && LARGE_SEND_BUFFERS.tryAcquire()) {
+      channel.attr(HAS_LARGE_SEND_BUFFER).set(true);
+      channel.closeFuture().addListener(_ -> LARGE_SEND_BUFFERS.release());
+      channel.config().setOption(ChannelOption.SO_SNDBUF, LARGE_SEND_BUFFER_BYTES);
+    }
   }
 
   /** Runs a short task on the connection's event loop, which also writes the response. */

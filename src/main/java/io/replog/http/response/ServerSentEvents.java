@@ -4,6 +4,7 @@ import io.replog.node.api.Node.Cancellable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,20 +56,30 @@ public final class ServerSentEvents implements ChunkSource {
   }
 
   @Override
+  public @Nullable Executor executor() {
+    return events.executor();
+  }
+
+  @Override
   public void allowLongReads(boolean allowed) {
     events.allowLongReads(allowed);
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality") // LONG_READ is compared by identity
+  @SuppressWarnings("ReferenceEquality") // the constants are compared by identity
   public byte @Nullable [] next() throws IOException {
     if (!firstCommentSent) {
       firstCommentSent = true;
       return FIRST_COMMENT;
     }
-    boolean due = heartbeatDue;
-    heartbeatDue = false;
     byte[] chunk = events.next();
+    if (chunk == AGAIN) {
+      return chunk;
+    }
+    boolean due = heartbeatDue;
+    if (due) {
+      heartbeatDue = false;
+    }
     // LONG_READ can occur inside an event, which the heartbeat's empty line would end
     boolean isIdle = chunk != null && chunk.length == 0 && chunk != LONG_READ;
     return isIdle && due ? HEARTBEAT : chunk;

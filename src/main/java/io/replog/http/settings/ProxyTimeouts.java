@@ -12,8 +12,13 @@ import java.time.Duration;
  * @param answer timeout for the complete response to a request of the second kind, in addition to
  *     the wait that the client requested from the other node. Forwarded appends have no such
  *     timeout
+ * @param hold how long appends wait for a master to lead; zero refuses them at once
  */
-public record ProxyTimeouts(Duration connect, Duration answer) {
+public record ProxyTimeouts(Duration connect, Duration answer, Duration hold) {
   public static final ProxyTimeouts DEFAULT =
-      new ProxyTimeouts(Duration.ofSeconds(1), Duration.ofSeconds(3));
+      new ProxyTimeouts(Duration.ofSeconds(1), Duration.ofSeconds(3), Duration.ZERO);
+
+  /** The clients of a Kubernetes Service cannot try another node, so their appends wait. */
+  public static final ProxyTimeouts BEHIND_SERVICE =
+      new ProxyTimeouts(DEFAULT.connect, DEFAULT.answer, Duration.ofSeconds(10));
 }

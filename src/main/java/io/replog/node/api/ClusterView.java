@@ -6,6 +6,7 @@ import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -150,16 +151,21 @@ public record ClusterView(
    * @param lastSuccessMs milliseconds since the last successful query, null if none succeeded
    * @param detail what the node waits for or which error occurred, null if there is nothing to
    *     report
+   * @param machines the machine of each node by its id, as far as the source knows
    */
   public record Discovery(
-      String source, Reachable status, @Nullable Long lastSuccessMs, @Nullable String detail) {
+      String source,
+      Reachable status,
+      @Nullable Long lastSuccessMs,
+      @Nullable String detail,
+      Map<String, String> machines) {
     public Discovery withWaitReason(String why) {
       return new Discovery(
-          source, status, lastSuccessMs, detail == null ? why : why + "; " + detail);
+          source, status, lastSuccessMs, detail == null ? why : why + "; " + detail, machines);
     }
 
     private Discovery withoutContact() {
-      return new Discovery(source, status, null, detail);
+      return new Discovery(source, status, null, detail, machines);
     }
   }
 

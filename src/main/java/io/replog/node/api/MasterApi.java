@@ -183,6 +183,9 @@ public interface MasterApi {
 
     /** The requested sequence is above {@code highest}, which follows the last committed entry. */
     record OutOfRange(long highest) implements TrimResult {}
+
+    /** The archive may still serve the entries. The client should repeat the request. */
+    record ArchiveFailed(String why) implements TrimResult {}
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.replog.node.api;
 
+import io.replog.archive.Archive;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
@@ -30,6 +31,16 @@ public interface Node extends MasterApi, RepairApi, ExperimentApi, Lifecycle {
 
   /** The log. Read it up to {@link #watermarks()} only. Reads never block the node. */
   SegmentedLog log();
+
+  /** The archive, which has the entries before {@link #log()}; null if the node has none. */
+  @Nullable Archive archive();
+
+  /**
+   * Makes this node, as the master, trim only archived entries. Call it before the node starts.
+   *
+   * @param archive null if the node lacks the setting; it then trims nothing
+   */
+  void requireArchive(@Nullable Archive archive);
 
   /** The sequences up to which this node's log may be read now. */
   Watermarks watermarks();

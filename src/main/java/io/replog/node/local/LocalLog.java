@@ -1,5 +1,6 @@
 package io.replog.node.local;
 
+import io.replog.archive.Archive;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.Hash;
@@ -74,6 +75,8 @@ public final class LocalLog {
   private @Nullable String failure;
   private final AtomicLong rolledBack = new AtomicLong();
   private volatile Watermarks watermarks;
+  private volatile @Nullable Archive archive;
+  private boolean needsArchive;
 
   /**
    * @param directory open and recovered
@@ -86,6 +89,21 @@ public final class LocalLog {
         directory.groupCommit(syncThread, result -> loop.execute(() -> onSynced(result)));
     this.committed = Math.min(log().mark().committedSequence(), log().lastSequence());
     this.watermarks = new Watermarks(log().lastSequence(), committed);
+  }
+
+  /** See {@code Node.requireArchive}. */
+  public void requireArchive(@Nullable Archive configured) {
+    needsArchive = true;
+    archive = configured;
+  }
+
+  public boolean needsArchive() {
+    return needsArchive;
+  }
+
+  /** From any thread. */
+  public @Nullable Archive archive() {
+    return archive;
   }
 
   public SegmentedLog log() {

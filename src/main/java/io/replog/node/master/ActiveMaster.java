@@ -137,7 +137,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
         new Certification(
             context, mastership, replicators.values(), tracker, this::scheduleEvaluation);
     this.retention =
-        new Retention(context, replicators, appends::deduplicationWindowStart, tracker);
+        new Retention(
+            context, replicators, appends::deduplicationWindowStart, tracker, mastership.epoch());
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {
@@ -182,6 +183,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     LOG.info("no longer active node={} epoch={}", context.config().id(), mastership.epoch());
     context.active(null);
     commitNotifier.end();
+    retention.end();
     appends.failPending();
     certification.failPending();
     reads.failPending();
@@ -395,6 +397,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     recordUpdater.tick();
     certification.tick();
     reconfiguration.tick();
+    retention.archive();
     if (++ticks % HEARTBEATS_PER_MAINTENANCE == 0) {
       logComparison.markDivergedSecondaries();
       retention.tick();
@@ -456,7 +459,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   @Override
   public void trim(long before, Consumer<TrimResult> onResult) {
-    onResult.accept(retention.trim(before, context.localLog().committedSequence()));
+    retention.trim(before, context.localLog().committedSequence(), onResult);
     sendHeartbeats();
   }
 

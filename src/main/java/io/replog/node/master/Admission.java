@@ -68,7 +68,8 @@ final class Admission {
 
   /** Refuses a write concern that can never be met. */
   private @Nullable Refusal checkSatisfiable(AppendRequest request) {
-    Integer declared = context.declaredCopies();
+    Integer declared =
+        request.concern() instanceof WriteConcern.Copies ? context.declaredCopies() : null;
     String missing = context.keys().missing();
     return switch (request.concern()) {
       case WriteConcern.Copies(int count) when declared != null && count > declared ->

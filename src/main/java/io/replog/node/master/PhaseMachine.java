@@ -11,6 +11,7 @@ public final class PhaseMachine {
   private final MasterContext context;
   private @Nullable Phase phase;
   private long takeovers;
+  private boolean isRetired;
 
   public PhaseMachine(MasterContext context) {
     this.context = context;
@@ -31,6 +32,15 @@ public final class PhaseMachine {
   /** Returns the current phase, null before the node has started. */
   public @Nullable Phase phaseOrNull() {
     return phase;
+  }
+
+  /** From now on this node begins no takeover, because its process is about to end. */
+  public void retire() {
+    isRetired = true;
+  }
+
+  public boolean isRetired() {
+    return isRetired;
   }
 
   /** Leaves the current phase and enters the next one. */

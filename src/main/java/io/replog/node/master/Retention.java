@@ -1,5 +1,7 @@
 package io.replog.node.master;
 
+import io.replog.archive.Archive;
+import io.replog.archive.Archiver;
 import io.replog.core.CommitTracker;
 import io.replog.core.Configuration;
 import io.replog.core.Seat;
@@ -12,14 +14,16 @@ import io.replog.node.replicator.SecondaryReplicator;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Trims the log for an {@link ActiveMaster}, on request and by the configured retention. The master
- * keeps uncommitted entries, entries that a seat or a learner does not have on disk, entries in the
- * deduplication window, and entries whose append waits for signatures. Heartbeats carry the limit
- * to the secondaries, and standbys trim like them. Each node deletes whole segments of its own log.
+ * keeps uncommitted and unarchived entries, entries that a seat or a learner does not have on disk,
+ * entries in the deduplication window, and entries whose append waits for signatures. Heartbeats
+ * carry the limit to the secondaries, and standbys trim like them. Each node deletes whole segments
+ * of its own log.
  *
  * <p>On the node's thread only.
  */
@@ -28,6 +32,7 @@ final class Retention {
   private final Map<PeerSession, SecondaryReplicator> replicators;
   private final LongSupplier oldestKey;
   private final CommitTracker<?> tracker;
+  private final @Nullable Archiver archiver;
   private long keepFrom;
   private long startByAge;
   private long nextSearchNanos;
@@ -53,7 +58,10 @@ final class Retention {
       MasterContext context,
       Map<PeerSession, SecondaryReplicator> replicators,
       LongSupplier oldestKey,
-      CommitTracker<?> tracker) {
+      CommitTracker<?> tracker,
+      long epoch) {
+    Archive archive = context.localLog().archive();
+    this.archiver = archive == null ? null : archive.lead(epoch);
     this.tracker = tracker;
     this.context = context;
     this.replicators = replicators;
@@ -68,6 +76,24 @@ final class Retention {
    */
   long keepFrom() {
     return keepFrom;
+  }
+
+  /** Passes the committed entries to the archive, if there is one. Called at every heartbeat. */
+  void archive() {
+    // a founder may still give up its cluster
+    if (archiver != null && context.state().incumbentEpoch() > 0) {
+      archiver.tick(
+          context.localLog().committedSequence(),
+          context.loop().nanoTime(),
+          context.loop().currentTimeMillis());
+    }
+  }
+
+  /** The master no longer leads. */
+  void end() {
+    if (archiver != null) {
+      archiver.end(context.localLog().committedSequence());
+    }
   }
 
   /** Applies the configured retention. Called every few heartbeats. */
@@ -99,16 +125,29 @@ final class Retention {
   }
 
   /**
-   * Trims on request.
+   * Trims on request. Unlike the configured retention, this also gives up archived entries.
    *
    * @param before the requested first sequence
    */
-  TrimResult trim(long before, long committed) {
+  void trim(long before, long committed, Consumer<TrimResult> onResult) {
     if (before > committed + 1) {
-      return new TrimResult.OutOfRange(committed + 1);
+      onResult.accept(new TrimResult.OutOfRange(committed + 1));
+      return;
     }
     Limit limit = limit(before);
     long first = trim(limit.keepFrom());
+    if (archiver == null) {
+      onResult.accept(done(before, first, limit));
+      return;
+    }
+    Consumer<TrimResult> later = result -> context.loop().execute(() -> onResult.accept(result));
+    archiver.trim(
+        Math.min(before, Math.max(first, limit.keepFrom())),
+        firstArchived -> later.accept(done(before, Math.min(first, firstArchived), limit)),
+        why -> later.accept(new TrimResult.ArchiveFailed(why)));
+  }
+
+  private static TrimResult done(long before, long first, Limit limit) {
     String why = limit.heldBy();
     if (first < before && why == null) {
       why = "only whole segments are deleted, and the next one has entries from " + before + " on";
@@ -131,6 +170,13 @@ final class Retention {
             .atMost(context.localLog().committedSequence() + 1, "later entries are not committed")
             .atMost(oldestKey.getAsLong(), "later entries are in the deduplication window")
             .atMost(tracker.lowestUncertified(), "a certified append waits for signatures");
+    if (archiver != null) {
+      limit = limit.atMost(archiver.archived() + 1, "later entries are not archived yet");
+    } else if (context.localLog().needsArchive()) {
+      limit =
+          limit.atMost(
+              1, "this master has had an archive; set replog.archive.url again, or to none");
+    }
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {
         limit =

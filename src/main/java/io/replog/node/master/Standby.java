@@ -182,7 +182,7 @@ public final class Standby extends NonLeadingPhase {
   }
 
   private void attemptTakeover() {
-    if (phases().phase() != this) {
+    if (phases().phase() != this || phases().isRetired()) {
       return;
     }
     String takeoverObstacle = takeoverObstacle();

@@ -7,6 +7,7 @@ import io.replog.core.Seat;
 import io.replog.node.api.ClusterView;
 import io.replog.node.local.NodeLoop;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ public final class DesiredMembers {
   private final NodeLoop loop;
   private @Nullable List<Member> members;
   private Set<String> urls = Set.of();
+  private Map<String, String> machines = Map.of();
   private long refreshedAtNanos;
   private boolean refreshed;
   private long succeededAtNanos;
@@ -88,6 +90,10 @@ public final class DesiredMembers {
     urls = Set.copyOf(now);
   }
 
+  public void machines(Map<String, String> now) {
+    machines = Map.copyOf(now);
+  }
+
   public void unavailable(String why) {
     refreshed = true;
     refreshedAtNanos = loop.nanoTime();
@@ -117,6 +123,6 @@ public final class DesiredMembers {
     Long age = isKnown() ? (loop.nanoTime() - succeededAtNanos) / 1_000_000 : null;
     ClusterView.Reachable status =
         failure == null ? ClusterView.Reachable.UP : ClusterView.Reachable.DOWN;
-    return new ClusterView.Discovery(source.name(), status, age, failure);
+    return new ClusterView.Discovery(source.name(), status, age, failure, machines);
   }
 }

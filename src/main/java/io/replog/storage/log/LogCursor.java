@@ -44,6 +44,11 @@ public final class LogCursor {
     return this;
   }
 
+  /** Returns the hash of the entry before {@link #nextSequence()}, if the cursor knows it. */
+  public @Nullable Hash previousHash() {
+    return lastReadHash;
+  }
+
   /** Returns the sequence at which the next read begins. */
   public long nextSequence() {
     return nextSequence;

@@ -11,6 +11,10 @@ public final class LogFiles {
   public static final String STATE = "state";
   public static final String STATE_TEMPORARY = "state.tmp";
   public static final String LOCK = "lock";
+
+  /** Exists while a restore from the archive is incomplete. */
+  public static final String RESTORING = "restoring";
+
   public static final String RESERVE = "reserve";
   public static final String RESERVE_PROBE = LOG + "/reserve.tmp";
   static final String ROLLED_BACK_TEMPORARY = "rolled-back.tmp";

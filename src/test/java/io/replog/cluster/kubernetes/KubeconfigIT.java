@@ -40,7 +40,7 @@ class KubeconfigIT {
   public static void main(String[] arguments) {
     var settings =
         new NodeSettings.Kubernetes(
-            null, "test", "sec", "sec", "record", "http", Duration.ZERO, Duration.ZERO);
+            null, "test", "sec", "sec", "record", "http", Duration.ZERO, Duration.ZERO, null);
     System.out.println(new KubernetesApi(settings, Duration.ofSeconds(10)).statefulSet("sec"));
   }
 

@@ -24,7 +24,7 @@ class KubernetesRecordsTest extends ClusterRecordsContract {
   private final ExecutorService calls = Executors.newSingleThreadExecutor();
   private final NodeSettings.Kubernetes settings =
       new NodeSettings.Kubernetes(
-          stub.url(), "test", "sec", "sec", "record", "http", Duration.ZERO, Duration.ZERO);
+          stub.url(), "test", "sec", "sec", "record", "http", Duration.ZERO, Duration.ZERO, null);
   private final KubernetesRecords records = records(Duration.ofMinutes(1));
 
   private KubernetesRecords records(Duration limit) {

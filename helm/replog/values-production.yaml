@@ -1,0 +1,12 @@
+# On three or more machines, appends go on when any one of them is drained or dies. See docs/production.md.
+master:
+  replicaCount: 2
+# A takeover needs two secondaries, also if one was lost together with the active master.
+secondaries:
+  replicaCount: 3
+antiAffinity: perRole
+writeConcern:
+  default: majority
+# Clients need a token and TLS.
+security:
+  enabled: true

@@ -1,0 +1,197 @@
+package io.replog.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.replog.core.Era;
+import io.replog.core.Hash;
+import io.replog.core.LogStart;
+import io.replog.core.NodeState;
+import io.replog.storage.log.LogRead;
+import io.replog.storage.log.SegmentedLog;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The archive as a node uses it. The active master uploads through an {@link Archiver}. Every node
+ * reads the entries before its local log; these reads block, belong on {@link #readers}, and fail
+ * with an {@link ArchiveException}. Thread-safe.
+ */
+public final class Archive {
+  private static final Logger LOG = LoggerFactory.getLogger(Archive.class);
+  private static final int PACK_BYTES = 8 << 20;
+  private static final Duration FLOOR_MAX_AGE = Duration.ofSeconds(10);
+
+  private final Options options;
+  private final SegmentedLog local;
+  private final Supplier<NodeState> state;
+  private final Executor readers =
+      Executors.newFixedThreadPool(
+          4, Thread.ofPlatform().name("archive-reader-", 0).daemon(true).factory());
+  private final AtomicLong failures = new AtomicLong();
+  private final BoundedCache<EraDirectory, ArchivedLog> logs = new BoundedCache<>(1, _ -> 1);
+  private volatile long floorExpiresNanos = System.nanoTime();
+  private volatile Status status;
+  private volatile Runnable listener = () -> {};
+
+  /**
+   * Where and how a master uploads.
+   *
+   * @param interval how long a committed entry waits for others to share its object
+   * @param uploadThread runs one task at a time, in order, and is never interrupted
+   */
+  public record Options(
+      String url, ObjectStore store, Duration interval, int packBytes, Executor uploadThread) {
+    public static Options of(URI url, Duration interval) {
+      return new Options(
+          url.toString(),
+          ObjectStore.of(url),
+          interval,
+          PACK_BYTES,
+          Executors.newSingleThreadExecutor(
+              Thread.ofPlatform().name("archive-upload").daemon(true).factory()));
+    }
+  }
+
+  /**
+   * The state of the uploads. Only the active master knows more than the URL.
+   *
+   * @param lagMs how long this master has had the oldest committed entry that the archive lacks
+   * @param lastError null after a success
+   */
+  public record Status(
+      String url,
+      @Nullable Long firstSequence,
+      @Nullable Long archivedSequence,
+      @Nullable Long lagMs,
+      @Nullable String lastError) {
+    static Status notLeading(String url) {
+      return new Status(url, null, null, null, null);
+    }
+  }
+
+  public Archive(Options options, SegmentedLog local, Supplier<NodeState> state) {
+    this.options = options;
+    this.local = local;
+    this.state = state;
+    this.status = Status.notLeading(options.url);
+  }
+
+  /** Returns the archiver for the master of an epoch. */
+  public Archiver lead(long epoch) {
+    return new Archiver(this, options, directory(epoch), local);
+  }
+
+  /** Waits for the uploads that have been started, before the process ends. */
+  public void awaitUploads(Duration limit) {
+    if (!CompletableFuture.supplyAsync(() -> true, options.uploadThread)
+        .completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
+        .join()) {
+      LOG.warn("stopping before the last upload to the archive has ended");
+    }
+  }
+
+  public Status status() {
+    return status;
+  }
+
+  /** Returns the number of failed rounds of uploads. */
+  public long failures() {
+    return failures.get();
+  }
+
+  /** Sets what runs on the node's thread after a change of {@link #status}. */
+  public void onChange(Runnable changed) {
+    listener = changed;
+  }
+
+  /** Returns the threads for reads, so that a slow store delays no read of the local log. */
+  public Executor readers() {
+    return readers;
+  }
+
+  /** Returns the first sequence that the archive or the local log has. */
+  public long firstSequence() {
+    return Math.min(log().first(), local.firstSequence());
+  }
+
+  /** Returns the place before {@link #firstSequence}. */
+  public LogStart start() {
+    LogStart start = local.start();
+    ArchivedLog log = log();
+    return log.first() == 1
+        ? LogStart.ORIGIN
+        : log.first() < start.sequence() ? log.startAt(log.first()) : start;
+  }
+
+  /** Returns the hash of an entry before the local log; empty if the next entry is trimmed. */
+  public Optional<Hash> hashAt(long sequence) {
+    ArchivedLog log = log();
+    return sequence + 1 < log.first()
+        ? Optional.empty()
+        : Optional.of(log.startAt(sequence + 1).hashBefore());
+  }
+
+  /** Like {@link SegmentedLog#firstSince}, for both parts of the log. */
+  public long firstSince(long millis) {
+    long inLocal = local.firstSince(millis);
+    long last = local.firstSequence() - 1;
+    long found = log().firstSince(millis, last);
+    return found <= last ? found : inLocal;
+  }
+
+  /**
+   * Reads frames before the local log. Readers share the result's array and must not change it.
+   *
+   * @param hashBefore hash that the previous entry must have; null for any
+   * @param upTo the end of a frame at or after {@code sequence}
+   * @return frames of which one has the sequence, or {@link LogRead.Trimmed}
+   */
+  public LogRead read(long sequence, @Nullable Hash hashBefore, long upTo) {
+    ArchivedLog log = log();
+    if (sequence < log.first()) {
+      return new LogRead.Trimmed(firstSequence());
+    }
+    FrameRun run = log.read(sequence, hashBefore, upTo).upTo(upTo);
+    return new LogRead.Frames(
+        run.bytes().slice(), run.start().sequence(), run.end().before(), run.end().hashBefore());
+  }
+
+  void publish(Status next) {
+    if (!next.equals(status)) {
+      status = next;
+      listener.run();
+    }
+  }
+
+  void countFailure() {
+    failures.incrementAndGet();
+  }
+
+  void onFloorRaised() {
+    floorExpiresNanos = System.nanoTime();
+  }
+
+  private ArchivedLog log() {
+    EraDirectory directory = directory(Math.max(state.get().logEpoch(), local.lastEpoch()));
+    ArchivedLog log = logs.get(directory, () -> new ArchivedLog(directory));
+    if (System.nanoTime() - floorExpiresNanos >= 0) {
+      log.readFloor();
+      floorExpiresNanos = System.nanoTime() + FLOOR_MAX_AGE.toNanos();
+    }
+    return log;
+  }
+
+  private EraDirectory directory(long epoch) {
+    return new EraDirectory(options.store, requireNonNull(state.get().clusterId()), Era.of(epoch));
+  }
+}

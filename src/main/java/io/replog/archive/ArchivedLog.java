@@ -1,0 +1,337 @@
+package io.replog.archive;
+
+import io.replog.archive.ObjectIndex.Block;
+import io.replog.core.DamagedFrameException;
+import io.replog.core.Hash;
+import io.replog.core.HashChain;
+import io.replog.core.LogStart;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the log of one era from the store: the era's own objects and, before them, those of its
+ * ancestors. Checks every block that it fetches. All methods block. Thread-safe.
+ */
+public final class ArchivedLog {
+  private static final Logger LOG = LoggerFactory.getLogger(ArchivedLog.class);
+
+  /** A slow client keeps one run in memory. */
+  private static final int RUN_BYTES = 128 << 10;
+
+  private static final int BLOCKS_AHEAD = 4;
+  private static final int MAX_NAMES = 4 * EraDirectory.PAGE;
+
+  /** Drops what it has no room for: the reader then fetches the block itself. */
+  private static final Executor READ_AHEAD =
+      new ThreadPoolExecutor(
+          BLOCKS_AHEAD,
+          BLOCKS_AHEAD,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(16),
+          Thread.ofPlatform().name("archive-ahead-", 0).daemon(true).factory(),
+          new ThreadPoolExecutor.DiscardPolicy());
+
+  private final EraDirectory directory;
+  private final Origin origin;
+  private final List<Part> parts = new ArrayList<>();
+  private final BoundedCache<ObjectName, ObjectIndex> indexes = new BoundedCache<>(1024, _ -> 1);
+  private final BoundedCache<Block, List<FrameRun>> blocks =
+      new BoundedCache<>(16 << 20, block -> Math.max(block.length(), 4096));
+  private final AtomicLong first = new AtomicLong();
+
+  /** The sequences that one era contributes, and the names of its objects from recent listings. */
+  record Part(EraDirectory directory, long first, long last, Set<ObjectName> listed) {}
+
+  ArchivedLog(EraDirectory directory) {
+    this.directory = directory;
+    this.origin = directory.origin();
+    addParts(directory, origin, Long.MAX_VALUE);
+    readFloor();
+  }
+
+  private void addParts(EraDirectory era, Origin its, long last) {
+    if (its.ownFirst() <= last) {
+      parts.addFirst(new Part(era, its.ownFirst(), last, ConcurrentHashMap.newKeySet()));
+    }
+    if (its.parent() != Origin.NO_PARENT) {
+      EraDirectory parent = new EraDirectory(era.store(), era.cluster(), its.parent());
+      addParts(parent, parent.origin(), Math.min(last, its.ownFirst() - 1));
+    }
+  }
+
+  public UUID cluster() {
+    return directory.cluster();
+  }
+
+  public long era() {
+    return directory.era();
+  }
+
+  /** Returns the first sequence that may be read, as of the last {@link #readFloor}. */
+  public long first() {
+    return first.get();
+  }
+
+  /** Returns the highest archived sequence. Lists the whole era. */
+  public long last() {
+    return directory.objects(0).mapToLong(ObjectName::last).max().orElse(origin.ownFirst() - 1);
+  }
+
+  Origin origin() {
+    return origin;
+  }
+
+  List<Part> parts() {
+    return parts;
+  }
+
+  void readFloor() {
+    first.accumulateAndGet(Math.max(origin.first(), directory.floor()), Math::max);
+  }
+
+  /** Returns the first sequence at or after {@code from} that no object has. */
+  long firstMissing(long from) {
+    long next = from;
+    for (Part part : parts) {
+      if (part.first <= next && next <= part.last) {
+        next =
+            Math.min(part.last, EraDirectory.firstMissing(part.directory.objects(next), next) - 1)
+                + 1;
+      }
+    }
+    return next;
+  }
+
+  /** Returns the place before an archived entry, or after the last one. */
+  public LogStart startAt(long sequence) {
+    return read(sequence > first() || find(sequence).isEmpty() ? sequence - 1 : sequence)
+        .startAt(sequence);
+  }
+
+  /** Returns the first sequence up to {@code last} of a time or later, or {@code last + 1}. */
+  public long firstSince(long millis, long last) {
+    return search(millis, first(), last, 0).orElse(last + 1);
+  }
+
+  /**
+   * Timestamps may fall between epochs. So this binary search skips only entries that lie in one
+   * epoch and end before the time.
+   *
+   * @param epoch at most the epoch of the entry {@code low}
+   */
+  private Optional<Long> search(long millis, long low, long high, long epoch) {
+    if (low > high) {
+      return Optional.empty();
+    }
+    // a round number, so that later searches find its index in the cache
+    long middle = low == high ? low : high & -Long.highestOneBit(low ^ high);
+    Block block = blockOf(middle);
+    Part part = partOf(middle);
+    LogStart start = block.start();
+    boolean isWhole = block.end().before() <= part.last;
+    long end = Math.min(high, Math.min(block.end().before(), part.last));
+    return (isOlder(epoch, start, millis)
+            ? Optional.<Long>empty()
+            : search(millis, low, start.before(), epoch))
+        .or(
+            () ->
+                isOlder(start.epochBefore(), block.end(), millis)
+                    ? Optional.empty()
+                    : searchFrames(millis, Math.max(low, start.sequence()), end))
+        .or(() -> search(millis, end + 1, high, (isWhole ? block.end() : start).epochBefore()));
+  }
+
+  private static boolean isOlder(long firstEpoch, LogStart end, long millis) {
+    return firstEpoch == end.epochBefore() && end.timestampBefore() < millis;
+  }
+
+  private Optional<Long> searchFrames(long millis, long low, long high) {
+    for (long next = low; next <= high; ) {
+      FrameRun run = read(next);
+      FrameRun older =
+          run.takeWhile(frame -> frame.lastSequence() < low || frame.timestamp() < millis);
+      next = older.end().sequence();
+      if (older.size() < run.size() && next <= high) {
+        return Optional.of(Math.max(low, next));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns where the newest blocks up to {@code last} begin that together have these bytes. */
+  public long startKeeping(long bytes, long last) {
+    long start = last + 1;
+    for (long kept = 0; kept < bytes && start > first(); ) {
+      Block block = blockOf(start - 1);
+      kept += block.length();
+      start = block.start().sequence();
+    }
+    return Math.max(start, first());
+  }
+
+  /**
+   * Checks the hash chain from the frame that has {@code from} to the last frame that ends at or
+   * before {@code last}, and returns the place after that frame.
+   *
+   * @param progress receives the last checked sequence
+   */
+  public LogStart verify(long from, long last, LongConsumer progress) {
+    return scan(from, last, run -> progress.accept(run.end().before()));
+  }
+
+  /** Like {@link #verify}; passes on at least one run, which may be empty. */
+  LogStart scan(long from, long last, Consumer<FrameRun> consumer) {
+    FrameRun run =
+        read(Math.min(from, last), from == 1 ? HashChain.origin(cluster()) : null, last).from(from);
+    while (run.end().before() < last) {
+      consumer.accept(run);
+      run = read(run.end().sequence(), run.end().hashBefore(), last).from(run.end().sequence());
+    }
+    run = run.upTo(last);
+    consumer.accept(run);
+    return run.end();
+  }
+
+  /**
+   * Returns frames of which one has a sequence. If the reader continues after a known entry, checks
+   * that entry's hash and fetches further blocks up to {@code last} in the background.
+   */
+  FrameRun read(long sequence, @Nullable Hash hashBefore, long last) {
+    FrameRun run = read(sequence);
+    if (hashBefore != null) {
+      Block block = blockOf(sequence);
+      if (!run.startAt(sequence).hashBefore().equals(hashBefore)) {
+        throw new ArchiveException.Damaged(
+            block.key(), "entry " + sequence + " does not continue the hash chain");
+      }
+      if (sequence == block.start().sequence()) {
+        readAhead(block.end().sequence(), last, BLOCKS_AHEAD);
+      }
+    }
+    return run;
+  }
+
+  private FrameRun read(long sequence) {
+    return withBlock(sequence, block -> blocks.get(block, () -> fetch(block))).stream()
+        .filter(run -> sequence < run.end().sequence())
+        .findFirst()
+        .orElseThrow()
+        .upTo(partOf(sequence).last);
+  }
+
+  private void readAhead(long sequence, long last, int count) {
+    if (count == 0 || sequence > last) {
+      return;
+    }
+    READ_AHEAD.execute(
+        () -> {
+          try {
+            Block block = blockOf(sequence);
+            if (block.length() <= 2 * ObjectIndex.BLOCK_BYTES) {
+              readAhead(block.end().sequence(), last, count - 1);
+              var _ = blocks.load(block, () -> fetch(block));
+            }
+          } catch (ArchiveException e) {
+            LOG.debug("not read ahead; the reader tries again: {}", e.getMessage());
+          }
+        });
+  }
+
+  Block blockOf(long sequence) {
+    return withBlock(sequence, block -> block);
+  }
+
+  /** Lists again if the object is gone, because a pack may have replaced it. */
+  private <T> T withBlock(long sequence, Function<Block, T> reader) {
+    try {
+      return reader.apply(indexOf(sequence).blockOf(sequence));
+    } catch (ArchiveException.Damaged e) {
+      partOf(sequence).listed.clear();
+      return reader.apply(indexOf(sequence).blockOf(sequence));
+    }
+  }
+
+  private ObjectIndex indexOf(long sequence) {
+    ObjectName name = find(sequence).orElseThrow(() -> missing(sequence));
+    return indexes.get(
+        name, () -> ObjectIndex.decode(name, fetch(name.key(), 0, Envelope.MAX_BYTES)));
+  }
+
+  /** Asks for packs twice, because one may replace a tail between two listings. */
+  private Optional<ObjectName> find(long sequence) {
+    Part part = partOf(sequence);
+    return longest(part.listed, sequence)
+        .or(() -> list(part, EraDirectory.PACK, sequence))
+        .or(() -> list(part, EraDirectory.TAIL, sequence))
+        .or(() -> list(part, EraDirectory.PACK, sequence));
+  }
+
+  private static Optional<ObjectName> list(Part part, String kind, long sequence) {
+    List<ObjectName> page =
+        part.directory.objects(kind, sequence).limit(EraDirectory.PAGE).toList();
+    if (part.listed.size() > MAX_NAMES) {
+      part.listed.clear();
+    }
+    part.listed.addAll(page);
+    return longest(page, sequence);
+  }
+
+  private static Optional<ObjectName> longest(Collection<ObjectName> names, long sequence) {
+    return names.stream()
+        .filter(name -> name.has(sequence))
+        .max(Comparator.comparingLong(ObjectName::last));
+  }
+
+  private Part partOf(long sequence) {
+    return parts.stream().filter(part -> sequence <= part.last).findFirst().orElseThrow();
+  }
+
+  private ArchiveException missing(long sequence) {
+    return new ArchiveException.Damaged(
+        "the archive has no object with entry %d in %s"
+            .formatted(sequence, partOf(sequence).directory.key("")));
+  }
+
+  private List<FrameRun> fetch(Block block) {
+    ByteBuffer bytes = ByteBuffer.wrap(fetch(block.key(), block.position(), block.length()));
+    try {
+      List<FrameRun> runs = FrameRun.split(block.start(), bytes, RUN_BYTES);
+      if (!FrameRun.checkChain(block.start(), bytes).equals(block.end())) {
+        throw new DamagedFrameException("the frames do not end where the index says");
+      }
+      return runs.stream().map(FrameRun::compact).toList();
+    } catch (DamagedFrameException e) {
+      throw new ArchiveException.Damaged(
+          block.key(),
+          "in entries %d to %d, %s"
+              .formatted(block.start().sequence(), block.end().before(), e.getMessage()));
+    }
+  }
+
+  private byte[] fetch(String key, int position, int length) {
+    byte[] bytes = directory.store().read(key, position, length);
+    if (bytes == null) {
+      throw new ArchiveException.Damaged("the archive has no object " + key);
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,187 @@
+package io.replog.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.replog.core.DamagedFrameException;
+import io.replog.storage.log.SegmentedLog;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs an {@link Uploader} while a master leads, and measures the lag. The node's thread calls the
+ * public methods, none of which waits for the store.
+ */
+public final class Archiver {
+  private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
+
+  /** With more samples, the newest ones merge, which overstates their lag. */
+  private static final int MAX_SAMPLES = 1000;
+
+  private final Archive archive;
+  private final Archive.Options options;
+  private final EraDirectory directory;
+  private final SegmentedLog log;
+  private final Deque<Sample> unarchived = new ArrayDeque<>();
+  private long idleSinceNanos;
+
+  private volatile long committed;
+  private volatile long wallMillis;
+  private volatile boolean isBusy;
+  private volatile boolean hasEnded;
+  private volatile Progress progress = new Progress(null, null, null);
+
+  /** On the upload thread only. */
+  private @Nullable Uploader uploader;
+
+  /** The master first saw this sequence committed at this time. */
+  private record Sample(long sequence, long nanos) {}
+
+  private record Progress(@Nullable Long first, @Nullable Long archived, @Nullable String error) {}
+
+  private interface Step {
+    void run(Uploader uploader) throws DamagedFrameException;
+  }
+
+  Archiver(Archive archive, Archive.Options options, EraDirectory directory, SegmentedLog log) {
+    this.archive = archive;
+    this.options = options;
+    this.directory = directory;
+    this.log = log;
+  }
+
+  /** Returns the sequence up to which the archive has the log; 0 while that is not known. */
+  public long archived() {
+    return Objects.requireNonNullElse(progress.archived, 0L);
+  }
+
+  /** Starts a round of uploads unless one runs. Called at every heartbeat. */
+  public void tick(long committedNow, long nanos, long millis) {
+    committed = committedNow;
+    wallMillis = millis;
+    long lagNanos = lagNanos(nanos);
+    Progress now = progress;
+    archive.publish(
+        new Archive.Status(
+            options.url(), now.first, now.archived, lagNanos / 1_000_000, now.error));
+    if (isBusy) {
+      idleSinceNanos = nanos;
+    } else if (now.error == null || nanos - idleSinceNanos >= RETRY_PAUSE.toNanos()) {
+      idleSinceNanos = nanos;
+      isBusy = true;
+      long due = lagNanos >= options.interval().toNanos() ? unarchived.getFirst().sequence : 0;
+      options
+          .uploadThread()
+          .execute(
+              () -> {
+                var _ =
+                    attempt(
+                        to -> {
+                          // an earlier master may have left entries that have waited long enough
+                          long last = committed;
+                          to.upload(last, now.archived == null ? last : due);
+                          to.deleteTails();
+                        });
+                isBusy = false;
+              });
+    }
+  }
+
+  /**
+   * Gives up the archived entries below a sequence. Calls one of the consumers on another thread.
+   *
+   * @param onDone receives the archive's first sequence
+   */
+  public void trim(long before, LongConsumer onDone, Consumer<String> onError) {
+    Progress now = progress;
+    if (now.error != null || now.archived == null) {
+      onError.accept(Objects.requireNonNullElse(now.error, "the archive has not answered yet"));
+      return;
+    }
+    options
+        .uploadThread()
+        .execute(
+            () -> {
+              Progress after =
+                  attempt(
+                      to -> {
+                        to.raiseFloor(before);
+                        archive.onFloorRaised();
+                      });
+              if (after.error == null) {
+                onDone.accept(requireNonNull(after.first));
+              } else {
+                onError.accept(after.error);
+              }
+            });
+  }
+
+  /** Tries once to upload the remaining entries, because no other master may follow. */
+  public void end(long committedNow) {
+    committed = committedNow;
+    hasEnded = true;
+    archive.publish(Archive.Status.notLeading(options.url()));
+    options
+        .uploadThread()
+        .execute(
+            () -> {
+              if (uploader != null) {
+                var _ = attempt(to -> to.upload(committedNow, committedNow));
+                uploader = null;
+              }
+            });
+  }
+
+  private long lagNanos(long nanos) {
+    if (unarchived.isEmpty() || unarchived.getLast().sequence < committed) {
+      unarchived.add(
+          new Sample(
+              committed, unarchived.size() < MAX_SAMPLES ? nanos : unarchived.removeLast().nanos));
+    }
+    long archived = archived();
+    unarchived.removeIf(sample -> sample.sequence <= archived);
+    return unarchived.isEmpty() ? 0 : nanos - unarchived.getFirst().nanos;
+  }
+
+  private Progress attempt(Step step) {
+    Progress before = progress;
+    Uploader current = uploader;
+    String error = null;
+    try {
+      if (current == null) {
+        current = new Uploader(directory, log, options.packBytes(), committed, wallMillis);
+      }
+      step.run(current);
+      if (uploader == null) {
+        LOG.info(
+            "archiving url={} era={} archivedSequence={}",
+            options.url(),
+            directory.era(),
+            current.archived());
+      }
+    } catch (DamagedFrameException | RuntimeException e) {
+      error = e instanceof ArchiveException ? String.valueOf(e.getMessage()) : e.toString();
+      archive.countFailure();
+      if (before.error == null) {
+        LOG.warn(
+            "archiving failed retry={} why={}",
+            hasEnded ? "by the next master" : RETRY_PAUSE.toSeconds() + "s",
+            error);
+      }
+    }
+    uploader = error == null ? current : null;
+    Progress after =
+        current == null
+            ? new Progress(before.first, before.archived, error)
+            : new Progress(current.first(), current.archived(), error);
+    progress = after;
+    return after;
+  }
+}

@@ -1,0 +1,125 @@
+package io.replog.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** An {@link ObjectStore} with one file for each object. */
+record DirectoryStore(Path root) implements ObjectStore {
+  @Override
+  public boolean create(String key, ByteBuffer... content) {
+    Path file = root.resolve(key);
+    Path directory = requireNonNull(file.getParent());
+    try {
+      createDirectory(directory);
+      Path temporary = Files.createTempFile(directory, ".upload-", "");
+      try (FileChannel out = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
+        for (ByteBuffer part : content) {
+          // in small writes, because the JDK copies each one to a direct buffer and keeps that
+          for (int at = part.position(); at < part.limit(); ) {
+            at += out.write(part.slice(at, Math.min(part.limit() - at, 1 << 18)));
+          }
+        }
+        out.force(true);
+        boolean isNew = publish(temporary, file);
+        sync(directory);
+        return isNew;
+      } finally {
+        Files.deleteIfExists(temporary);
+      }
+    } catch (IOException e) {
+      throw failure("write", key, e);
+    }
+  }
+
+  @Override
+  public byte @Nullable [] read(String key, int position, int length) {
+    try (FileChannel in = FileChannel.open(root.resolve(key))) {
+      byte[] bytes = new byte[Math.clamp(in.size() - position, 0, length)];
+      for (int at = 0; at < bytes.length; ) {
+        int read =
+            in.read(
+                ByteBuffer.wrap(bytes, at, Math.min(bytes.length - at, 1 << 18)),
+                (long) position + at);
+        if (read < 0) {
+          return Arrays.copyOf(bytes, at);
+        }
+        at += read;
+      }
+      return bytes;
+    } catch (NoSuchFileException e) {
+      return null;
+    } catch (IOException e) {
+      throw failure("read", key, e);
+    }
+  }
+
+  @Override
+  public List<String> list(String directory, String after, int limit) {
+    Path path = root.resolve(directory);
+    try (Stream<Path> files = Files.list(path)) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> !name.startsWith(".") && name.compareTo(after) > 0)
+          .sorted()
+          .limit(limit)
+          .map(name -> Files.isDirectory(path.resolve(name)) ? name + "/" : name)
+          .toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (IOException | UncheckedIOException e) {
+      throw failure("list", directory, e);
+    }
+  }
+
+  @Override
+  public void delete(String key) {
+    try {
+      Files.deleteIfExists(root.resolve(key));
+    } catch (IOException e) {
+      throw failure("delete", key, e);
+    }
+  }
+
+  private static void createDirectory(Path directory) throws IOException {
+    Path parent = directory.getParent();
+    if (parent != null && !Files.isDirectory(directory)) {
+      createDirectory(parent);
+      Files.createDirectories(directory);
+      sync(parent);
+    }
+  }
+
+  /** A link fails if the file exists; a rename would replace the file. */
+  private static boolean publish(Path temporary, Path file) throws IOException {
+    try {
+      Files.createLink(file, temporary);
+      return true;
+    } catch (FileAlreadyExistsException e) {
+      return false;
+    }
+  }
+
+  private static void sync(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory)) {
+      channel.force(true);
+    }
+  }
+
+  private ArchiveException failure(String verb, String key, Exception cause) {
+    return new ArchiveException(
+        "cannot %s %s: %s".formatted(verb, root.resolve(key), cause), cause);
+  }
+}

@@ -1,0 +1,93 @@
+package io.replog.archive;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** The objects of one era of one cluster. Asks the store at each call. */
+record EraDirectory(ObjectStore store, UUID cluster, long era) {
+  static final String PACK = "pack/";
+  static final String TAIL = "tail/";
+  static final int PAGE = 1000;
+  private static final String FLOOR = "floor/";
+  private static final String ORIGIN = "origin";
+
+  /** Returns the eras of a cluster, the oldest first. */
+  static List<EraDirectory> all(ObjectStore store, UUID cluster) {
+    return store.list(cluster + "/", "", Integer.MAX_VALUE).stream()
+        .filter(name -> name.matches(ObjectName.NUMBER + "/"))
+        .map(name -> new EraDirectory(store, cluster, Long.parseLong(name.replace("/", ""))))
+        // a failed first upload may leave an empty directory
+        .filter(era -> !store.list(era.key(""), "", PAGE).isEmpty())
+        .toList();
+  }
+
+  String key(String name) {
+    return cluster + "/" + ObjectName.number(era) + "/" + name;
+  }
+
+  Optional<Origin> findOrigin() {
+    return Optional.ofNullable(store.read(key(ORIGIN), 0, Envelope.MAX_BYTES))
+        .map(bytes -> Origin.decode(key(ORIGIN), bytes));
+  }
+
+  /** Returns whether the era has neither an origin nor entries. */
+  boolean isUnused() {
+    return findOrigin().isEmpty() && objects(0).findAny().isEmpty();
+  }
+
+  Origin origin() {
+    Origin origin =
+        findOrigin()
+            .orElseThrow(
+                () -> new ArchiveException.Damaged("the archive has no object " + key(ORIGIN)));
+    if (origin.parent() >= era) {
+      throw new ArchiveException.Damaged(key(ORIGIN), "its parent is not an earlier era");
+    }
+    return origin;
+  }
+
+  boolean create(Origin origin) {
+    return store.create(key(ORIGIN), origin.encode());
+  }
+
+  /** Returns the first sequence that no trim of this era has given up. */
+  long floor() {
+    return store.list(key(FLOOR), "", Integer.MAX_VALUE).stream()
+        .filter(name -> name.matches(ObjectName.NUMBER))
+        .mapToLong(Long::parseLong)
+        .max()
+        .orElse(1);
+  }
+
+  void raiseFloor(long sequence) {
+    var _ = store.create(key(FLOOR + ObjectName.number(sequence)), Envelope.wrap(0, _ -> {}));
+  }
+
+  /** Lists, a page at a time, the packs or tails that end at or after a sequence. */
+  Stream<ObjectName> objects(String kind, long from) {
+    String directory = key(kind);
+    return Stream.iterate(
+            store.list(directory, ObjectName.number(from), PAGE),
+            page -> !page.isEmpty(),
+            page -> page.size() < PAGE ? List.of() : store.list(directory, page.getLast(), PAGE))
+        .flatMap(List::stream)
+        .flatMap(name -> ObjectName.parse(directory, name).stream());
+  }
+
+  /** Lists both kinds. Tails come first, because a new pack may replace them meanwhile. */
+  Stream<ObjectName> objects(long from) {
+    return Stream.of(TAIL, PACK).flatMap(kind -> objects(kind, from));
+  }
+
+  /** Returns the first sequence at or after {@code from} that none of the objects has. */
+  static long firstMissing(Stream<ObjectName> objects, long from) {
+    long next = from;
+    for (ObjectName name : objects.sorted(Comparator.comparingLong(ObjectName::first)).toList()) {
+      next = name.has(next) ? name.last() + 1 : next;
+    }
+    return next;
+  }
+}

@@ -1,0 +1,40 @@
+package io.replog.archive;
+
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Immutable objects by key, with {@code /} between the parts of a key. A listing shows a new object
+ * at once. All methods block, are thread-safe, and fail with an {@link ArchiveException}.
+ */
+public interface ObjectStore {
+  /** Returns the store of an {@code s3:} or {@code file:} URL, without contacting it. */
+  static ObjectStore of(URI url) {
+    return url.getScheme().equals("file") ? new DirectoryStore(Path.of(url)) : S3Store.of(url);
+  }
+
+  /**
+   * Stores an object, whole or not at all. After an exception, the object may still appear.
+   *
+   * @param content buffers with accessible arrays; their positions stay unchanged
+   * @return false if the key exists; its object stays unchanged
+   */
+  boolean create(String key, ByteBuffer... content);
+
+  /** Returns a range of an object, fewer bytes at its end, or null if there is no such object. */
+  byte @Nullable [] read(String key, int position, int length);
+
+  /**
+   * Returns, in order, the names of the objects and subdirectories in a directory.
+   *
+   * @param directory empty, or ends with a slash, like the name of a subdirectory
+   * @param after only names above this one
+   */
+  List<String> list(String directory, String after, int limit);
+
+  /** Deletes an object, if it exists. */
+  void delete(String key);
+}

@@ -1,0 +1,134 @@
+package io.replog.archive;
+
+import io.replog.core.DamagedFrameException;
+import io.replog.core.Era;
+import io.replog.core.ForcedConfiguration;
+import io.replog.core.FrameCodec;
+import io.replog.core.Hash;
+import io.replog.core.HashChain;
+import io.replog.core.LogStart;
+import io.replog.core.NodeState;
+import io.replog.storage.disk.Disk;
+import io.replog.storage.log.LogFiles;
+import io.replog.storage.log.LogOptions;
+import io.replog.storage.log.Mark;
+import io.replog.storage.log.MarkFile;
+import io.replog.storage.log.SegmentedLog;
+import io.replog.storage.recovery.LogRecovery;
+import io.replog.storage.recovery.StateFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.LongConsumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes a range of an archived log into an empty data directory. The directory has the file {@link
+ * LogFiles#RESTORING} and no state until it is complete, so no node starts on a part of the log.
+ *
+ * @param expectedHash hash that the last restored entry must have; null for any
+ */
+public record Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash) {
+  private static final List<String> HARMLESS = List.of("lost+found", LogFiles.LOCK);
+  private static final List<String> LEFT_BY_A_RESTORE =
+      List.of(LogFiles.RESTORING, LogFiles.LOG, LogFiles.MARK, LogFiles.STATE_TEMPORARY);
+
+  /** Fails unless a directory is missing, empty, or the result of an interrupted restore. */
+  public static void requireEmpty(Disk disk) throws IOException {
+    List<String> names = new ArrayList<>(disk.list(""));
+    names.removeAll(HARMLESS);
+    if (names.contains(LogFiles.RESTORING)) {
+      names.removeAll(LEFT_BY_A_RESTORE);
+    }
+    if (!names.isEmpty()) {
+      throw new ArchiveException(
+          "%s is not empty: it has '%s'; nothing was changed"
+              .formatted(disk.describe(""), names.getLast()));
+    }
+  }
+
+  /** Fails if a log does not end with the expected hash. */
+  public static void requireHash(LogStart end, @Nullable Hash expected) {
+    if (expected != null && !expected.equals(end.hashBefore())) {
+      throw new ArchiveException(
+          "entry %d has the hash %s, not %s".formatted(end.before(), end.hashBefore(), expected));
+    }
+  }
+
+  /** Returns the state of a master that leads alone, in an era above all archived ones. */
+  public NodeState masterState(String node, long highestEra, RandomGenerator random) {
+    UUID store = new UUID(random.nextLong(), random.nextLong());
+    return ForcedConfiguration.of(
+        NodeState.formatted(node, store).withCluster(source.cluster()),
+        node,
+        store,
+        highestEra * Era.EPOCHS,
+        random.nextInt(Era.MAX_SKIPPED));
+  }
+
+  /**
+   * Restores the log, and returns where it begins and ends.
+   *
+   * @param progress receives the last written sequence
+   */
+  public Mark into(Disk disk, LogOptions options, NodeState state, LongConsumer progress)
+      throws IOException {
+    disk.createDirectory("");
+    try (var _ = disk.lock(LogFiles.LOCK, false)) {
+      requireEmpty(disk);
+      format(disk);
+      SegmentedLog log = LogRecovery.scan(disk).apply(options, HashChain.origin(source.cluster()));
+      try (Closeable _ = log.durableMark()::close;
+          Closeable _ = log::close) {
+        LogStart end =
+            source.scan(
+                from,
+                last,
+                run -> {
+                  append(run, log);
+                  progress.accept(log.lastSequence());
+                });
+        requireHash(end, expectedHash);
+        var _ = log.sync();
+        Hash hash = end.before() == 0 ? Mark.NO_HASH : end.hashBefore();
+        log.durableMark()
+            .write(log.mark().endingAt(end.before(), hash).withCommitted(end.before(), hash));
+      }
+      new StateFile(disk).write(state);
+      disk.delete(LogFiles.RESTORING);
+      disk.syncDirectory("");
+      return log.mark();
+    }
+  }
+
+  private static void format(Disk disk) throws IOException {
+    if (!disk.exists(LogFiles.RESTORING)) {
+      disk.open(LogFiles.RESTORING, Disk.Access.CREATE).close();
+    }
+    disk.syncDirectory("");
+    disk.createDirectory(LogFiles.LOG);
+    for (String name : disk.list(LogFiles.LOG)) {
+      disk.delete(LogFiles.LOG + "/" + name);
+    }
+    disk.delete(LogFiles.MARK);
+    MarkFile.create(disk).close();
+    disk.syncDirectory("");
+  }
+
+  private static void append(FrameRun run, SegmentedLog log) {
+    if (log.lastSequence() == 0 && run.start().sequence() > 1) {
+      log.restartAt(run.start());
+    }
+    try {
+      log.append(FrameCodec.decodeAll(run.bytes()));
+    } catch (DamagedFrameException e) {
+      throw new ArchiveException(
+          "cannot restore the entries from %d on: %s"
+              .formatted(run.start().sequence(), e.getMessage()),
+          e);
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.replog.cli.archive;
+
+import io.replog.archive.ArchivedLog;
+import io.replog.archive.Restore;
+import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.Progress;
+import io.replog.cli.terminal.ReplogCommand;
+import io.replog.core.LogStart;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code replog archive}. */
+@Command(
+    name = "archive",
+    description = "Checks or prunes an archive. Needs no node.",
+    subcommands = {ArchiveCommand.Verify.class, ArchiveCommand.Prune.class})
+public final class ArchiveCommand extends ReplogCommand {
+  @Override
+  public Integer call() {
+    throw usageError("say what to do: verify or prune");
+  }
+
+  @Command(
+      name = "verify",
+      mixinStandardHelpOptions = true,
+      sortOptions = false,
+      description = "Downloads the log as a restore would, and checks every hash. Writes nothing.")
+  static final class Verify extends ReplogCommand {
+    @Mixin private final SourceOptions source = new SourceOptions();
+    @Mixin private final RangeOptions options = new RangeOptions();
+
+    @Override
+    public Integer call() {
+      Restore range = options.select(source.open(), this);
+      ArchivedLog log = range.source();
+      Progress progress = new Progress(err());
+      LogStart end;
+      try {
+        end =
+            log.verify(
+                range.from(),
+                range.last(),
+                sequence ->
+                    progress.show(
+                        () -> "checked up to entry %d of %d".formatted(sequence, range.last())));
+      } finally {
+        progress.clear();
+      }
+      Restore.requireHash(end, range.expectedHash());
+      out()
+          .printf(
+              "Cluster %s, era %d: entries %d to %d are intact.%nThe last is of %s, hash %s%n",
+              log.cluster(),
+              log.era(),
+              range.from(),
+              end.before(),
+              Instant.ofEpochMilli(end.timestampBefore()),
+              end.hashBefore());
+      return ExitCodes.DONE;
+    }
+  }
+
+  @Command(
+      name = "prune",
+      mixinStandardHelpOptions = true,
+      sortOptions = false,
+      description = "Deletes the objects whose entries 'replog trim' has given up.")
+  static final class Prune extends ReplogCommand {
+    @Mixin private final SourceOptions source = new SourceOptions();
+
+    @Option(names = "--dry-run", description = "Only print the objects.")
+    private boolean dryRun;
+
+    @Override
+    public Integer call() {
+      AtomicLong count = new AtomicLong();
+      source
+          .open()
+          .prune(
+              dryRun,
+              key -> {
+                count.incrementAndGet();
+                out().println(key);
+              });
+      out().printf("Objects %s: %d%n", dryRun ? "to delete" : "deleted", count.get());
+      return ExitCodes.DONE;
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package io.replog.cli.archive;
+
+import static java.util.Objects.requireNonNull;
+
+import io.replog.archive.ArchivedCluster;
+import io.replog.archive.Restore;
+import io.replog.cli.cluster.LaunchCommand;
+import io.replog.cli.terminal.CommandFailedException;
+import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.Progress;
+import io.replog.cli.terminal.ReplogCommand;
+import io.replog.config.Property;
+import io.replog.storage.disk.FileDisk;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.LogFiles;
+import io.replog.storage.log.LogOptions;
+import io.replog.storage.log.Mark;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code replog restore}. */
+@Command(
+    name = "restore",
+    description = {
+      "Restores a log from its archive into the data directory of a master that continues alone."
+          + " Sequences, hashes, timestamps, keys and cursors stay the same.",
+      "Changes nothing without --accept-data-loss."
+    })
+public final class RestoreCommand extends ReplogCommand {
+  @Mixin private final SourceOptions source = new SourceOptions();
+
+  @Parameters(index = "1", paramLabel = "DIR", description = "An empty or new directory.")
+  private @Nullable Path directory;
+
+  @Option(
+      names = "--accept-data-loss",
+      description = "Perform the restore. Entries after the last restored one are lost.")
+  private boolean accepted;
+
+  @Mixin private final RangeOptions range = new RangeOptions();
+
+  @Option(
+      names = "--id",
+      paramLabel = "ID",
+      description = "The node id of the master. Default: master-0.")
+  private String id = "master-0";
+
+  @Option(
+      names = "--if-empty",
+      description = "Succeed without a restore if DIR is a node's data directory already.")
+  private boolean ifEmpty;
+
+  @Override
+  public Integer call() {
+    Path data = requireNonNull(directory);
+    if (Files.exists(data) && !Files.isDirectory(data)) {
+      throw new CommandFailedException(data + " is not a directory");
+    }
+    if (ifEmpty && Files.exists(data.resolve(LogFiles.STATE))) {
+      out().println(data + " is a data directory already; nothing was restored");
+      return ExitCodes.DONE;
+    }
+    Progress progress = new Progress(err());
+    try {
+      restore(data, Property.ID.type().require("--id", id), progress);
+      return ExitCodes.DONE;
+    } catch (IOException e) {
+      throw new CommandFailedException(
+          String.valueOf(StorageException.of(data.toString(), e).getMessage()));
+    } catch (StorageException e) {
+      throw new CommandFailedException(String.valueOf(e.getMessage()));
+    } finally {
+      progress.clear();
+    }
+  }
+
+  private void restore(Path data, String node, Progress progress) throws IOException {
+    FileDisk disk = new FileDisk(data);
+    Restore.requireEmpty(disk);
+    ArchivedCluster cluster = source.open();
+    Restore restore = range.select(cluster, this);
+    out()
+        .printf(
+            "Cluster %s, era %d: entries %d to %d. Later entries will be lost, and the restored"
+                + " master deposes any master of this cluster.%n",
+            restore.source().cluster(), restore.source().era(), restore.from(), restore.last());
+    if (!accepted) {
+      throw new CommandFailedException(
+          "nothing was changed; repeat the command with --accept-data-loss to restore");
+    }
+    Mark mark =
+        restore.into(
+            disk,
+            LogOptions.DEFAULT,
+            restore.masterState(node, cluster.highestEra(), new SecureRandom()),
+            sequence ->
+                progress.show(
+                    () -> "restored up to entry %d of %d".formatted(sequence, restore.last())));
+    progress.clear();
+    out()
+        .printf(
+            "Restored entries %d to %d, hash %s. Start the master with%n  ./replog master --data"
+                + " %s%nand its other settings, and the other nodes on empty directories.%n",
+            mark.firstSequence(),
+            mark.committedSequence(),
+            mark.committedHash(),
+            LaunchCommand.shellQuote(List.of(data.toString())));
+  }
+}

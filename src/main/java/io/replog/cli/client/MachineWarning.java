@@ -1,0 +1,62 @@
+package io.replog.cli.client;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import io.replog.client.ClusterView;
+import io.replog.json.JsonValues;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Finds a machine that holds a majority of the copies, for {@code replog status}. */
+final class MachineWarning {
+  private MachineWarning() {}
+
+  /** Returns the warning, if the master that gave this view knows of such a machine. */
+  static Optional<String> of(ClusterView view) {
+    ClusterView.Quorum quorum = view.quorum();
+    Long majority = quorum == null ? null : quorum.majority();
+    if (quorum == null || majority == null) {
+      return Optional.empty();
+    }
+    List<String> copies = new ArrayList<>();
+    Optional.ofNullable(view.active()).map(ClusterView.Active::node).ifPresent(copies::add);
+    view.nodes().stream()
+        .filter(node -> Boolean.TRUE.equals(node.voting()))
+        .forEach(node -> copies.add(node.node()));
+    Map<?, ?> machines = machines(view);
+    Map<String, List<String>> byMachine = new TreeMap<>();
+    for (String node : copies) {
+      if (machines.get(node) instanceof String machine) {
+        byMachine.computeIfAbsent(machine, _ -> new ArrayList<>()).add(node);
+      }
+    }
+    return byMachine.entrySet().stream()
+        .filter(held -> held.getValue().size() >= majority)
+        .findFirst()
+        .map(
+            held ->
+                "Warning: the machine %s holds %d of %d copies (%s). Its loss can lose committed entries."
+                    .formatted(
+                        held.getKey(),
+                        held.getValue().size(),
+                        quorum.copies(),
+                        String.join(", ", held.getValue())));
+  }
+
+  private static Map<?, ?> machines(ClusterView view) {
+    try (JsonParser json = new JsonFactory().createParser(view.json())) {
+      json.nextToken();
+      return JsonValues.readObject(json).get("discovery") instanceof Map<?, ?> discovery
+              && discovery.get("machines") instanceof Map<?, ?> machines
+          ? machines
+          : Map.of();
+    } catch (IOException e) {
+      throw new UncheckedIOException("the client has parsed this text before", e);
+    }
+  }
+}

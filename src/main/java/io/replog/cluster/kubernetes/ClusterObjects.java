@@ -1,0 +1,133 @@
+package io.replog.cluster.kubernetes;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import io.replog.cluster.kubernetes.KubernetesApi.Answer;
+import io.replog.config.NodeSettings;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The pods and the Events of the cluster. Each call blocks for at most a few seconds, and throws an
+ * {@link IOException} if the API server is absent or rejects it. Not thread-safe.
+ */
+public final class ClusterObjects {
+  /**
+   * A pod of a Service.
+   *
+   * @param machine the name of its Kubernetes node
+   * @param isReady whether the Service leads to the pod
+   */
+  public record Pod(String name, String address, String machine, boolean isReady) {}
+
+  /**
+   * The content of a Kubernetes Event.
+   *
+   * @param reason one word in upper camel case
+   */
+  public record Event(boolean isWarning, String reason, String message) {}
+
+  private final KubernetesApi api;
+  private final NodeSettings.Kubernetes settings;
+
+  public ClusterObjects(NodeSettings.Kubernetes settings) {
+    this.api = new KubernetesApi(settings, KubernetesApi.LIMIT);
+    this.settings = settings;
+  }
+
+  /** Returns the pods that a Service selects. */
+  public List<Pod> pods(String service) throws IOException {
+    List<Pod> pods = new ArrayList<>();
+    for (JsonElement endpoints : array(found(api.endpoints(service)), "items")) {
+      for (JsonElement subset : array(endpoints, "subsets")) {
+        addPods(array(subset, "addresses"), true, pods);
+        addPods(array(subset, "notReadyAddresses"), false, pods);
+      }
+    }
+    return pods;
+  }
+
+  /**
+   * Takes a pod out of its Services, as Kubernetes does about 50 s after the loss of its machine.
+   * Nobody has to undo this: a kubelet that is alive restores the condition within 10 s.
+   */
+  public void markNotReady(String pod, String why) throws IOException {
+    var condition =
+        Map.of(
+            "type",
+            "Ready",
+            "status",
+            "False",
+            "reason",
+            "MasterSilent",
+            "message",
+            why,
+            "lastTransitionTime",
+            timestamp(Instant.now()));
+    found(api.patchPodStatus(pod, Map.of("conditions", List.of(condition))));
+  }
+
+  /** Creates an Event of the StatefulSet, which outlives the pods of the masters. */
+  public void report(Event event, Instant at) throws IOException {
+    StatefulSet set = new StatefulSet(found(api.statefulSet(settings.statefulSet())));
+    var object =
+        Map.of(
+            "apiVersion",
+            "apps/v1",
+            "kind",
+            "StatefulSet",
+            "namespace",
+            settings.namespace(),
+            "name",
+            set.name(),
+            "uid",
+            set.uid());
+    found(
+        api.createEvent(
+            Map.of(
+                "metadata", Map.of("generateName", set.name() + "-"),
+                "involvedObject", object,
+                "source", Map.of("component", "replog"),
+                "type", event.isWarning() ? "Warning" : "Normal",
+                "reason", event.reason(),
+                "message", event.message(),
+                "firstTimestamp", timestamp(at),
+                "lastTimestamp", timestamp(at))));
+  }
+
+  private static void addPods(JsonArray addresses, boolean isReady, List<Pod> pods) {
+    for (JsonElement element : addresses) {
+      JsonObject address = element.getAsJsonObject();
+      if (address.has("targetRef") && address.has("nodeName")) {
+        pods.add(
+            new Pod(
+                address.getAsJsonObject("targetRef").get("name").getAsString(),
+                address.get("ip").getAsString(),
+                address.get("nodeName").getAsString(),
+                isReady));
+      }
+    }
+  }
+
+  private static JsonArray array(JsonElement parent, String name) {
+    return parent.getAsJsonObject().get(name) instanceof JsonArray array ? array : new JsonArray();
+  }
+
+  private static String timestamp(Instant at) {
+    return at.truncatedTo(ChronoUnit.SECONDS).toString();
+  }
+
+  private static JsonObject found(Answer answer) throws IOException {
+    return switch (answer) {
+      case Answer.Found(var object) -> object;
+      case Answer.Missing() -> throw new IOException("404 the object does not exist");
+      case Answer.Refused(_, String why) -> throw new IOException(why);
+      case Answer.Unreachable(String why) -> throw new IOException(why);
+    };
+  }
+}

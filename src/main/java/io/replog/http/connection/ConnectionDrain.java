@@ -1,0 +1,83 @@
+package io.replog.http.connection;
+
+import static java.util.Objects.requireNonNull;
+
+import io.netty.channel.Channel;
+import jakarta.inject.Singleton;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves the clients of a stopping node elsewhere without failing a request. To close an idle
+ * connection can cross the client's next request, so busy clients first get {@code Connection:
+ * close} with a response. Thread-safe.
+ */
+@Singleton
+public final class ConnectionDrain {
+  /** Longer than a relay runs. Later, a client may get its address. */
+  private static final Duration RELAY_TIME = Duration.ofSeconds(30);
+
+  private record Relay(InetAddress address, long endNanos) {}
+
+  private final Set<PipeliningHandler> open = ConcurrentHashMap.newKeySet();
+  private volatile List<PipeliningHandler> earlier = List.of();
+  private volatile boolean hasBegun;
+  private volatile @Nullable Relay relay;
+  private volatile @Nullable Channel listener;
+
+  /** Records the channel that accepts the server's connections. */
+  public void onListening(Channel channel) {
+    listener = channel;
+  }
+
+  /** Tracks a connection until it closes. On its event loop only. */
+  public void add(Channel channel, PipeliningHandler handler) {
+    open.add(handler);
+    channel.closeFuture().addListener(_ -> open.remove(handler));
+    Relay from = relay;
+    boolean isRelayed =
+        from != null
+            && System.nanoTime() - from.endNanos() < 0
+            && channel.remoteAddress() instanceof InetSocketAddress remote
+            && from.address().equals(remote.getAddress());
+    if (hasBegun || isRelayed) {
+      handler.closeAfterNextRequest();
+    }
+  }
+
+  /** Keeps no connection that comes through the {@link ConnectionRelay} of a stopping node. */
+  public void expectRelay(InetAddress address) {
+    relay = new Relay(address, System.nanoTime() + RELAY_TIME.toNanos());
+  }
+
+  /** From now on each response to a client ends its connection. */
+  public void begin() {
+    hasBegun = true;
+    earlier = List.copyOf(open);
+    earlier.forEach(one -> one.context().executor().execute(one::closeAfterNextRequest));
+  }
+
+  public boolean hasBegun() {
+    return hasBegun;
+  }
+
+  /** Gives all further connections to a relay instead of the server. */
+  public void divert(ConnectionRelay to) {
+    requireNonNull(listener).pipeline().addFirst(to);
+  }
+
+  /** Closes the connections from before {@link #begin}, each after its last response. */
+  public void closeIdle() {
+    earlier.forEach(one -> one.context().executor().execute(one::closeWhenIdle));
+  }
+
+  /** Returns whether every connection has had its last response. */
+  public boolean isComplete() {
+    return open.stream().allMatch(PipeliningHandler::isFinished);
+  }
+}

@@ -1,0 +1,204 @@
+package io.replog.server;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import io.replog.cluster.kubernetes.ClusterObjects;
+import io.replog.cluster.kubernetes.ClusterObjects.Event;
+import io.replog.cluster.kubernetes.ClusterObjects.Pod;
+import io.replog.config.NodeSettings;
+import io.replog.core.NodeRole;
+import io.replog.core.NodeStatus;
+import io.replog.node.MasterNode;
+import io.replog.node.api.ClusterView;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells Kubernetes what a master knows: Events, and which other masters are silent, so that the
+ * client Service drops a dead machine at once. It also tells the master on which machines the nodes
+ * run. It has its own thread, and no append waits for it.
+ */
+final class KubernetesReporter implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(KubernetesReporter.class);
+  private static final Duration TICK = Duration.ofMillis(100);
+  private static final Duration REFRESH = Duration.ofSeconds(2);
+  private static final Duration NO_MASTER_AFTER = Duration.ofSeconds(30);
+
+  /** While the API server is absent, later Events are dropped. */
+  private static final int MAX_UNSENT = 64;
+
+  private record Unsent(Event event, Instant at) {}
+
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("kubernetes-reporter").daemon(true).factory());
+  private final Queue<Unsent> unsent = new ArrayBlockingQueue<>(MAX_UNSENT);
+  private final MasterNode node;
+  private final NodeSettings settings;
+  private final NodeSettings.Kubernetes names;
+  private final ClusterObjects objects;
+  private volatile List<Pod> masters = List.of();
+
+  /** On the node's thread only. */
+  private ClusterView previous;
+
+  // On the reporter's thread only
+  private Set<String> silent = Set.of();
+  private long refreshedAtNanos = System.nanoTime();
+  private long ledAtNanos = refreshedAtNanos;
+  private long standbyAtNanos = refreshedAtNanos;
+  private boolean hasReportedNoMaster;
+  private final Set<String> failing = new HashSet<>();
+
+  KubernetesReporter(MasterNode node, NodeSettings settings) {
+    this.node = node;
+    this.settings = settings;
+    this.names = requireNonNull(settings.kubernetes());
+    this.objects = new ClusterObjects(names);
+    this.previous = node.cluster();
+  }
+
+  /** Call it before the node's thread starts. */
+  void start() {
+    var _ = node.onClusterChange(this::onChange);
+    var _ = thread.scheduleWithFixedDelay(this::tick, 0, TICK.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns whether the client Service led to another pod at the last look. */
+  boolean hasOtherReadyMaster() {
+    return masters.stream().anyMatch(pod -> pod.isReady() && !isSelf(pod));
+  }
+
+  @Override
+  public void close() {
+    thread.shutdown();
+  }
+
+  private void onChange() {
+    ClusterView now = node.cluster();
+    ViewEvents.between(previous, now).forEach(this::report);
+    previous = now;
+  }
+
+  private void report(Event event) {
+    if (!unsent.offer(new Unsent(event, Instant.now()))) {
+      LOG.debug("dropped {}", event);
+    }
+  }
+
+  private void tick() {
+    ClusterView view = node.cluster();
+    reportNoMaster(view);
+    if (view.role() != NodeRole.MASTER) {
+      standbyAtNanos = System.nanoTime();
+    }
+    Set<String> before = silent;
+    silent = silentMasters(view);
+    if (!before.containsAll(silent) || System.nanoTime() - refreshedAtNanos > REFRESH.toNanos()) {
+      attempt("service", this::updateService);
+      attempt("machines", this::locateNodes);
+      attempt("events", this::sendEvents);
+      refreshedAtNanos = System.nanoTime();
+    }
+  }
+
+  /** If the quorum is lost together with the active master, only a standby can tell. */
+  private void reportNoMaster(ClusterView view) {
+    if (view.active() != null) {
+      ledAtNanos = System.nanoTime();
+      hasReportedNoMaster = false;
+    } else if (!hasReportedNoMaster && System.nanoTime() - ledAtNanos > NO_MASTER_AFTER.toNanos()) {
+      hasReportedNoMaster = true;
+      report(new Event(true, "NoMaster", view.node() + " cannot lead: " + view.readOnlyDetail()));
+    }
+  }
+
+  /**
+   * Only a master that hears a majority judges others: one that is cut off hears nobody. After a
+   * takeover less silence is enough, because the election timeout has passed already.
+   */
+  private Set<String> silentMasters(ClusterView view) {
+    Duration usual = settings.detection().suspected().multipliedBy(2);
+    boolean hasJustTakenOver = System.nanoTime() - standbyAtNanos < usual.toNanos();
+    Duration limit = hasJustTakenOver ? settings.detection().heartbeat().multipliedBy(2) : usual;
+    long heard =
+        view.nodes().stream()
+            .filter(other -> other.voting() && other.status() == NodeStatus.HEALTHY)
+            .count();
+    if (!view.readWrite() || heard < view.membership().committed().writeQuorum()) {
+      return Set.of();
+    }
+    return view.masters().stream()
+        .filter(other -> requireNonNullElse(other.lastContactMs(), 0L) >= limit.toMillis())
+        .map(ClusterView.Master::node)
+        .collect(Collectors.toSet());
+  }
+
+  private void updateService() throws IOException {
+    masters = objects.pods(requireNonNull(names.clientService()));
+    if (masters.stream().noneMatch(pod -> pod.isReady() && isSelf(pod))) {
+      return; // never empty the Service
+    }
+    for (Pod pod : masters) {
+      // with several masters, the node id is the name of the pod
+      if (pod.isReady() && silentMasters(node.cluster()).contains(pod.name())) {
+        String why = "no secondary hears %s on %s".formatted(pod.name(), pod.machine());
+        objects.markNotReady(pod.name(), why);
+        LOG.info("took a silent master out of the Service master={}", pod.name());
+        report(new Event(true, "MasterSilent", why));
+      }
+    }
+  }
+
+  private void locateNodes() throws IOException {
+    Map<String, String> machines = new HashMap<>();
+    masters.forEach(pod -> machines.put(isSelf(pod) ? node.id() : pod.name(), pod.machine()));
+    for (Pod pod : objects.pods(names.service())) {
+      machines.put(pod.name().replace(names.statefulSet(), "secondary"), pod.machine());
+    }
+    node.machines(machines);
+  }
+
+  private void sendEvents() throws IOException {
+    for (Unsent next = unsent.peek(); next != null; next = unsent.peek()) {
+      objects.report(next.event(), next.at());
+      unsent.remove();
+    }
+  }
+
+  private boolean isSelf(Pod pod) {
+    return pod.address().equals(settings.advertise().getHost());
+  }
+
+  @FunctionalInterface
+  private interface Task {
+    void run() throws IOException;
+  }
+
+  /** Warns once until the task succeeds again. */
+  private void attempt(String name, Task task) {
+    try {
+      task.run();
+      failing.remove(name);
+    } catch (IOException | RuntimeException e) {
+      if (failing.add(name)) {
+        LOG.warn("a call to Kubernetes for the {} failed, retrying why={}", name, e.toString());
+      }
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.replog.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.archive.Archive;
+import io.replog.archive.ArchiveException;
+import io.replog.archive.Archiver;
+import io.replog.archive.MemoryStore;
+import io.replog.core.Cursor;
+import io.replog.core.LogStart;
+import io.replog.core.NodeState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.assertj.core.api.Assertions;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Reads of entries that only the archive has. The local log begins with entry 7. */
+class ArchiveReadTest {
+  private static final String LINES = "application/x-ndjson";
+  private static final String EVENTS = "text/event-stream";
+
+  @AutoClose private final Api api = Api.start();
+  private final MemoryStore store = new MemoryStore();
+  private final Archive archive =
+      new Archive(
+          new Archive.Options("memory", store, Duration.ZERO, 65_536, Runnable::run),
+          api.node.log(),
+          () -> NodeState.formatted("master-0", FakeNode.CLUSTER).withCluster(FakeNode.CLUSTER));
+  private final Archiver archiver = archive.lead(1);
+
+  @BeforeEach
+  void fill() {
+    api.node.requireArchive(archive);
+    api.node.appendWithKey("a", "key");
+    api.node.append("b", "c", "d");
+    api.node.append("e".repeat(600_000));
+    api.node.append("f");
+    archiver.tick(6, 0, 0);
+  }
+
+  @Test
+  void answersAsTheLocalLogDidAndAsksTheStoreOnlyOnItsOwnThreads() {
+    Cursor inBatch = Cursor.of(2, api.node.log().hashAt(2).orElseThrow());
+    long time = api.node.log().entryAt(5).orElseThrow().timestamp();
+    Supplier<List<String>> answers =
+        () -> {
+          List<Api.Answer> all = new ArrayList<>();
+          for (String start :
+              List.of(
+                  "from=1", "from=3", "from=5", "after=" + inBatch, "since=0", "since=" + time)) {
+            Stream.of("application/json", LINES, EVENTS)
+                .forEach(type -> all.add(api.get("/messages?limit=2&" + start, "Accept", type)));
+          }
+          Stream.of("/messages/1", "/messages/3", "/messages/5", "/hash/0", "/hash/3")
+              .forEach(path -> all.add(api.get(path)));
+          assertThat(all).extracting(Api.Answer::status).containsOnly(200);
+          return all.stream().map(answer -> answer.body().replaceAll("(?m)^:.*\n\n", "")).toList();
+        };
+    List<String> local = answers.get();
+    trimLocalLog();
+    Set<String> threads = ConcurrentHashMap.newKeySet();
+    store.beforeRequest = () -> threads.add(Thread.currentThread().getName());
+
+    assertThat(answers.get()).isEqualTo(local);
+    assertThat(threads).isNotEmpty().allMatch(name -> name.startsWith("archive-"));
+    assertThat(api.get("/messages?from=1", "Accept", LINES).body()).hasLineCount(6);
+    api.node.append("g");
+    assertThat(api.get("/messages?from=6").body()).contains("[\"f\",\"g\"]");
+    assertThat(api.get("/messages?from=1&limit=7", "Accept", EVENTS).body())
+        .contains("\"a\"", "\"g\"");
+    assertThat(api.get("/messages").json()).containsEntry("from", 7);
+    assertThat(api.get("/messages?after=" + Cursor.of(2, api.node.log().lastHash())).status())
+        .isEqualTo(409);
+  }
+
+  @Test
+  void anOutageIs503AndATrimIs410() {
+    archiver.trim(3, _ -> {}, Assertions::fail);
+    trimLocalLog();
+    List<String> paths = List.of("/messages?from=2", "/messages?since=0", "/messages/2", "/hash/1");
+    store.beforeRequest =
+        () -> {
+          throw new ArchiveException("the store is down");
+        };
+    for (String path : paths) {
+      assertThat(api.get(path).json())
+          .as(path)
+          .containsEntry("status", 503)
+          .containsEntry("detail", "the store is down");
+    }
+    api.node.append("g");
+    assertThat(api.get("/messages?from=7").status()).isEqualTo(200);
+    archiver.tick(7, 0, 0);
+    archiver.tick(7, 1_000_000_000, 0);
+    assertThat(api.get("/cluster").body())
+        .contains("\"archivedSequence\":6,\"lagMs\":1000,\"lastError\":\"the store is down\"");
+    assertThat(api.get("/prometheus").body()).containsPattern("replog_archive_lag_seconds\\S* 1.0");
+
+    store.beforeRequest = () -> {};
+    for (String path : paths) {
+      assertThat(api.get(path).json())
+          .as(path)
+          .containsEntry("status", 410)
+          .containsEntry("firstSequence", 3);
+    }
+    assertThat(api.get("/messages?from=3&limit=1").body()).contains("[\"c\"]");
+  }
+
+  private void trimLocalLog() {
+    long timestamp = api.node.log().lastTimestamp();
+    api.node.log().restartAt(new LogStart(7, api.node.log().lastHash(), 1, timestamp));
+  }
+}

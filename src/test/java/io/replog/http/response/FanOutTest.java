@@ -1,0 +1,58 @@
+package io.replog.http.response;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class FanOutTest {
+  private static final int MANY = FanOut.SMALL_ROUND_TASKS + 1;
+
+  private final EmbeddedChannel channel = new EmbeddedChannel();
+  private final FanOut fanOut = new FanOut(channel.eventLoop());
+  private final List<Integer> served = new ArrayList<>();
+
+  @BeforeEach
+  void stopTheClock() {
+    channel.freezeTime();
+  }
+
+  @Test
+  void fewStreamsNeedNoPauseAndOtherWorkRunsAfterASlice() {
+    queue(FanOut.SMALL_ROUND_TASKS);
+    channel.eventLoop().execute(() -> served.add(-1));
+    channel.runPendingTasks();
+
+    assertThat(served).hasSize(FanOut.SMALL_ROUND_TASKS + 1);
+    assertThat(served.indexOf(-1)).isEqualTo(FanOut.SLICE_TASKS);
+  }
+
+  @Test
+  void manyStreamsAreServedInOrderAfterAPause() {
+    queue(MANY);
+    channel.runPendingTasks();
+    assertThat(served).isEmpty();
+
+    channel.advanceTimeBy(50, TimeUnit.MILLISECONDS);
+    channel.runPendingTasks();
+    assertThat(served).hasSize(MANY).isSorted();
+  }
+
+  @Test
+  void aBacklogSkipsThePause() {
+    fanOut.hurry();
+    queue(MANY);
+    channel.runPendingTasks();
+
+    assertThat(served).hasSize(MANY);
+  }
+
+  private void queue(int streams) {
+    IntStream.range(0, streams).forEach(stream -> fanOut.execute(() -> served.add(stream)));
+  }
+}

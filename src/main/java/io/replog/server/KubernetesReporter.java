@@ -53,6 +53,7 @@ final class KubernetesReporter implements AutoCloseable {
   private final NodeSettings.Kubernetes names;
   private final ClusterObjects objects;
   private volatile List<Pod> masters = List.of();
+  private volatile boolean hasReadySecondary;
 
   /** On the node's thread only. */
   private ClusterView previous;
@@ -82,6 +83,14 @@ final class KubernetesReporter implements AutoCloseable {
   /** Returns whether the client Service led to another pod at the last look. */
   boolean hasOtherReadyMaster() {
     return masters.stream().anyMatch(pod -> pod.isReady() && !isSelf(pod));
+  }
+
+  /**
+   * Returns whether another master and a secondary are ready. Without secondaries every master is
+   * cut off, and all would leave the Service at once.
+   */
+  boolean doOthersServe() {
+    return hasReadySecondary && hasOtherReadyMaster();
   }
 
   @Override
@@ -172,6 +181,10 @@ final class KubernetesReporter implements AutoCloseable {
       machines.put(pod.name().replace(names.statefulSet(), "secondary"), pod.machine());
     }
     node.machines(machines);
+    // the chart's Service for reads; the headless one calls every pod ready
+    hasReadySecondary =
+        !node.isReady()
+            && objects.pods(names.clientService() + "-read").stream().anyMatch(Pod::isReady);
   }
 
   private void sendEvents() throws IOException {

@@ -102,7 +102,7 @@ public final class NodeServer {
 
   // Both are null unless this node is a master behind a Kubernetes Service
   private final @Nullable ServiceReadiness readiness;
-  private @Nullable KubernetesReporter reporter;
+  private volatile @Nullable KubernetesReporter reporter;
 
   /** Null until the data directory is open. */
   private volatile @Nullable Node created;
@@ -124,7 +124,8 @@ public final class NodeServer {
     this.readiness =
         where == null || where.clientService() == null
             ? null
-            : new ServiceReadiness(System::nanoTime);
+            : new ServiceReadiness(
+                System::nanoTime, () -> reporter != null && reporter.doOthersServe());
   }
 
   /**

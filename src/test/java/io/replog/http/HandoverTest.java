@@ -53,6 +53,39 @@ class HandoverTest {
   }
 
   @Test
+  void aStoppingMasterHoldsWhatItCannotPassOnYet() {
+    try (Api next = Api.start()) {
+      var leading = next.node.outcome;
+      next.node.outcome = _ -> new Refused(new Refusal.Overloaded(1));
+      api.node.outcome = _ -> new Refused(new Refusal.NotMaster("http://127.0.0.1:" + next.port()));
+      assertThat(api.post("/messages", BODY).problem()).isEqualTo("overloaded");
+
+      api.bean(ConnectionDrain.class).begin();
+      var answer = api.later(api.append(BODY));
+      await().until(() -> next.node.appends.size() > 2);
+      next.node.outcome = leading;
+      assertThat(answer.join().status()).isEqualTo(201);
+    }
+  }
+
+  @Test
+  void anUploadThatBeganAtTheActiveMasterGoesToItsSuccessor() throws IOException {
+    api.node.view = FakeNode.view(NodeRole.MASTER, List.of());
+    try (Api next = Api.start();
+        Socket client = api.connect()) {
+      String head = "POST /messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\n";
+      head += "Connection: close\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n";
+      client.getOutputStream().write(head.getBytes(UTF_8));
+      assertThat(client.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
+
+      api.node.view = FakeNode.view(NodeRole.STANDBY, List.of());
+      api.node.outcome = _ -> new Refused(new Refusal.NotMaster("http://127.0.0.1:" + next.port()));
+      client.getOutputStream().write('a');
+      assertThat(client.getInputStream().readAllBytes()).asString().contains("HTTP/1.1 201");
+    }
+  }
+
+  @Test
   void theWaitEndsAtTheLimitOfTheClientOrOfTheNode() {
     assertThat(api.post("/messages?timeoutMs=50", BODY).problem()).isEqualTo("not-active");
     try (Api brief = standby(Duration.ofMillis(50))) {

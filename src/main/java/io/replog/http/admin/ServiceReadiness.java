@@ -4,6 +4,7 @@ import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.node.api.ClusterView;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -16,6 +17,7 @@ public final class ServiceReadiness {
   private static final Duration TIME_TO_LEAD = Duration.ofSeconds(10);
 
   private final LongSupplier nanoClock;
+  private final BooleanSupplier hasPreferredPeer;
   private long startedAtNanos;
   private boolean hasStartedWithLog;
   private boolean wasReady;
@@ -23,7 +25,11 @@ public final class ServiceReadiness {
   /** The end of the secondaries' logs when this standby first knew them. */
   private long sequenceToCopy = Long.MAX_VALUE;
 
-  public ServiceReadiness(LongSupplier nanoClock) {
+  /**
+   * @param hasPreferredPeer whether the Service has another master that will stay in it
+   */
+  public ServiceReadiness(LongSupplier nanoClock, BooleanSupplier hasPreferredPeer) {
+    this.hasPreferredPeer = hasPreferredPeer;
     this.nanoClock = nanoClock;
   }
 
@@ -52,6 +58,9 @@ public final class ServiceReadiness {
     boolean hasBetterPeer =
         view.readOnlyReason() == ClusterView.ReadOnlyReason.LOG_DAMAGED
             && view.masters().stream().anyMatch(other -> other.status() == NodeStatus.HEALTHY);
-    return wasReady && !hasBetterPeer;
+    boolean isCutOff =
+        !takesAppends
+            && view.nodes().stream().noneMatch(node -> node.status() == NodeStatus.HEALTHY);
+    return wasReady && !hasBetterPeer && !(isCutOff && hasPreferredPeer.getAsBoolean());
   }
 }

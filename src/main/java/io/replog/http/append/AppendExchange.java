@@ -48,7 +48,9 @@ final class AppendExchange extends Exchange {
   private final boolean wantsStatus200;
   private final boolean wantsList;
   private final boolean wantsMinimal;
-  private final boolean mayForward;
+
+  /** Known at the end of the body, since the node may step down during a slow upload. */
+  private boolean mayForward;
 
   /** Null once the node has the append. */
   private @Nullable Head head;
@@ -60,12 +62,8 @@ final class AppendExchange extends Exchange {
   /** True if the wait has ended because the client has closed its output. */
   private boolean isCutShort;
 
-  /**
-   * @param query the query as the client sent it, with the question mark; or empty
-   */
   private record Head(
       NettyHttpHeaders headers,
-      String query,
       QueryParameters options,
       ContentType type,
       AppendFormat format,
@@ -94,12 +92,10 @@ final class AppendExchange extends Exchange {
     var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
     QueryParameters options = QueryParameters.of(request.uri(), AppendBodyReader.PARAMETERS);
     ContentType type = ContentType.of(headers.get(HttpHeaderNames.CONTENT_TYPE));
-    boolean isStandby = endpoint.node.role() == NodeRole.STANDBY || endpoint.hold.expectsTakeover();
-    String query = isStandby ? options.encoded() : "";
+
     this.head =
         new Head(
             headers,
-            query,
             options,
             type,
             AppendFormat.of(type, options, CloudEvent.isBinary(headers)),
@@ -108,7 +104,7 @@ final class AppendExchange extends Exchange {
     String preferred = AppendHeaders.preferredReturn(headers);
     this.wantsList = preferred.equals(AppendHeaders.REPRESENTATION);
     this.wantsMinimal = preferred.equals(AppendHeaders.MINIMAL);
-    this.mayForward = isStandby && Forwarder.canForward(headers, query);
+
     if (Forwarder.isPartitionedFromForwarder(headers, endpoint.node.faults())) {
       throw new ProblemException(
           new Problem(
@@ -124,6 +120,9 @@ final class AppendExchange extends Exchange {
     }
     if (part instanceof LastHttpContent) {
       Head complete = requireNonNull(head);
+      mayForward =
+          (endpoint.node.role() == NodeRole.STANDBY || endpoint.hold.expectsTakeover())
+              && Forwarder.canForward(complete.headers(), complete.options().encoded());
       body.finish(bytes -> parse(complete, bytes), connection::execute, this::append, this::fail);
     }
   }
@@ -205,7 +204,8 @@ final class AppendExchange extends Exchange {
             return;
           }
           if (kept != null
-              && outcome instanceof AppendOutcome.Refused
+              && outcome instanceof AppendOutcome.Refused(Refusal why)
+              && !(why instanceof Refusal.RateExceeded)
               && hold(kept, OutcomeMapper.response(outcome), began)) {
             return;
           }
@@ -250,7 +250,7 @@ final class AppendExchange extends Exchange {
             .get()
             .forward(
                 active,
-                parsed.head().query(),
+                parsed.head().options().encoded(),
                 parsed.head().headers(),
                 caller,
                 parsed.text(),

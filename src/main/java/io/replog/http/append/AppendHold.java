@@ -46,7 +46,9 @@ final class AppendHold {
    */
   @Nullable Duration pauseAfter(
       HttpResponse<?> response, long beganNanos, @Nullable Duration timeout) {
-    if (!Kind.NOT_ACTIVE.matches(response) && !Kind.NOT_MASTER.matches(response)) {
+    // a master that has stepped down may have more clients than it can forward for at once
+    boolean isCrowded = drain.hasBegun() && Kind.OVERLOADED.matches(response);
+    if (!Kind.NOT_ACTIVE.matches(response) && !Kind.NOT_MASTER.matches(response) && !isCrowded) {
       return null;
     }
     long waited = System.nanoTime() - beganNanos;

@@ -49,6 +49,9 @@ final class Forwarder {
   /** How long a deposed master may go on with a response that it has begun. */
   private static final Duration TIME_AFTER_TAKEOVER = Duration.ofSeconds(3);
 
+  /** How long a deposed master has to say that it has not taken an append. */
+  private static final Duration TIME_TO_REFUSE = Duration.ofMillis(250);
+
   private static final List<String> REQUEST_HEADERS =
       List.of(
           HttpHeaders.CONTENT_TYPE,
@@ -134,11 +137,7 @@ final class Forwarder {
   private void cancelIfDeposed(PeerCall call, String master) {
     ClusterView.Active now = node.cluster().active();
     if (now != null && !now.url().equals(master)) {
-      if (call.head().isDone()) {
-        call.within(TIME_AFTER_TAKEOVER);
-      } else {
-        call.cancel();
-      }
+      call.within(call.head().isDone() ? TIME_AFTER_TAKEOVER : TIME_TO_REFUSE);
     }
   }
 

@@ -12,7 +12,18 @@ import org.junit.jupiter.api.Test;
 
 class ServiceReadinessTest {
   private Duration now = Duration.ZERO;
-  private final ServiceReadiness readiness = new ServiceReadiness(() -> now.toNanos());
+  private boolean othersServe = true;
+  private final ServiceReadiness readiness =
+      new ServiceReadiness(() -> now.toNanos(), () -> othersServe);
+
+  @Test
+  void aStandbyThatHearsNobodyLeavesTheServiceOnlyIfOthersServe() {
+    ClusterView alone = Views.of(NodeRole.STANDBY, ReadOnlyReason.NOT_ACTIVE, 100);
+    assertThat(readiness.isReady(standby(100, 100), true)).isTrue();
+    assertThat(readiness.isReady(alone, false)).isFalse();
+    othersServe = false;
+    assertThat(readiness.isReady(alone, false)).isTrue();
+  }
 
   @Test
   void anEmptyStandbyIsReadyWhenItHasCopiedTheLogAndStaysReadyWithoutALeader() {

@@ -187,12 +187,12 @@ public final class Settings {
   }
 
   private HttpLimits limits() {
-    int connections =
-        find(AccessProperty.CONNECTIONS)
-            .orElseGet(() -> HttpLimits.defaultConnections(trust().certificate() != null));
+    int fitting = HttpLimits.defaultConnections(trust().certificate() != null);
+    int connections = find(AccessProperty.CONNECTIONS).orElse(fitting);
     return new HttpLimits(
         connections,
-        find(AccessProperty.STREAMS).orElse(HttpLimits.defaultStreams(connections)),
+        find(AccessProperty.STREAMS)
+            .orElse(HttpLimits.defaultStreams(Math.min(connections, fitting))),
         get(AccessProperty.IDLE),
         get(AccessProperty.REQUEST_TIME),
         get(AccessProperty.SLOW_READER));

@@ -78,6 +78,12 @@ class SettingsTest {
   }
 
   @Test
+  void moreConnectionsDoNotRaiseTheDefaultOfStreams() {
+    assertThat(master(Map.of("REPLOG_LIMITS_CONNECTIONS", "500000")).limits().streams())
+        .isEqualTo(master(NOTHING).limits().streams());
+  }
+
+  @Test
   void defaultIdOfASecondaryIsItsAdvertisedAddress() {
     assertThat(secondary(NOTHING).defaultId()).isEqualTo("127.0.0.1-8081");
     assertThat(secondary(Map.of("SECONDARY_HOST", "s1", "SECONDARY_PORT", "9001")))

@@ -205,7 +205,8 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       } else if (chunk.length > 0) {
         demand.decrementAndGet();
         if (chunk.length >= BULK_CHUNK_BYTES) {
-          eventLoop.execute(connection::tryLargeSendBuffer);
+          eventLoop.execute(
+              () -> connection.tryLargeSendBuffer(source instanceof ServerSentEvents));
         }
         eventLoop.execute(() -> client.onNext(ReadBufferFactory.getJdkFactory().adapt(chunk)));
         return true;

@@ -45,9 +45,10 @@ public final class ClientConnection {
   private static final int SMALL_SEND_BUFFER_BYTES = 12 << 10;
 
   private static final int LARGE_SEND_BUFFER_BYTES = 512 << 10;
+  private static final int MAX_LARGE_SEND_BUFFERS = 32;
 
   /** For the whole process, because the kernel's buffers count toward its container's memory. */
-  private static final Semaphore LARGE_SEND_BUFFERS = new Semaphore(32);
+  private static final Semaphore LARGE_SEND_BUFFERS = new Semaphore(MAX_LARGE_SEND_BUFFERS);
 
   private static final AttributeKey<Boolean> HAS_LARGE_SEND_BUFFER =
       AttributeKey.valueOf("replog-has-large-send-buffer");
@@ -126,9 +127,12 @@ public final class ClientConnection {
   /**
    * Gives the connection a large send buffer until it closes, if one is free. A round trip carries
    * at most one buffer. On the event loop only.
+   *
+   * @param isEndless such responses leave half of the buffers to those that end
    */
-  void tryLargeSendBuffer() {
+  void tryLargeSendBuffer(boolean isEndless) {
     if (channel.isActive()
+        && (!isEndless || LARGE_SEND_BUFFERS.availablePermits() > MAX_LARGE_SEND_BUFFERS / 2)
         && !channel.hasAttr(HAS_LARGE_SEND_BUFFER)
         && LARGE_SEND_BUFFERS.tryAcquire()) {
       channel.attr(HAS_LARGE_SEND_BUFFER).set(true);

@@ -106,7 +106,9 @@ paths:
           schema: {type: string, minLength: 1, maxLength: 200}
         - name: Prefer
           in: header
-          description: return=representation adds the whole list; with return=minimal a 201 has only the sequence
+          description: >-
+            return=representation adds the whole list. With return=minimal a 201 has only the sequence members of its
+            schema, so a generated client that checks required members must not send it
           schema: {type: string}
       requestBody: &appendBody
         required: true
@@ -137,7 +139,7 @@ paths:
           description: As 201, for a request with status=200
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/Satisfied"}
+              schema: {$ref: "#/components/schemas/Appended"}
               examples:
                 one:
                   value: {sequence: 7, epoch: 1, w: 1, j: true, satisfied: true, committed: true, copies: []}
@@ -149,7 +151,7 @@ paths:
             Replog-Forwarded-By: {schema: {type: string}}
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/Satisfied"}
+              schema: {$ref: "#/components/schemas/Appended"}
               examples:
                 one:
                   value:
@@ -1156,16 +1158,6 @@ components:
         durable: {type: boolean}
         ms: {type: number}
       additionalProperties: false
-    Satisfied:
-      oneOf:
-        - {$ref: "#/components/schemas/Appended"}
-        - title: With return=minimal
-          type: object
-          properties:
-            sequence: {type: integer, format: int64}
-            firstSequence: {type: integer, format: int64}
-            lastSequence: {type: integer, format: int64}
-          additionalProperties: false
     Appended:
       type: object
       required: [epoch, w, j, satisfied, committed, copies]

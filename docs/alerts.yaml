@@ -102,6 +102,15 @@ groups:
           summary: Node {{ $labels.instance }} has cut entries that were never committed
           description: They are in rolled-back-*.ndjson of its data directory.
           runbook: docs/operations.md#the-master-is-gone
+      - alert: ReplogArchiveBehind
+        expr: max(replog_archive_lag_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The archive of replog is behind
+          description: A restore would lack the newest entries, and retention cannot remove them from the disks.
+          runbook: docs/operations.md#the-archive-is-behind
       - alert: ReplogManyTakeovers
         expr: sum(increase(replog_takeovers_total[1h])) > 3
         for: 0m

@@ -45,8 +45,6 @@ master:
 secondaries:
   # -- Number of secondaries. Each has its own PersistentVolumeClaim
   replicaCount: 2
-  # -- For `helm upgrade --force-conflicts` of Helm 4: return to `replicaCount` after `kubectl scale`. Otherwise the chart rejects such an upgrade
-  forceReplicaCount: false
   # -- Artificial latency before a secondary stores received entries, in ms. One number for all secondaries, or a list by pod ordinal (0 for pods that are not in the list). For experiments
   delaysMs: []
   # -- Resource requests and limits of a secondary. Its Java heap is 3/8 of the memory limit
@@ -197,6 +195,8 @@ service:
   type: ClusterIP
   # -- For a NodePort or a LoadBalancer. `Local` keeps the clients' addresses, and only machines with a master accept connections. With `Cluster`, one client's flood can fail other clients and the probes
   externalTrafficPolicy: Local
+  # -- Set it if an Ingress or route of your own leads to a single master, so that the proxy keeps using the old pod until the new one has started
+  behindProxy: false
   # -- Port of this Service and of the Service for reads
   port: 8080
   # -- Annotations of this Service

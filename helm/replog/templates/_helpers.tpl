@@ -170,27 +170,6 @@ default
 {{- end -}}
 {{- end -}}
 
-{{/*
-Helm 4 applies objects on the server, which refuses to change a number of replicas that `kubectl scale` has set.
-Rejects such an upgrade before it replaces the master. Helm 3 and Flux (helm-controller) overwrite the number.
-*/}}
-{{- define "replog.checkReplicas" -}}
-{{- $wanted := int .root.Values.secondaries.replicaCount -}}
-{{- $running := dig "spec" "replicas" $wanted .live | int -}}
-{{- $applied := false -}}
-{{- $owner := "" -}}
-{{- range dig "metadata" "managedFields" list .live -}}
-{{- if hasPrefix "helm" (toString .manager) -}}
-{{- $applied = or $applied (and (eq .operation "Apply") (ne .manager "helm-controller")) -}}
-{{- else if hasKey (dig "fieldsV1" "f:spec" dict .) "f:replicas" -}}
-{{- $owner = .manager -}}
-{{- end -}}
-{{- end -}}
-{{- if and $applied $owner (ne $wanted $running) (not .root.Values.secondaries.autoscaling.enabled) (not .root.Values.secondaries.forceReplicaCount) -}}
-{{- fail (printf "secondaries.replicaCount: is %d, but %s has scaled the secondaries to %d. To keep them, add --set secondaries.replicaCount=%d. Otherwise add --force-conflicts --set secondaries.forceReplicaCount=true, or first run: kubectl -n %s scale statefulset %s --replicas %d" $wanted $owner $running $running .root.Release.Namespace .live.metadata.name $wanted) -}}
-{{- end -}}
-{{- end -}}
-
 {{/* True if clients need a token. */}}
 {{- define "replog.tokens" -}}{{ if or .Values.security.enabled .Values.auth.existingSecret }}true{{ end }}{{- end -}}
 

@@ -140,6 +140,15 @@ spec:
             summary: Node {{ "{{ $labels.pod }}" }} has cut entries that were never committed
             description: They are in rolled-back-*.ndjson of its data directory.
             runbook: docs/operations.md#the-master-is-gone
+        - alert: ReplogArchiveBehind
+          expr: max(replog_archive_lag_seconds{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 300
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The archive of {{ include "replog.fullname" $ }} is behind
+            description: A restore would lack the newest entries, and retention cannot remove them from the disks.
+            runbook: docs/operations.md#the-archive-is-behind
         - alert: ReplogManyTakeovers
           expr: sum(increase(replog_takeovers_total{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1h])) > 3
           for: 0m

@@ -3,7 +3,6 @@
 {{- include "replog.checkClaims" (dict "live" $live "persistence" .Values.persistence) -}}
 {{- include "replog.checkTokens" (dict "live" $live "root" .) -}}
 {{- include "replog.checkSecret" (dict "live" $live "root" .) -}}
-{{- include "replog.checkReplicas" (dict "live" $live "root" .) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -16,7 +16,7 @@ spec:
   {{- if ne .Values.service.type "ClusterIP" }}
   externalTrafficPolicy: {{ .Values.service.externalTrafficPolicy | default "Local" }}
   {{- end }}
-  {{- if and (eq (int .Values.master.replicaCount) 1) (or (.Values.ingress).enabled (.Values.httpRoute).parentRefs (eq .Values.service.type "LoadBalancer")) }}
+  {{- if and (eq (int .Values.master.replicaCount) 1) (or .Values.service.behindProxy (.Values.ingress).enabled (.Values.httpRoute).parentRefs (eq .Values.service.type "LoadBalancer")) }}
   # A single master serves while its pod terminates. kube-proxy uses such a pod, but many other proxies do not.
   publishNotReadyAddresses: true
   {{- end }}

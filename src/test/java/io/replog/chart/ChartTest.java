@@ -168,6 +168,10 @@ class ChartTest {
     assertThat(Chart.one(objects, "Service", "replog").has("spec.publishNotReadyAddresses"))
         .as("the Service names no pod that does not listen yet")
         .isFalse();
+    assertThat(
+            Chart.one(Chart.objects(Map.of("service.behindProxy", true)), "Service", "replog")
+                .at("spec.publishNotReadyAddresses"))
+        .isEqualTo(true);
     assertThat(volume(master)).contains("claimName=replog-master");
     assertThat(master.text("spec.template.spec.affinity.podAntiAffinity"))
         .as("the new pod may run beside the old one")

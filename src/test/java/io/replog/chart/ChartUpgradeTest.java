@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.cluster.kubernetes.ScaleHook;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -23,20 +24,18 @@ class ChartUpgradeTest {
   }
 
   @Test
-  void afterKubectlScaleAnUpgradeWorksOrNamesTheCommandThatHelps() throws IOException {
+  void afterKubectlScaleOnlyHelm4GetsAHookThatSetsTheNumber() throws IOException {
     try (ClusterStub cluster = new ClusterStub(Map.of())) {
       cluster.scale(4, "Update");
       assertThat(cluster.upgrade(Map.of()).at("spec.replicas")).isEqualTo(2);
+      assertThat(cluster.hookPod).isNull();
 
       cluster.scale(4, "Apply");
-      assertThatThrownBy(() -> cluster.upgrade(Map.of()))
-          .hasMessageContaining("--set secondaries.replicaCount=4")
-          .hasMessageContaining(
-              "kubectl -n replog scale statefulset replog-secondary --replicas 2");
-      assertThat(cluster.upgrade(Map.of("secondaries.forceReplicaCount", true)).at("spec.replicas"))
-          .isEqualTo(2);
-      assertThatCode(() -> cluster.upgrade(Map.of("secondaries.replicaCount", 4)))
-          .doesNotThrowAnyException();
+      cluster.upgrade(Map.of());
+      assertThat(cluster.hookPod.text("spec.containers"))
+          .contains(ScaleHook.class.getName(), "args=[replog, replog-secondary, 2]");
+      cluster.upgrade(Map.of("secondaries.replicaCount", 4));
+      assertThat(cluster.hookPod).isNull();
     }
   }
 

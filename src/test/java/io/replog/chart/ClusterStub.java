@@ -27,7 +27,7 @@ final class ClusterStub implements AutoCloseable {
   /** Kinds of the chart by API version. */
   private static final Map<String, List<String>> KINDS =
       Map.of(
-          "v1", List.of("Service", "ServiceAccount", "Secret", "PersistentVolumeClaim"),
+          "v1", List.of("Service", "ServiceAccount", "Secret", "PersistentVolumeClaim", "Pod"),
           "apps/v1", List.of("Deployment", "StatefulSet"),
           "policy/v1", List.of("PodDisruptionBudget"),
           "networking.k8s.io/v1", List.of("NetworkPolicy"),
@@ -41,6 +41,9 @@ final class ClusterStub implements AutoCloseable {
       Map.of("kind", "Status", "code", 404, "reason", "NotFound");
 
   private final HttpServer server;
+
+  /** The pod that the last upgrade has run, or null. It succeeds at once. */
+  volatile Manifest hookPod;
 
   /** Responses by path. */
   private final Map<String, Map<String, ?>> responses = new ConcurrentHashMap<>();
@@ -156,6 +159,7 @@ final class ClusterStub implements AutoCloseable {
    */
   Manifest upgrade(Map<String, ?> set) {
     patches.clear();
+    hookPod = null;
     UpgradeCommand upgrade =
         Chart.helm()
             .upgrade()
@@ -180,13 +184,23 @@ final class ClusterStub implements AutoCloseable {
     String path = exchange.getRequestURI().getPath();
     String method = exchange.getRequestMethod();
     byte[] body = exchange.getRequestBody().readAllBytes();
+    if (method.equals("POST") && path.endsWith("/pods")) {
+      Map<String, Object> pod = new Yaml().load(new String(body, UTF_8));
+      pod.put("status", Map.of("phase", "Succeeded"));
+      responses.put(path, Map.of("kind", "PodList", "apiVersion", "v1", "items", List.of(pod)));
+      hookPod = new Manifest(pod);
+    }
     boolean found = true;
-    if (method.equals("GET") || method.equals("PATCH")) {
+    // Helm validates hooks against the API's schemas; an empty body means that there are none
+    if ((method.equals("GET") && !path.equals("/openapi/v2")) || method.equals("PATCH")) {
       if (method.equals("PATCH")) {
         patches.put(path, new Yaml().load(new String(body, UTF_8)));
       }
       found = responses.containsKey(path);
       body = new Gson().toJson(found ? responses.get(path) : NOT_FOUND).getBytes(UTF_8);
+    }
+    if (method.equals("DELETE")) {
+      body = "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"status\":\"Success\"}".getBytes(UTF_8);
     }
     if (body.length > 0 && body[0] != '{') { // Helm sends its own Secrets as protocol buffers
       body = "{\"kind\":\"Secret\",\"apiVersion\":\"v1\"}".getBytes(UTF_8);

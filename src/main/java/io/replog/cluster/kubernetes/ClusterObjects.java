@@ -122,7 +122,7 @@ public final class ClusterObjects {
     return at.truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
-  private static JsonObject found(Answer answer) throws IOException {
+  static JsonObject found(Answer answer) throws IOException {
     return switch (answer) {
       case Answer.Found(var object) -> object;
       case Answer.Missing() -> throw new IOException("404 the object does not exist");

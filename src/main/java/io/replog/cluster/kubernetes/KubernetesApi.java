@@ -47,6 +47,8 @@ final class KubernetesApi {
 
   static final Duration LIMIT = Duration.ofSeconds(2);
 
+  private static final String CORE = "/api/v1";
+
   /** The result of a call. */
   sealed interface Answer {
     record Found(JsonObject object) implements Answer {}
@@ -68,9 +70,13 @@ final class KubernetesApi {
    * @param limit timeout of a call, {@link #LIMIT} in a node
    */
   KubernetesApi(NodeSettings.Kubernetes settings, Duration limit) {
+    this(settings.namespace(), settings.api(), limit);
+  }
+
+  KubernetesApi(String namespace, @Nullable URI server, Duration limit) {
     this.limit = limit;
-    this.namespace = settings.namespace();
-    this.server = settings.api();
+    this.namespace = namespace;
+    this.server = server;
   }
 
   Answer statefulSet(String name) {
@@ -94,20 +100,34 @@ final class KubernetesApi {
   /** Lists the Endpoints with this name: the masters' Role allows "list", and not "get". */
   Answer endpoints(String service) {
     return send(
-        "GET", "endpoints", List.of(new Pair("fieldSelector", "metadata.name=" + service)), null);
+        "GET",
+        CORE,
+        "endpoints",
+        List.of(new Pair("fieldSelector", "metadata.name=" + service)),
+        null);
   }
 
   Answer createEvent(Map<String, ?> event) {
-    return send("POST", "events", List.of(), event);
+    return send("POST", CORE, "events", List.of(), event);
   }
 
   /** Applies a strategic merge patch. */
   Answer patchPodStatus(String pod, Map<String, ?> status) {
-    return send("PATCH", "pods/" + pod + "/status", List.of(), Map.of("status", status));
+    return send("PATCH", CORE, "pods/" + pod + "/status", List.of(), Map.of("status", status));
   }
 
-  /** Calls the core group directly, because the generic client cannot patch a subresource. */
-  private Answer send(String method, String path, List<Pair> query, @Nullable Map<String, ?> body) {
+  Answer scale(String statefulSet, int replicas) {
+    return send(
+        "PATCH",
+        "/apis/apps/v1",
+        "statefulsets/" + statefulSet + "/scale",
+        List.of(),
+        Map.of("spec", Map.of("replicas", replicas)));
+  }
+
+  /** Calls the server directly, because the generic client cannot patch a subresource. */
+  private Answer send(
+      String method, String group, String path, List<Pair> query, @Nullable Map<String, ?> body) {
     String type =
         method.equals("PATCH") ? "application/strategic-merge-patch+json" : "application/json";
     return guarded(
@@ -116,7 +136,7 @@ final class KubernetesApi {
               client()
                   .buildCall(
                       null,
-                      "/api/v1/namespaces/" + namespace + "/" + path,
+                      group + "/namespaces/" + namespace + "/" + path,
                       method,
                       new ArrayList<>(query),
                       new ArrayList<>(),

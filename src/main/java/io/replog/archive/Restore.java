@@ -21,6 +21,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,9 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
   private static final List<String> HARMLESS = List.of("lost+found", LogFiles.LOCK);
   private static final List<String> LEFT_BY_A_RESTORE =
       List.of(LogFiles.RESTORING, LogFiles.LOG, LogFiles.MARK, LogFiles.STATE_TEMPORARY);
+
+  /** The disk writes this much while the download goes on. */
+  private static final int SYNC_BYTES = 32 << 20;
 
   /** Fails unless a directory is missing, empty, or the result of an interrupted restore. */
   public static void requireEmpty(Disk disk) throws IOException {
@@ -82,13 +87,20 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
       format(disk);
       SegmentedLog log = LogRecovery.scan(disk).apply(options, HashChain.origin(source.cluster()));
       try (Closeable _ = log.durableMark()::close;
-          Closeable _ = log::close) {
+          Closeable _ = log::close;
+          var syncThread = Executors.newSingleThreadExecutor()) {
+        AtomicLong unsynced = new AtomicLong();
         LogStart end =
             source.scan(
                 from,
                 last,
                 run -> {
                   append(run, log);
+                  if (unsynced.addAndGet(run.size()) >= SYNC_BYTES) {
+                    unsynced.set(0);
+                    var _ =
+                        syncThread.submit(log::sync); // after a failure, the last fsync fails too
+                  }
                   progress.accept(log.lastSequence());
                 });
         requireHash(end, expectedHash);

@@ -99,7 +99,7 @@ public final class RestoreCommand extends ReplogCommand {
     Mark mark =
         restore.into(
             disk,
-            LogOptions.DEFAULT,
+            LogOptions.DEFAULT.withoutPreallocation(),
             restore.masterState(node, cluster.highestEra(), new SecureRandom()),
             sequence ->
                 progress.show(

@@ -29,6 +29,11 @@ public record LogOptions(int segmentBytes, int firstChunkBytes, int chunkBytes, 
     }
   }
 
+  /** Returns these options for a writer that rarely fsyncs, and so gains nothing from zeros. */
+  public LogOptions withoutPreallocation() {
+    return new LogOptions(segmentBytes, 0, 0, openSegments);
+  }
+
   /** Returns these options with another segment size in bytes. */
   public LogOptions withSegmentBytes(int bytes) {
     return new LogOptions(bytes, firstChunkBytes, chunkBytes, openSegments);

@@ -117,6 +117,10 @@ class QuorumLossIT {
 
   /** Fails if a master leads without these nodes, one of which is the active master. */
   private void assertNoMasterWithout(TestNode... lost) {
+    // a master that has just stepped down names no active one either
+    TestNode other = cluster.otherMaster(cluster.active());
+    Wait.until(
+        "the standby knows the master", TO_NOTICE, () -> other.api().cluster().has("active"));
     TestNode standby = pause(lost);
     Wait.untilAsserted(
         standby.id() + " reports that no master is active",

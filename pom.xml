@@ -549,6 +549,7 @@
             <arg>-Amicronaut.processing.module=replog</arg>
             <!-- a compilation is too short for the JVM's optimizing compiler -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
+            <arg>-J-XX:+UseSerialGC</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -967,7 +968,7 @@
       </activation>
       <properties>
         <excludedGroups/>
-        <test.jit/>
+        <test.jit>-XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6</test.jit>
       </properties>
     </profile>
     <profile>

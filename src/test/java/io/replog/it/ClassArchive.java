@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -15,35 +17,35 @@ import java.util.concurrent.TimeUnit;
  * and the tests start more than a hundred. The archive is built once per jar.
  */
 final class ClassArchive {
-  private static List<String> options;
+  private static final Map<Path, List<String>> OPTIONS = new HashMap<>();
 
   private ClassArchive() {}
 
   /** Returns the JVM options that use the archive; no options if the JVM could not build it. */
-  static synchronized List<String> options() {
-    if (options == null) {
-      try {
-        Path archive = archive();
-        if (!Files.exists(archive)) {
-          build(archive);
-        }
-        options = Files.exists(archive) ? List.of("-XX:SharedArchiveFile=" + archive) : List.of();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-    return options;
+  static synchronized List<String> options(Path jar) {
+    return OPTIONS.computeIfAbsent(
+        jar,
+        _ -> {
+          try {
+            Path archive = archive(jar);
+            if (!Files.exists(archive)) {
+              build(jar, archive);
+            }
+            return Files.exists(archive) ? List.of("-XX:SharedArchiveFile=" + archive) : List.of();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
   }
 
-  private static Path archive() throws IOException {
-    Path jar = ReplogProcess.jar();
+  private static Path archive(Path jar) throws IOException {
     String name = "%d-%d.jsa".formatted(Files.size(jar), Files.getLastModifiedTime(jar).toMillis());
     Files.createDirectories(Processes.PARENT);
     return Processes.PARENT.resolve(name).toAbsolutePath();
   }
 
   /** Records the classes of a master that starts alone, appends, reads and stops. */
-  private static void build(Path archive) throws IOException {
+  private static void build(Path jar, Path archive) throws IOException {
     int port = Ports.free();
     Path data = Files.createTempDirectory(Processes.PARENT, "archive-").toAbsolutePath();
     Path made = data.resolve("made.jsa");
@@ -51,12 +53,12 @@ final class ClassArchive {
     command.add(ReplogProcess.java().toString());
     command.addAll(ReplogProcess.SMALL);
     command.add("-XX:ArchiveClassesAtExit=" + made);
-    command.addAll(List.of("-jar", ReplogProcess.jar().toString()));
+    command.addAll(List.of("-jar", jar.toString()));
     command.addAll(
         List.of("master", "--port", "" + port, "--data", data.resolve("node").toString()));
     File output = data.resolve("output").toFile();
     Process process =
-        ReplogProcess.builder(command, java.util.Map.of("REPLOG_FAULTS_ENABLED", "true"))
+        ReplogProcess.builder(command, Map.of("REPLOG_FAULTS_ENABLED", "true"))
             .redirectErrorStream(true)
             .redirectOutput(output)
             .start();

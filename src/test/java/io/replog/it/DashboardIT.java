@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * -Ddashboard.screenshot=write} writes the README's screenshot.
  */
 @Timeout(120)
+@Tag("slow")
 class DashboardIT {
   private static final Path PICTURE = Path.of("docs", "images", "dashboard.png");
   private static final int SLOW_MS = 4000;

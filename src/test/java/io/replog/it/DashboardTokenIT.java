@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The dashboard of a cluster that requires a token. */
 @Timeout(120)
+@Tag("slow")
 class DashboardTokenIT {
   private static final String READER = "reader-token-0123456789";
   private static final String WRITER = "writer-token-0123456789";

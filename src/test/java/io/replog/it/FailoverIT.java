@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * <p>{@code -Dreplog.it.failover.count=20} repeats each kind and prints a table. The limits are
  * generous because build machines are busy.
  */
+@Tag("slow")
 class FailoverIT {
   private static final int COUNT = Integer.getInteger("replog.it.failover.count", 2);
   private static final Duration AT_MOST = Duration.ofSeconds(20);

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Each node reports the cause, loses no entry, and continues when the cause is gone. {@link
  * DiskFullIT} tests full disks and {@link FailingFsyncIT} failing ones.
  */
+@Tag("slow")
 class HostileEnvironmentIT {
   private static final Duration TO_NOTICE = Duration.ofSeconds(20);
   private static final int PIPE_BYTES = 64 << 10;

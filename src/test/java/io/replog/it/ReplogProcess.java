@@ -29,7 +29,15 @@ final class ReplogProcess {
 
   /** JVM options as in production, with a heap that suffices for any log. */
   static final List<String> AS_IN_PRODUCTION =
-      List.of("-Xmx128m", "-XX:+UseSerialGC", "-XX:+UseCompactObjectHeaders", "-XX:-UsePerfData");
+      List.of(
+          "-Xmx128m",
+          "-XX:+UseSerialGC",
+          "-XX:+UseCompactObjectHeaders",
+          "-XX:-UsePerfData",
+          "-Dio.netty.jfr.enabled=false",
+          "-XX:FreqInlineSize=100",
+          "-XX:InlineSmallCode=1000",
+          "-XX:MaxInlineLevel=6");
 
   private static final Duration TO_END = Duration.ofSeconds(20);
 
@@ -67,7 +75,7 @@ final class ReplogProcess {
     command.add(java().toString());
     command.addAll(jvm);
     if (jvm.equals(SMALL)) {
-      command.addAll(ClassArchive.options());
+      command.addAll(ClassArchive.options(jar()));
     }
     if (!jvm.contains("-cp")) {
       command.add("-jar");
@@ -133,6 +141,9 @@ final class ReplogProcess {
   void setJar(Path jar) {
     List<String> changed = new ArrayList<>(command);
     changed.set(changed.indexOf("-jar") + 1, jar.toString());
+    if (changed.removeIf(option -> option.startsWith("-XX:SharedArchiveFile="))) {
+      changed.addAll(changed.indexOf("-jar"), ClassArchive.options(jar));
+    }
     command = changed;
   }
 

@@ -10,10 +10,12 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients of a standby send long appends, ask for the whole log, and do not read it. */
+@Tag("slow")
 class SlowForwardReadersIT {
   private static final int CLIENTS = 10;
   private static final String BODY = "{\"message\":\"x\",\"w\":1}" + " ".repeat(4_000_000);

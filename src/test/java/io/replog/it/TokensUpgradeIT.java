@@ -8,11 +8,13 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A rolling upgrade turns tokens on. */
+@Tag("slow")
 class TokensUpgradeIT {
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 

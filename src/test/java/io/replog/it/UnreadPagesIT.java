@@ -15,6 +15,7 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients without a token request the largest file of the pages over TLS, and do not read it. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class UnreadPagesIT {
   private static final int CONNECTIONS = 200;
   private static final String REQUEST =

@@ -48,7 +48,7 @@ class UpgradeIT {
     for (TestNode node : cluster.nodes().reversed()) {
       node.process().setJar(PREVIOUS);
       node.start();
-      node.awaitLive(); // one at a time: the released jar starts without a class archive
+      node.awaitLive();
     }
     cluster.awaitWhole();
     Set<String> releasedMetrics = metrics(cluster);

@@ -8,10 +8,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Appends that wait for a secondary that is down. */
+@Tag("slow")
 class WaitingAppendsIT {
   private static final int KIB = 1024;
   private static final int MIB = 1024 * KIB;

@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
  * @param property the safety property or the rule that the bug breaks
  * @param profiles the simulator's profiles that find the bug; {@code all} for all profiles
  * @param file the source file below {@code src/main/java/io/replog}, without {@code .java}
+ * @param firstRun where in its runs the search begins; it then wraps around
  * @param original text that the file contains exactly once; white space may differ
  * @param replacement the text that replaces it
  */
@@ -23,6 +24,7 @@ record Mutation(
     String property,
     String profiles,
     String file,
+    int firstRun,
     String original,
     String replacement) {
   static final Path LIST = Path.of("src/test/resources/mutations.txt");
@@ -41,10 +43,13 @@ record Mutation(
         continue;
       }
       String[] head = lines.getFirst().trim().split("\\s+", -1);
-      if (head.length != 4) {
+      if (head.length != 4 && head.length != 5) {
         throw new IOException("not name, property, profiles and file: " + lines.getFirst());
       }
-      all.add(new Mutation(head[0], head[1], head[2], head[3], part(lines, '-'), part(lines, '+')));
+      int firstRun = head.length == 5 ? Integer.parseInt(head[4]) : 1;
+      all.add(
+          new Mutation(
+              head[0], head[1], head[2], head[3], firstRun, part(lines, '-'), part(lines, '+')));
     }
     return all;
   }

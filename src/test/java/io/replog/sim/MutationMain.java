@@ -122,8 +122,9 @@ final class MutationMain {
         mutation,
         () -> {
           while (runs[0] < seeds && found[0] == null) {
-            long seed = 1L + runs[0] / profiles.size();
-            Profile profile = profiles.get(runs[0]++ % profiles.size());
+            int run = (mutation.firstRun() - 1 + runs[0]++) % seeds;
+            long seed = 1L + run / profiles.size();
+            Profile profile = profiles.get(run % profiles.size());
             Violation violation = Simulation.run(seed, profile, PlantedPortBug.NONE).violation();
             found[0] = counts(mutation, violation) ? violation : null;
           }

@@ -87,6 +87,7 @@ class SimulatorTest {
     runWithoutViolation(seed, Profile.named(profile));
   }
 
+  @Tag("slow")
   @Test
   void hasOneHistoryForOneSeed() {
     for (long seed = 1; seed <= 2; seed++) {

@@ -109,6 +109,24 @@ class ScriptTest {
   }
 
   @Test
+  void aKilledTrainingDoesNotBlockTheNextOne() throws Exception {
+    Path jdk = install();
+    Path cache = directory.resolve("target/classes-of-node" + jdk.toString().replace('/', '-'));
+    Process ended = new ProcessBuilder("true").start();
+    ended.waitFor();
+    Files.writeString(
+        Files.createDirectories(cache.resolve("making")).resolve("owner"), ended.pid() + "\n");
+    ProcessBuilder start = script(jdk, "master");
+    start.environment().put("REPLOG_COLLECT_CLASSES", "true");
+
+    assertThat(start.start().waitFor(30, TimeUnit.SECONDS)).isTrue();
+
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> Files.exists(cache.resolve("replog.aot")) && !Files.exists(cacheBeingMade()));
+  }
+
+  @Test
   void noFileOfTheWorkingDirectoryBecomesAnOptionOfTheJvm() throws Exception {
     Path jdk = install();
     Files.createFile(directory.resolve("-Xlog:gc,planted=off"));

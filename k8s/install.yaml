@@ -14,10 +14,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -44,10 +44,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -90,10 +90,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -112,10 +112,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -134,10 +134,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -150,10 +150,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -166,10 +166,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -202,10 +202,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -227,10 +227,10 @@ metadata:
   name: replog-headless
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -255,10 +255,10 @@ metadata:
   name: replog-read
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -279,10 +279,10 @@ metadata:
   name: replog
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -305,10 +305,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -328,7 +328,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "53a4999e61"
+        replog.io/template: "dcd016e8b2"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -378,7 +378,7 @@ spec:
               app.kubernetes.io/instance: replog
       containers:
         - name: replog
-          image: "replog:0.1.0"
+          image: "replog:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [master]
           env:
@@ -485,10 +485,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.1.0
+    helm.sh/chart: replog-0.3.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -550,7 +550,7 @@ spec:
               app.kubernetes.io/instance: replog
       containers:
         - name: replog
-          image: "replog:0.1.0"
+          image: "replog:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [secondary]
           env:

@@ -59,8 +59,8 @@ jobs:
           persist-credentials: false
           fetch-depth: 0 # k8s/e2e upgrades from the chart of the released commit
       - run: kind create cluster --config kind-config.yaml
-      - run: docker build -t replog:0.1.0 .
-      - run: kind load docker-image replog:0.1.0 --name replog
+      - run: docker build -t replog:0.3.0 .
+      - run: kind load docker-image replog:0.3.0 --name replog
       - run: k8s/e2e
 
   deployments:

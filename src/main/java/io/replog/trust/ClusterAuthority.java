@@ -146,10 +146,10 @@ public final class ClusterAuthority {
   }
 
   /**
-   * Returns the secrets of a file, the issuing one first. Nodes of the first release take invisible
-   * characters as part of a secret, and trust only that spelling, as do their clients. So that
-   * spelling issues, but only if it contains the real secret: a comment behind a mark must never
-   * become an authority.
+   * Returns the secrets of a file, the issuing one first. Nodes of 0.1.0 take invisible characters
+   * as part of a secret, and trust only that spelling, as do their clients. So that spelling
+   * issues, but only if it contains the real secret: a comment behind a mark must never become an
+   * authority.
    */
   private static Set<String> spellings(CredentialFile file) {
     List<String> secrets = file.parse(ClusterAuthority::secrets);

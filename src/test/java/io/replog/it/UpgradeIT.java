@@ -22,15 +22,14 @@ import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Upgrades a cluster from the released commit under load, one node after the other, and back.
- * {@code src/build/previous-jar} builds that commit.
+ * Upgrades a cluster from a release under load, one node after the other, and back. {@code
+ * src/build/released-jars} builds the releases.
  */
 @Tag("slow")
 class UpgradeIT {
-  private static final Path PREVIOUS = Path.of("target", "previous.jar").toAbsolutePath();
   private static final long SEED = Long.getLong("replog.it.upgrade.seed", System.nanoTime());
   private static final String TOKEN = "operator-token-0123456789";
 
@@ -39,14 +38,18 @@ class UpgradeIT {
   /** What a client trusts: the output of the released {@code replog ca}; null without TLS. */
   private SSLContext authority;
 
-  @ParameterizedTest(name = "with TLS and tokens: {0}")
-  @ValueSource(booleans = {false, true})
-  void keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(boolean isSecure) throws Exception {
-    assumeTrue(Files.exists(PREVIOUS), "src/build/previous-jar has not built target/previous.jar");
+  private Path previous;
+
+  @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
+  @CsvSource({"0.2.0, false", "0.2.0, true", "0.1.0, true"})
+  void keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(String release, boolean isSecure)
+      throws Exception {
+    previous = Path.of("target", "released", release + ".jar").toAbsolutePath();
+    assumeTrue(Files.exists(previous), "src/build/released-jars has not built " + previous);
     TestCluster.Plan plan = TestCluster.with(processes).masters(2).secondaries(3);
     TestCluster cluster = (isSecure ? secured(plan) : plan).make();
     for (TestNode node : cluster.nodes().reversed()) {
-      node.process().setJar(PREVIOUS);
+      node.process().setJar(previous);
       node.start();
       node.awaitLive();
     }
@@ -55,7 +58,7 @@ class UpgradeIT {
     assertThat(releasedMetrics).contains("replog_writable");
 
     try (FaultClients clients = FaultClients.mixed(cluster, 3, 1, SEED)) {
-      for (Path version : List.of(ReplogProcess.jar(), PREVIOUS)) {
+      for (Path version : List.of(ReplogProcess.jar(), previous)) {
         for (TestNode node : cluster.nodes().reversed()) {
           replace(cluster, node, version);
           int before = clients.committed();
@@ -89,7 +92,7 @@ class UpgradeIT {
     try (URLClassLoader released =
         new URLClassLoader(
             new URL[] {
-              PREVIOUS.toUri().toURL(),
+              previous.toUri().toURL(),
               getClass().getProtectionDomain().getCodeSource().getLocation()
             },
             ClassLoader.getPlatformClassLoader())) {
@@ -142,14 +145,14 @@ class UpgradeIT {
     cluster.awaitWhole();
   }
 
-  /** The secret stands behind a byte-order mark, which the release takes as part of it. */
+  /** The secret stands behind a byte-order mark, which 0.1.0 takes as part of it. */
   private TestCluster.Plan secured(TestCluster.Plan plan) throws Exception {
     Path files = Files.createDirectories(processes.newDirectory("trust"));
     Path secret = Files.writeString(files.resolve("secret"), "\uFEFF" + "s".repeat(40) + "\r\n");
     Path tokens = Files.writeString(files.resolve("tokens"), "admin operate " + TOKEN);
     ReplogProcess ca =
         processes.add("ca", List.of(), List.of("ca", "--secret-file=" + secret), Map.of());
-    ca.setJar(PREVIOUS);
+    ca.setJar(previous);
     ca.start();
     assertThat(ca.awaitExit(TestNode.TO_START)).isZero();
     authority = SSLContext.getInstance("TLS");

@@ -1,0 +1,218 @@
+package io.replog.core.stream;
+
+import io.replog.core.stream.StreamEntry.Append;
+import io.replog.core.stream.UnreadableStreamException.Reason;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a stream by following the links from its {@link Tail} back through the log. There is no
+ * index: a search for one of {@code n} appends reads about log₂ {@code n} entries. Any thread may
+ * call it, because a row and the committed entries before it never change.
+ *
+ * @param <E> what the log throws
+ */
+public final class Links<E extends Exception> {
+  /** The usual limit of appends in a page. */
+  public static final int PAGE_APPENDS = 1000;
+
+  /** The usual limit of bytes in a page. */
+  public static final int PAGE_BYTES = 1 << 20;
+
+  /** The committed log. */
+  @FunctionalInterface
+  public interface Lookup<E extends Exception> {
+    /** Returns the payload of an entry, or null if the log begins after it. */
+    byte @Nullable [] payloadAt(long sequence) throws E;
+  }
+
+  /**
+   * Consecutive appends.
+   *
+   * @param appends the data of each; {@link StreamBody#join} makes a response of them
+   * @param next the offset after the last one, which is the row's end if no more follow
+   */
+  public record Page(List<byte[]> appends, Offset next) {}
+
+  /**
+   * What a fork takes from its source.
+   *
+   * @param tail the source's tail as it was at the fork's offset
+   * @param partial the data within the sub-offset, which becomes the fork's first own append
+   */
+  public record ForkPoint(Tail tail, StreamBody partial) {}
+
+  /** An append without its body, which may be large. */
+  private record Header(long bytes, List<Long> links) {}
+
+  private record Loaded(Append append, StreamBody body) {}
+
+  private final StreamRow row;
+  private final Lookup<E> log;
+  private final Map<Long, Header> headers = new HashMap<>();
+
+  private Links(StreamRow row, Lookup<E> log) {
+    this.row = row;
+    this.log = log;
+  }
+
+  /**
+   * Reads the appends after an offset. The page is empty at the row's end, which needs no lookup.
+   * Otherwise it has at least one append, even if that exceeds {@code maxBytes}.
+   */
+  public static <E extends Exception> Page page(
+      StreamRow row, Offset from, int maxAppends, long maxBytes, Lookup<E> log)
+      throws UnreadableStreamException, E {
+    return new Links<>(row, log).page(from, maxAppends, maxBytes);
+  }
+
+  /**
+   * Reads what a fork at an offset inherits. The row's end needs no lookup.
+   *
+   * @param subOffset bytes or JSON messages to take from the append after the offset
+   */
+  public static <E extends Exception> ForkPoint forkPoint(
+      StreamRow source, Offset at, long subOffset, Lookup<E> log)
+      throws UnreadableStreamException, E {
+    return new Links<>(source, log).forkPoint(at, subOffset);
+  }
+
+  private Page page(Offset from, int maxAppends, long maxBytes)
+      throws UnreadableStreamException, E {
+    Loaded first = after(from);
+    if (first == null) {
+      return new Page(List.of(), row.end());
+    }
+    long limit = maxBytes + first.append().bytes() - first.body().length();
+    long count = Math.min(maxAppends, row.end().n() - from.n());
+    while (count > 1 && bytesUpTo(from.n() + count) > limit) {
+      count /= 2;
+    }
+    List<byte[]> appends = new ArrayList<>();
+    Offset next = first.append().end();
+    long sequence = count == 1 ? 0 : find(from.n() + count);
+    for (long n = from.n() + count; n > from.n() + 1; n--) {
+      Loaded loaded = load(sequence, n);
+      next = appends.isEmpty() ? loaded.append().end() : next;
+      appends.add(loaded.body().data());
+      sequence = loaded.append().links().getFirst();
+    }
+    appends.add(first.body().data());
+    return new Page(appends.reversed(), next);
+  }
+
+  private ForkPoint forkPoint(Offset at, long subOffset) throws UnreadableStreamException, E {
+    Loaded next = after(at);
+    if (next == null && subOffset == 0) {
+      return new ForkPoint(row.tail(), StreamBody.EMPTY);
+    }
+    StreamBody partial = next == null ? null : next.body().prefix(subOffset, row.isJson());
+    if (next == null || partial == null) {
+      throw new UnreadableStreamException(
+          Reason.WRONG_SUB_OFFSET,
+          "the sub-offset " + subOffset + " is beyond the append that follows the offset " + at);
+    }
+    List<Long> frontier = new ArrayList<>();
+    for (long n = at.n(); n > 0; n &= n - 1) {
+      frontier.add(find(n));
+    }
+    long bytes = next.append().bytes() - next.body().length();
+    return new ForkPoint(
+        new Tail(at, bytes, frontier, at.n() == 0 ? 0 : row.tail().first()), partial);
+  }
+
+  /** Checks the sum of an offset, and returns the append after it, or null at the end. */
+  private @Nullable Loaded after(Offset offset) throws UnreadableStreamException, E {
+    if (offset.n() > row.end().n()) {
+      throw new UnreadableStreamException(
+          Reason.WRONG_OFFSET, "the offset " + offset + " is beyond the stream's end " + row.end());
+    }
+    long n = offset.n() + 1;
+    Loaded next = n > row.end().n() ? null : load(find(n), n);
+    boolean matches =
+        next == null
+            ? offset.equals(row.end())
+            : next.body().sumAfter(offset.sum()) == next.append().end().sum();
+    if (!matches && !offset.equals(Offset.BEGINNING)) {
+      throw new UnreadableStreamException(
+          Reason.WRONG_OFFSET,
+          "the offset " + offset + " belongs to other data: the stream was recreated or restored");
+    }
+    return next;
+  }
+
+  private long bytesUpTo(long n) throws UnreadableStreamException, E {
+    return n == row.end().n() ? row.tail().bytes() : header(find(n), n).bytes();
+  }
+
+  /**
+   * Returns the sequence of an append. Starts at the smallest number of the frontier that is not
+   * below it, and always follows the longest link that does not pass it.
+   */
+  private long find(long wanted) throws UnreadableStreamException, E {
+    long n = row.end().n();
+    int index = 0;
+    while ((n & (n - 1)) >= wanted) {
+      n &= n - 1;
+      index++;
+    }
+    long sequence = row.tail().frontier().get(index);
+    while (n > wanted) {
+      int link = Long.numberOfTrailingZeros(Long.highestOneBit(n - wanted));
+      sequence = header(sequence, n).links().get(link);
+      n -= 1L << link;
+    }
+    return sequence;
+  }
+
+  private Header header(long sequence, long n) throws UnreadableStreamException, E {
+    Header header = headers.get(n);
+    if (header == null) {
+      Append append = append(sequence, n);
+      header = new Header(append.bytes(), append.links());
+      headers.put(n, header);
+    }
+    return header;
+  }
+
+  private Loaded load(long sequence, long n) throws UnreadableStreamException, E {
+    Append append = append(sequence, n);
+    List<ByteBuffer> parts = new ArrayList<>(1);
+    for (long at = sequence - append.parts(); at < sequence; at++) {
+      if (!(entry(at) instanceof StreamEntry.Part part)) {
+        throw brokenLink(at, "a part of append " + n);
+      }
+      parts.add(part.text());
+    }
+    parts.add(append.text());
+    return new Loaded(append, new StreamBody(parts, append.base64()));
+  }
+
+  private Append append(long sequence, long n) throws UnreadableStreamException, E {
+    StreamEntry entry = entry(sequence);
+    StreamEntry original = entry instanceof StreamEntry.Copy copy ? copy.append() : entry;
+    if (original instanceof Append append && append.end().n() == n) {
+      return append;
+    }
+    throw brokenLink(sequence, "append " + n);
+  }
+
+  private @Nullable StreamEntry entry(long sequence) throws UnreadableStreamException, E {
+    byte[] payload = sequence < 1 ? null : log.payloadAt(sequence);
+    if (payload == null) {
+      throw new UnreadableStreamException(
+          Reason.TRIMMED, "the log no longer has this part of the stream");
+    }
+    return StreamEntry.decode(sequence, payload);
+  }
+
+  private UnreadableStreamException brokenLink(long sequence, String expected) {
+    return new UnreadableStreamException(
+        Reason.BROKEN_LINK,
+        "entry " + sequence + " is not " + expected + " of " + StreamName.toPath(row.name()));
+  }
+}

@@ -1,0 +1,22 @@
+package io.replog.core.stream;
+
+/**
+ * The last request of an idempotent producer that a stream accepted, or the headers of a new one.
+ *
+ * @param id the value of {@code Producer-Id}
+ * @param epoch the value of {@code Producer-Epoch}; it has nothing to do with a master's epoch
+ * @param seq the value of {@code Producer-Seq}
+ */
+public record Producer(String id, long epoch, long seq) {
+  /** Maximum length of an id in bytes of UTF-8. */
+  public static final int MAX_ID_BYTES = 200;
+
+  /**
+   * Returns the id, if a request may have it.
+   *
+   * @throws IllegalArgumentException with a message for the client
+   */
+  public static String checkId(String id) {
+    return Utf8.checkLength("Producer-Id", id, MAX_ID_BYTES);
+  }
+}

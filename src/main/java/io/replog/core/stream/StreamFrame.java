@@ -1,0 +1,96 @@
+package io.replog.core.stream;
+
+import io.replog.core.FrameCodec;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the entries of one request, which commit together. The master appends {@link #payloads}
+ * with the key {@link StreamEntry#KEY}. Each method returns the row that every node will have once
+ * it has applied the new entry.
+ */
+public final class StreamFrame {
+  private final long firstSequence;
+  private final List<StreamEntry> entries = new ArrayList<>(1);
+  private final Map<String, @Nullable StreamRow> rows = new LinkedHashMap<>(2);
+
+  /** Begins a frame whose first entry will get the given sequence. */
+  public StreamFrame(long firstSequence) {
+    this.firstSequence = firstSequence;
+  }
+
+  public StreamRow create(StreamRow row) {
+    return add(new StreamEntry.Create(row), row);
+  }
+
+  public StreamRow state(StreamRow row) {
+    return add(new StreamEntry.State(row), row);
+  }
+
+  /** Appends a body, which must not be empty. */
+  public StreamRow append(StreamRow row, StreamBody body, RowChange change) {
+    List<ByteBuffer> parts = body.parts();
+    for (ByteBuffer part : parts.subList(0, parts.size() - 1)) {
+      entries.add(new StreamEntry.Part(row.name(), part));
+    }
+    return add(
+        new StreamEntry.Append(
+            row.name(),
+            new Offset(row.end().n() + 1, body.sumAfter(row.end().sum())),
+            row.tail().bytes() + body.length(),
+            row.tail().nextLinks(),
+            change,
+            body.isBase64(),
+            parts.size() - 1,
+            parts.getLast()),
+        row);
+  }
+
+  public StreamRow update(StreamRow row, RowChange change) {
+    return add(new StreamEntry.Update(row.name(), change), row);
+  }
+
+  public void delete(String name) {
+    entries.add(new StreamEntry.Delete(name));
+    rows.put(name, null);
+  }
+
+  /** Returns the number of entries so far. */
+  public int size() {
+    return entries.size();
+  }
+
+  /** Returns the last row of each stream that this frame changes; null for a removed one. */
+  public Map<String, @Nullable StreamRow> rows() {
+    return Collections.unmodifiableMap(rows);
+  }
+
+  /**
+   * Encodes the entries. The limits of names, content types, producers and {@code Stream-Seq} keep
+   * every entry below {@link FrameCodec#MAX_PAYLOAD}, also the {@code state} of the largest row.
+   */
+  public List<byte[]> payloads() {
+    List<byte[]> payloads = new ArrayList<>(entries.size());
+    for (int i = 0; i < entries.size(); i++) {
+      byte[] payload = EntryCodec.encode(entries.get(i), firstSequence + i, i == 0 ? size() : 1);
+      if (payload.length > FrameCodec.MAX_PAYLOAD) {
+        throw new IllegalStateException("no node could read an entry of " + payload.length + " B");
+      }
+      payloads.add(payload);
+    }
+    return payloads;
+  }
+
+  private StreamRow add(StreamEntry entry, StreamRow before) {
+    StreamRow after = Objects.requireNonNull(entry.applyTo(before, firstSequence + size()));
+    entries.add(entry);
+    rows.put(after.name(), after);
+    return after;
+  }
+}

@@ -1,0 +1,163 @@
+package io.replog.core.stream;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Everything that a node knows about one stream, apart from its data. Immutable. Only entries
+ * change a row: {@link StreamFrame} on the master, and {@link StreamTable} on every node.
+ *
+ * @param id a random number that tells this stream from earlier ones of its name
+ * @param seq the last {@code Stream-Seq}, or null
+ * @param producers the remembered producers, the most recently active one last
+ * @param readers the stored positions of readers, by name
+ * @param usedMillis the last recorded use on the stream clock, from which a TTL counts
+ * @param forks number of rows that name this stream as their source
+ * @param gone true if the stream is deleted, and its row stays only for its forks
+ * @param anchor sequence of the newest {@code create} or {@code state}; a replay from there
+ *     rebuilds the row
+ */
+public record StreamRow(
+    String name,
+    int id,
+    StreamSettings settings,
+    Tail tail,
+    boolean closed,
+    @Nullable String seq,
+    List<Producer> producers,
+    List<Reader> readers,
+    long usedMillis,
+    long forks,
+    boolean gone,
+    long anchor) {
+
+  /** Number of producers that a stream remembers. It forgets the least recently active one. */
+  public static final int MAX_PRODUCERS = 1000;
+
+  /**
+   * The stored position of a reader.
+   *
+   * @param offset null only in a {@link RowChange}, where it removes the reader
+   */
+  public record Reader(String name, @Nullable Offset offset) {}
+
+  /**
+   * Returns the row of a new stream, for {@link StreamFrame#create}.
+   *
+   * @param id a fresh random number, which is also the first sum unless a source provides one
+   * @param inherited the tail of a {@link Links.ForkPoint}, or null if the stream is no fork
+   */
+  public static StreamRow of(
+      String name, int id, StreamSettings settings, @Nullable Tail inherited, long usedMillis) {
+    Tail tail =
+        inherited == null || inherited.end().equals(Offset.BEGINNING) ? Tail.empty(id) : inherited;
+    return new StreamRow(
+        name, id, settings, tail, false, null, List.of(), List.of(), usedMillis, 0, false, 0);
+  }
+
+  /** Returns the offset after the last append. */
+  public Offset end() {
+    return tail.end();
+  }
+
+  public boolean isJson() {
+    return StreamSettings.isJson(settings.contentType());
+  }
+
+  /** Returns the oldest entry that this stream needs: its anchor, or its first append. */
+  public long oldestNeeded() {
+    return end().n() == 0 ? anchor : Math.min(anchor, tail.first());
+  }
+
+  /** Returns the last accepted request of a producer, or null if the stream remembers none. */
+  public @Nullable Producer producer(String producerId) {
+    for (Producer producer : producers.reversed()) {
+      if (producer.id().equals(producerId)) {
+        return producer;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the memory that this row takes in a {@link StreamTable}. It encodes the row. */
+  public long memoryBytes() {
+    return StreamTable.memoryBytes(RowCodec.encode(this));
+  }
+
+  /** Returns this row with another count of forks, for {@link StreamFrame#state}. */
+  public StreamRow withForks(long count) {
+    return with(count, gone, anchor);
+  }
+
+  /** Returns this row as that of a deleted source of forks, for {@link StreamFrame#state}. */
+  public StreamRow asGone() {
+    return with(forks, true, anchor);
+  }
+
+  StreamRow anchoredAt(long sequence) {
+    return with(forks, gone, sequence);
+  }
+
+  StreamRow after(Tail newTail, RowChange change) {
+    return new StreamRow(
+        name,
+        id,
+        settings,
+        newTail,
+        closed || change.closed(),
+        change.seq() == null ? seq : change.seq(),
+        producersAfter(change),
+        readersAfter(change.reader()),
+        Math.max(usedMillis, change.usedMillis()),
+        forks,
+        gone,
+        anchor);
+  }
+
+  private StreamRow with(long newForks, boolean newGone, long newAnchor) {
+    return new StreamRow(
+        name,
+        id,
+        settings,
+        tail,
+        closed,
+        seq,
+        producers,
+        readers,
+        usedMillis,
+        newForks,
+        newGone,
+        newAnchor);
+  }
+
+  /** A closed stream keeps only the producer that closed it. */
+  private List<Producer> producersAfter(RowChange change) {
+    List<Producer> kept = change.closed() && !closed ? List.of() : producers;
+    Producer active = change.producer();
+    if (active == null) {
+      return kept;
+    }
+    List<Producer> next = new ArrayList<>(kept);
+    next.removeIf(producer -> producer.id().equals(active.id()));
+    next.add(active);
+    if (next.size() > MAX_PRODUCERS) {
+      next.removeFirst();
+    }
+    return next;
+  }
+
+  private List<Reader> readersAfter(@Nullable Reader moved) {
+    if (moved == null) {
+      return readers;
+    }
+    List<Reader> next = new ArrayList<>(readers);
+    next.removeIf(reader -> reader.name().equals(moved.name()));
+    if (moved.offset() != null) {
+      next.add(moved);
+      next.sort(Comparator.comparing(Reader::name));
+    }
+    return next;
+  }
+}

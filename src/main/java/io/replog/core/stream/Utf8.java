@@ -1,0 +1,94 @@
+package io.replog.core.stream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Arrays;
+import java.util.HexFormat;
+
+/** Checks UTF-8, and percent-encodes it for paths and for the headers of stream entries. */
+final class Utf8 {
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+  private Utf8() {}
+
+  /** Returns whether the bytes are well-formed: shortest forms only, and no surrogates. */
+  static boolean isValid(byte[] bytes) {
+    int at = 0;
+    while (at < bytes.length) {
+      int lead = bytes[at++] & 0xff;
+      if (lead < 0x80) {
+        continue;
+      }
+      int more = lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : 1;
+      if (lead < 0xc2 || lead > 0xf4 || more > bytes.length - at) {
+        return false;
+      }
+      int second = bytes[at] & 0xff;
+      int lowest = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
+      int highest = lead == 0xed ? 0x9f : lead == 0xf4 ? 0x8f : 0xbf;
+      if (second < lowest || second > highest) {
+        return false;
+      }
+      for (int i = 0; i < more; i++) {
+        if (!isContinuation(bytes[at++])) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  static boolean isContinuation(byte b) {
+    return (b & 0xc0) == 0x80;
+  }
+
+  /** Returns the text, if it has between 1 and {@code maxBytes} bytes. */
+  static String checkLength(String what, String text, int maxBytes) {
+    int bytes = text.getBytes(UTF_8).length;
+    if (bytes == 0 || bytes > maxBytes) {
+      throw new IllegalArgumentException(
+          what + " must have 1 to " + maxBytes + " bytes, not " + bytes);
+    }
+    return text;
+  }
+
+  static String percentEncode(String text) {
+    StringBuilder out = new StringBuilder(text.length());
+    for (byte b : text.getBytes(UTF_8)) {
+      if (b > 0 && (Character.isLetterOrDigit(b) || "-._~/:@=".indexOf(b) >= 0)) {
+        out.append((char) b);
+      } else {
+        out.append('%').append(HEX.toHexDigits(b));
+      }
+    }
+    return out.toString();
+  }
+
+  /** Decodes a text in which each character is one byte, as in a request line. */
+  static String percentDecode(String what, String text) {
+    byte[] bytes = new byte[text.length()];
+    int length = 0;
+    int at = 0;
+    while (at < text.length()) {
+      int c = text.charAt(at++);
+      if (c == '%') {
+        if (at + 2 > text.length()
+            || !HexFormat.isHexDigit(text.charAt(at))
+            || !HexFormat.isHexDigit(text.charAt(at + 1))) {
+          throw new IllegalArgumentException(what + " has a % without two hexadecimal digits");
+        }
+        c = HexFormat.fromHexDigits(text, at, at + 2);
+        at += 2;
+      }
+      if (c > 0xff) {
+        throw new IllegalArgumentException(what + " must be percent-encoded UTF-8");
+      }
+      bytes[length++] = (byte) c;
+    }
+    byte[] decoded = length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
+    if (!isValid(decoded)) {
+      throw new IllegalArgumentException(what + " must be percent-encoded UTF-8");
+    }
+    return new String(decoded, UTF_8);
+  }
+}

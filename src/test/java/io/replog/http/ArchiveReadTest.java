@@ -113,6 +113,38 @@ class ArchiveReadTest {
     assertThat(api.get("/messages?from=3&limit=1").body()).contains("[\"c\"]");
   }
 
+  @Test
+  void aConflictNamesTheFirstSequenceThatTheNodeServes() {
+    archiver.trim(3, _ -> {}, Assertions::fail);
+    trimLocalLog();
+    api.node.append("g");
+    for (long sequence : List.of(4, 7)) {
+      assertThat(api.get("/messages?after=" + new Cursor(sequence, 0)).json())
+          .containsEntry("status", 409)
+          .containsEntry("firstSequence", 3);
+    }
+  }
+
+  @Test
+  void noCacheMayKeepAReadOrAProblem() {
+    archiver.trim(3, _ -> {}, Assertions::fail);
+    trimLocalLog();
+    api.node.append("g");
+    for (String path :
+        List.of(
+            "/messages",
+            "/messages/4",
+            "/hash/7",
+            "/frames?from=7",
+            "/messages/1",
+            "/messages/9",
+            "/none")) {
+      assertThat(api.get(path).response().headers().allValues("Cache-Control"))
+          .as(path)
+          .containsExactly("no-store");
+    }
+  }
+
   private void trimLocalLog() {
     long timestamp = api.node.log().lastTimestamp();
     api.node.log().restartAt(new LogStart(7, api.node.log().lastHash(), 1, timestamp));

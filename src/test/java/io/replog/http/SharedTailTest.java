@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.ReadConcern;
-import io.replog.http.read.SteppedTails;
-import io.replog.http.read.SteppedTails.Tail;
+import io.replog.http.follow.SteppedTails;
+import io.replog.http.follow.SteppedTails.Tail;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -11,7 +11,8 @@ import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
-import io.replog.http.read.HashLookups;
+import io.replog.http.read.ListResponses;
+import io.replog.http.read.ReadableLog;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.BufferedResponses;
@@ -35,20 +36,20 @@ final class ReceiptController {
   private static final long DEFAULT_TIMEOUT_MILLIS = 5_000;
 
   private final Node node;
-  private final HashLookups lookups;
+  private final ReadableLog log;
   private final BufferedResponses responses;
   private final ExecutorService readers;
   private final Permits waiting = new Permits(ReceiptResult.MAX_WAITING);
 
   ReceiptController(
       Node node,
-      HashLookups lookups,
+      ReadableLog log,
       BufferedResponses responses,
       @Named(ReaderThreads.LONG_READERS) ExecutorService readers) {
     this.responses = responses;
     this.readers = readers;
     this.node = node;
-    this.lookups = lookups;
+    this.log = log;
   }
 
   @Get("/messages/{sequence}/receipt")
@@ -63,8 +64,7 @@ final class ReceiptController {
     }
     AsyncResponse pending = new AsyncResponse(connection);
     pending.closeWhenDone(() -> waiting.release());
-    return lookups
-        .prefetch(wanted, connection)
+    return log.prefetch(wanted, connection)
         .whenComplete(
             (_, failure) -> {
               if (failure != null) { // releases the quota
@@ -99,7 +99,7 @@ final class ReceiptController {
         yield receipt == null
             ? Problem.trimmed(sequence, node.log().firstSequence()).response()
             : responses.of(
-                HttpResponse.ok().contentType(MediaType.APPLICATION_JSON),
+                ListResponses.uncached(HttpResponse.ok()).contentType(MediaType.APPLICATION_JSON),
                 Json.bytes(receipt::write),
                 connection);
       }

@@ -165,6 +165,8 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     if (status == HttpStatus.SERVICE_UNAVAILABLE) {
       response.header(HttpHeaders.RETRY_AFTER, RETRY_AFTER_SECONDS);
     }
+    // a browser would keep a 410 for ever, although a restore can bring the entry back
+    response.getHeaders().set(HttpHeaders.CACHE_CONTROL, "no-store");
     return response.contentType(MEDIA_TYPE).body(Json.bytes(json -> write(json, status)));
   }
 

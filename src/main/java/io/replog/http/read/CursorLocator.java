@@ -4,6 +4,7 @@ import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether the log contains the entry of a reader's cursor, so that the reader can continue
- * after that entry. {@link MessagesController} does this for each request with a cursor, and {@link
+ * after that entry. {@code MessagesController} does this for each request with a cursor, and {@code
  * TailSource} when it continues a live stream. The result is {@link Location.Truncated} only if one
  * of these holds:
  *
@@ -33,19 +34,19 @@ import org.jspecify.annotations.Nullable;
  * Otherwise the node may just be behind, and the result is {@link Location.Unknown}.
  */
 @Singleton
-final class CursorLocator {
+public final class CursorLocator {
   private final Node node;
-  private final HashLookups lookups;
+  private final ReadableLog entries;
   private final ReadBarrier barrier;
 
-  CursorLocator(Node node, HashLookups lookups, ReadBarrier barrier) {
+  CursorLocator(Node node, ReadableLog entries, ReadBarrier barrier) {
     this.barrier = barrier;
     this.node = node;
-    this.lookups = lookups;
+    this.entries = entries;
   }
 
   /** The result of looking up a cursor. */
-  sealed interface Location {
+  public sealed interface Location {
     /** The log contains the reader's entry. */
     record Found(long sequence, Hash hash) implements Location {}
 
@@ -67,9 +68,8 @@ final class CursorLocator {
    * Looks up a cursor on a reader thread. If this node cannot tell, it tries to confirm with a
    * quorum that it is the active master and looks again.
    */
-  CompletableFuture<Location> locate(Cursor cursor, ClientConnection client) {
-    return lookups
-        .run(cursor.sequence(), client, () -> locate(cursor, false))
+  public CompletableFuture<Location> locate(Cursor cursor, ClientConnection client) {
+    return lookUp(cursor, false, client)
         .thenCompose(
             location ->
                 location instanceof Location.Unknown
@@ -78,19 +78,33 @@ final class CursorLocator {
   }
 
   /** Looks up, on a reader thread, the cursor of an entry that this node has sent to the client. */
-  CompletableFuture<Location> locateSent(Cursor cursor, ClientConnection client) {
-    return lookups.run(cursor.sequence(), client, () -> locate(cursor, true));
+  public CompletableFuture<Location> locateSent(Cursor cursor, ClientConnection client) {
+    return lookUp(cursor, true, client);
   }
 
   private CompletableFuture<Location> locateAsMaster(Cursor cursor, ClientConnection client) {
     CompletableFuture<ReadPermit> pending = new CompletableFuture<>();
     barrier.readIndex(client, pending::complete);
     return pending.thenCompose(
-        permit ->
-            lookups.run(
-                cursor.sequence(),
-                client,
-                () -> locate(cursor, permit instanceof ReadPermit.Granted)));
+        permit -> lookUp(cursor, permit instanceof ReadPermit.Granted, client));
+  }
+
+  /** A reader without a common position learns where it can begin again. */
+  private CompletableFuture<Location> lookUp(
+      Cursor cursor, boolean isComplete, ClientConnection client) {
+    return entries
+        .lookUp(cursor.sequence(), client, () -> locate(cursor, isComplete))
+        .thenCompose(
+            location ->
+                location instanceof Location.Truncated(Problem problem, Location.Found common)
+                        && common == null
+                        && problem.kind() == Kind.LOG_TRUNCATED
+                    ? entries
+                        .firstSequence(client)
+                        .thenApply(
+                            first ->
+                                new Location.Truncated(problem.with("firstSequence", first), null))
+                    : CompletableFuture.completedFuture(location));
   }
 
   /**
@@ -104,13 +118,14 @@ final class CursorLocator {
     long sequence = cursor.sequence();
     // read before the hash: an uncommitted entry may be replaced by a committed one in between
     long committed = node.watermarks().committedSequence();
-    Hash hash = lookups.hashAt(sequence).orElse(null);
+    Hash hash;
+    try {
+      hash = entries.hashAt(sequence, sequence + 1).orElse(null);
+    } catch (ProblemException beforeLog) {
+      return new Location.Truncated(beforeLog.problem(), null);
+    }
     if (hash != null && cursor.isOf(hash)) {
       return new Location.Found(sequence, hash);
-    }
-    long first = lookups.firstSequence(sequence);
-    if (sequence < first - 1) {
-      return new Location.Truncated(Problem.trimmed(sequence + 1, first), null);
     }
     if (isComplete
         || (hash != null && sequence <= committed)
@@ -134,7 +149,7 @@ final class CursorLocator {
             .with("cursor", cursor);
     return new Location.Truncated(
         common == null
-            ? problem.with("firstSequence", node.log().firstSequence())
+            ? problem
             : problem.with("commonCursor", Cursor.of(common.sequence(), common.hash())),
         common);
   }

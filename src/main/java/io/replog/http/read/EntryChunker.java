@@ -9,11 +9,11 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats log entries as chunks of a streamed response, for {@link EntryListSource} and {@link
+ * Formats log entries as chunks of a streamed response, for {@link EntryListSource} and {@code
  * TailSource}. Between two chunks the stream keeps the log data that it has read ahead, as long as
  * the memory limit allows it. One thread at a time may use a chunker.
  */
-final class EntryChunker {
+public final class EntryChunker {
   /**
    * Maximum number of bytes read from the log for one chunk. Limits the time that a chunk occupies
    * a reader thread if the log has long idempotency keys, which a list of messages omits. A longer
@@ -34,7 +34,7 @@ final class EntryChunker {
    * @param maxChunkBytes target length of a chunk; a chunk may be a few bytes longer
    * @param memory is charged for the current chunk and the log data that was read ahead
    */
-  EntryChunker(EntryReader entries, EntryFormat format, int maxChunkBytes, Share memory) {
+  public EntryChunker(EntryReader entries, EntryFormat format, int maxChunkBytes, Share memory) {
     this.entries = entries;
     this.entryWriter = new EntryJsonWriter(format);
     this.maxChunkBytes = maxChunkBytes;
@@ -42,24 +42,24 @@ final class EntryChunker {
   }
 
   /** See {@link ChunkSource#allowLongReads}. */
-  void allowLongReads(boolean allowed) {
+  public void allowLongReads(boolean allowed) {
     entries.allowLongReads(allowed);
     mayKeepBuffer = allowed;
     releaseBuffer();
   }
 
   /** Returns whether {@link #write} returned false because it may not read a long frame. */
-  boolean needsLongRead() {
+  public boolean needsLongRead() {
     return entries.needsLongRead();
   }
 
   /** See {@link EntryReader#executor}. */
-  @Nullable Executor executor() {
+  public @Nullable Executor executor() {
     return entries.executor();
   }
 
   /** Begins a chunk. The client has taken the previous one. */
-  Utf8JsonWriter beginChunk() {
+  public Utf8JsonWriter beginChunk() {
     memory.setUsed(entries.bufferedBytes());
     chunkBytes = Math.min(maxChunkBytes, memory.maxChunkBytes());
     readBefore = entries.bytesRead();
@@ -67,23 +67,23 @@ final class EntryChunker {
   }
 
   /** Returns whether the current chunk has room for more entries. */
-  boolean hasRoom(Utf8JsonWriter out) {
+  public boolean hasRoom(Utf8JsonWriter out) {
     boolean mayRead = entries.bytesRead() - readBefore < MAX_READ_BYTES;
     return out.size() < chunkBytes && (mayRead || !entries.isBufferConsumed());
   }
 
   /** Returns whether the current entry continues in the next chunk. */
-  boolean isInsideEntry() {
+  public boolean isInsideEntry() {
     return entryWriter.isInsideEntry();
   }
 
   /** Returns the position after the last entry, see {@link EntryReader#position}. */
-  @Nullable Cursor position(long visibleUpTo) {
+  public @Nullable Cursor position(long visibleUpTo) {
     return entries.position(visibleUpTo);
   }
 
   /** Returns the sequence of the next entry. */
-  long sequence() {
+  public long sequence() {
     return entries.sequence();
   }
 
@@ -93,7 +93,7 @@ final class EntryChunker {
    * @param visibleUpTo last sequence that the reader may see; the last entry of an append
    * @return false if the log has no further visible entry yet, or {@link #needsLongRead}
    */
-  boolean write(Utf8JsonWriter out, long visibleUpTo) throws IOException {
+  public boolean write(Utf8JsonWriter out, long visibleUpTo) throws IOException {
     EntryCursor entry =
         entryWriter.isInsideEntry() ? entries.current(visibleUpTo) : entries.next(visibleUpTo);
     if (entry == null) {
@@ -104,7 +104,7 @@ final class EntryChunker {
   }
 
   /** Ends the chunk and returns its bytes, or {@link ChunkSource#LONG_READ}. */
-  byte[] endChunk(Utf8JsonWriter out) {
+  public byte[] endChunk(Utf8JsonWriter out) {
     byte[] chunk = out.take();
     lastChunkBytes = chunk.length;
     releaseBuffer();

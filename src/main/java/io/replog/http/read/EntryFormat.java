@@ -6,7 +6,7 @@ import io.replog.core.EntryCursor;
  * Writes the text around the message of an entry. {@link EntryJsonWriter} calls the methods, and
  * writes the message itself.
  */
-interface EntryFormat {
+public interface EntryFormat {
   /**
    * Writes the text before the message.
    *

@@ -6,7 +6,7 @@ import io.replog.core.EntryCursor;
  * Writes entries as JSON for {@link EntryChunker}, each in as many parts as necessary. Escapes can
  * make a message six times as long in JSON as in the log, so one entry may not fit into a chunk.
  */
-final class EntryJsonWriter {
+public final class EntryJsonWriter {
   private static final int BETWEEN_ENTRIES = -1;
 
   private final EntryFormat format;
@@ -16,7 +16,7 @@ final class EntryJsonWriter {
 
   private boolean isFirst = true;
 
-  EntryJsonWriter(EntryFormat format) {
+  public EntryJsonWriter(EntryFormat format) {
     this.format = format;
   }
 
@@ -30,7 +30,7 @@ final class EntryJsonWriter {
    *
    * @param entry the same entry as before while {@link #isInsideEntry}
    */
-  void write(Utf8JsonWriter out, EntryCursor entry, int maxBytes) {
+  public void write(Utf8JsonWriter out, EntryCursor entry, int maxBytes) {
     if (written == BETWEEN_ENTRIES) {
       format.beforeMessage(out, entry, isFirst);
       out.raw('"');

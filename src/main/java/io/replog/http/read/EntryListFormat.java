@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a list of entries: its beginning, each entry and its end. {@link EntryListSource} streams
- * the list. The controllers write {@link #manualEntry manual entries} themselves.
+ * the list. {@link ListResponses#ofManual} writes {@link #manualEntry manual entries}.
  */
 public interface EntryListFormat extends EntryFormat {
   default void begin(Utf8JsonWriter out) {}

@@ -1,10 +1,10 @@
 package io.replog.http.read;
 
-import io.replog.archive.Archive;
 import io.replog.core.Cursor;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
+import io.replog.http.problem.Problem;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
@@ -24,7 +24,7 @@ public final class EntryReader {
   public static final int BULK_READ_BYTES = 128 << 10;
 
   /** Bytes per disk read for a single entry. */
-  static final int SINGLE_READ_BYTES = 4 << 10;
+  public static final int SINGLE_READ_BYTES = 4 << 10;
 
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
@@ -50,7 +50,7 @@ public final class EntryReader {
   private long bytesRead;
   private int maxFrameBytes = Integer.MAX_VALUE;
   private boolean needsLongRead;
-  private @Nullable Archive archive;
+  private @Nullable ReadableLog whole;
   private boolean isInArchive;
   private boolean mayReadArchive;
 
@@ -72,7 +72,7 @@ public final class EntryReader {
    * @param hash hash of that entry; reads fail with {@link LogTruncatedException} if the log no
    *     longer contains it
    */
-  static EntryReader after(SegmentedLog log, long last, Hash hash, int readBytes) {
+  public static EntryReader after(SegmentedLog log, long last, Hash hash, int readBytes) {
     EntryReader entries = new EntryReader(log, last + 1, readBytes);
     entries.cursor.expectPreviousHash(hash);
     entries.hashPrefix = Cursor.of(last, hash).hashPrefix();
@@ -101,23 +101,23 @@ public final class EntryReader {
    * Makes this reader take the entries before the local log from the archive, if there is one. Such
    * a read counts as a long read, and belongs on {@link #executor}.
    */
-  EntryReader through(@Nullable Archive nodeArchive) {
-    archive = nodeArchive;
+  EntryReader through(ReadableLog wholeLog) {
+    whole = wholeLog;
     return this;
   }
 
   /** Returns the archive's threads while the reader is in the archive, otherwise null. */
   @Nullable Executor executor() {
-    return isInArchive && archive != null ? archive.readers() : null;
+    return isInArchive && whole != null ? whole.archiveReaders() : null;
   }
 
   /** Skips the entries before the first one whose timestamp is at least {@code millis}. */
-  void skipUntil(long millis) {
+  public void skipUntil(long millis) {
     notBeforeMillis = millis;
   }
 
   /** Returns the sequence of the next entry. */
-  long sequence() {
+  public long sequence() {
     return sequence;
   }
 
@@ -127,13 +127,13 @@ public final class EntryReader {
   }
 
   /** Allows or forbids reads of frames that are longer than {@link #BULK_READ_BYTES}. */
-  void allowLongReads(boolean allowed) {
+  public void allowLongReads(boolean allowed) {
     maxFrameBytes = allowed ? Integer.MAX_VALUE : BULK_READ_BYTES;
     mayReadArchive = allowed && isInArchive;
   }
 
   /** Returns whether the last call returned null because it may not read a long frame. */
-  boolean needsLongRead() {
+  public boolean needsLongRead() {
     return needsLongRead;
   }
 
@@ -143,7 +143,7 @@ public final class EntryReader {
   }
 
   /** Returns whether the next entry needs another disk read. */
-  boolean isBufferConsumed() {
+  public boolean isBufferConsumed() {
     return entries.isAtEnd();
   }
 
@@ -231,10 +231,10 @@ public final class EntryReader {
   private boolean read(long visibleUpTo) throws IOException {
     LogRead result = cursor.next(readBytes, maxFrameBytes, visibleUpTo);
     isInArchive = result instanceof LogRead.Trimmed;
-    if (archive != null && result instanceof LogRead.Trimmed(long first)) {
+    if (whole != null && executor() != null && result instanceof LogRead.Trimmed(long first)) {
       result =
           mayReadArchive
-              ? readArchive(archive, Math.min(first - 1, visibleUpTo))
+              ? readArchive(whole, Math.min(first - 1, visibleUpTo))
               : new LogRead.TooLong();
     }
     needsLongRead = result instanceof LogRead.TooLong;
@@ -246,15 +246,17 @@ public final class EntryReader {
       }
       case LogRead.AtEnd _, LogRead.TooLong _ -> false;
       case LogRead.Truncated cut -> throw LogTruncatedException.rolledBack(sequence);
-      case LogRead.Trimmed(long first) -> throw LogTruncatedException.trimmed(sequence, first);
+      case LogRead.Trimmed(long first) ->
+          throw new LogTruncatedException(
+              whole == null ? Problem.trimmed(sequence, first) : whole.missing(sequence, first));
     };
   }
 
-  private LogRead readArchive(Archive from, long upTo) {
+  private LogRead readArchive(ReadableLog from, long upTo) {
     if (cursor.nextSequence() > upTo) {
       return new LogRead.AtEnd();
     }
-    LogRead result = from.read(cursor.nextSequence(), cursor.previousHash(), upTo);
+    LogRead result = from.readArchive(cursor.nextSequence(), cursor.previousHash(), upTo);
     if (result instanceof LogRead.Frames read) {
       cursor = log.cursor(read.lastSequence() + 1).expectPreviousHash(read.lastHash());
     }

@@ -1,7 +1,9 @@
 package io.replog.http.read;
 
+import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryBudget;
@@ -12,6 +14,8 @@ import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
@@ -24,15 +28,15 @@ import java.util.function.Function;
 public final class ListResponses {
   private final ExecutorService readers;
   private final ExecutorService longReaders;
-  private final MemoryBudget memory;
+  private final BufferedResponses buffered;
 
   ListResponses(
       @Named(ReaderThreads.READERS) ExecutorService readers,
       @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders,
-      MemoryBudget memory) {
+      BufferedResponses buffered) {
     this.readers = readers;
     this.longReaders = longReaders;
-    this.memory = memory;
+    this.buffered = buffered;
   }
 
   /**
@@ -44,7 +48,8 @@ public final class ListResponses {
       MutableHttpResponse<?> response,
       ClientConnection connection,
       Function<Share, EntryListSource> list) {
-    EntryListSource chunks = list.apply(memory.newShare());
+    EntryListSource chunks = list.apply(buffered.memory().newShare());
+    uncached(response);
     chunks.allowLongReads(false);
     if (connection.acceptsGzip()) {
       chunks.compress();
@@ -53,6 +58,36 @@ public final class ListResponses {
     return connection
         .supply(readers, () -> firstChunk(chunks))
         .thenApply(first -> response.body(body(first, chunks, connection)));
+  }
+
+  /**
+   * Returns the response with the messages that a secondary without a cluster received by {@code
+   * POST /replicate}. They are in memory and have no hash.
+   */
+  public CompletableFuture<MutableHttpResponse<?>> ofManual(
+      MutableHttpResponse<?> response,
+      ClientConnection connection,
+      List<String> messages,
+      EntryListFormat format,
+      long from,
+      long end) {
+    return connection.supply(
+        readers,
+        () -> {
+          Utf8JsonWriter out = new Utf8JsonWriter(1024);
+          format.begin(out);
+          for (long sequence = from; sequence <= end; sequence++) {
+            byte[] message = messages.get((int) sequence - 1).getBytes(StandardCharsets.UTF_8);
+            format.manualEntry(out, sequence, message, sequence == from);
+          }
+          format.end(out, null);
+          return buffered.of(uncached(response), out.take(), connection);
+        });
+  }
+
+  /** Forbids caching: a rollback, a restore or a new cluster changes what a URL shows. */
+  public static MutableHttpResponse<?> uncached(MutableHttpResponse<?> response) {
+    return response.header(HttpHeaders.CACHE_CONTROL, "no-store");
   }
 
   private static byte[] firstChunk(EntryListSource list) {

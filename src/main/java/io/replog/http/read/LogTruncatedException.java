@@ -10,7 +10,7 @@ import java.io.IOException;
 public final class LogTruncatedException extends IOException {
   private final Problem problem;
 
-  private LogTruncatedException(Problem problem) {
+  LogTruncatedException(Problem problem) {
     super(problem.detail());
     this.problem = problem;
   }
@@ -21,10 +21,6 @@ public final class LogTruncatedException extends IOException {
                 Problem.Kind.ROLLED_BACK,
                 "the log was truncated before entry " + sequence + "; read it again")
             .with("sequence", sequence));
-  }
-
-  static LogTruncatedException trimmed(long sequence, long firstSequence) {
-    return new LogTruncatedException(Problem.trimmed(sequence, firstSequence));
   }
 
   Problem problem() {

@@ -20,13 +20,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Decides when {@link MessagesController} may answer a read, and up to which sequence. A
+ * Decides when {@code MessagesController} may answer a read, and up to which sequence. A
  * linearizable read first confirms with a quorum that this node is the active master. A read with
  * {@code wait} waits until the log has the requested entry or the time is over. Waiting reads use
  * callbacks; they neither block a thread nor poll.
  */
 @Singleton
-final class ReadBarrier {
+public final class ReadBarrier {
   /** Most reads that wait for a quorum. Each read can keep a closed connection in memory. */
   private static final int MAX_UNCONFIRMED = 2000;
 
@@ -47,14 +47,14 @@ final class ReadBarrier {
    * @param manualEntries messages of {@code POST /replicate}, shown instead of the log; empty on a
    *     node that belongs to a cluster
    */
-  record Bounds(long last, long committed, List<String> manualEntries) {}
+  public record Bounds(long last, long committed, List<String> manualEntries) {}
 
   /**
    * Waits until a read may be answered.
    *
    * @param answer makes the response; not called if the read is rejected with a problem
    */
-  CompletableFuture<HttpResponse<?>> read(
+  public CompletableFuture<HttpResponse<?>> read(
       ReadQuery query,
       ClientConnection connection,
       Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer) {
@@ -87,7 +87,7 @@ final class ReadBarrier {
    * Like {@link Node#readIndex}, within a limit. The node keeps the callback, and so the
    * connection, even after the client has disconnected.
    */
-  void readIndex(ClientConnection connection, Consumer<ReadPermit> onResult) {
+  public void readIndex(ClientConnection connection, Consumer<ReadPermit> onResult) {
     if (!unconfirmed.tryAcquire()) {
       onResult.accept(new ReadPermit.Overloaded());
       return;

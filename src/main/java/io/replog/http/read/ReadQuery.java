@@ -5,11 +5,9 @@ import io.replog.config.Spelling;
 import io.replog.core.Cursor;
 import io.replog.core.LogStart;
 import io.replog.core.ReadConcern;
-import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -59,7 +57,7 @@ public record ReadQuery(
    * Parses the query of a live stream. The header {@code Last-Event-ID} of a client that reconnects
    * overrides the position in the query.
    */
-  static ReadQuery ofTail(HttpRequest<?> request) {
+  public static ReadQuery ofTail(HttpRequest<?> request) {
     QueryParameters query = QueryParameters.of(request, TAIL_PARAMETERS);
     Cursor after = after(query);
     long from = from(query);
@@ -109,26 +107,9 @@ public record ReadQuery(
         .toEpochMilli();
   }
 
-  /**
-   * Returns this query with the actual first sequence instead of 0.
-   *
-   * @throws ProblemException 410, if the requested first entry has been trimmed
-   */
+  /** Returns this query with the actual first sequence instead of 0. */
   ReadQuery startingAt(LogStart start) {
-    long firstSequence = start.sequence();
-    if (since != null && beginsBefore(start)) {
-      throw new ProblemException(
-          new Problem(
-                  Problem.Kind.TRIMMED,
-                  "entries up to %s have been trimmed; the log begins with entry %d"
-                      .formatted(Instant.ofEpochMilli(start.timestampBefore()), firstSequence))
-              .with("firstSequence", firstSequence));
-    }
-    if (beginsBefore(start)) {
-      throw new ProblemException(Problem.trimmed(from, firstSequence));
-    }
-    return new ReadQuery(
-        Math.max(from, firstSequence), limit, concern, maxWait, atLeast, after, since);
+    return at(Math.max(from, start.sequence()), maxWait);
   }
 
   /** Returns whether the client has asked for entries before a start. */
@@ -140,7 +121,7 @@ public record ReadQuery(
   }
 
   /** Returns a query that waits until an entry with the cursor's sequence is committed. */
-  ReadQuery waitingForCommit(Cursor cursor) {
+  public ReadQuery waitingForCommit(Cursor cursor) {
     return new ReadQuery(
         cursor.sequence(), limit, ReadConcern.MAJORITY, maxWait, null, cursor, since);
   }
@@ -148,13 +129,13 @@ public record ReadQuery(
   /**
    * Returns this query with the sequence that a search has found, and the rest of its waiting time.
    */
-  ReadQuery at(long sequence, Duration wait) {
+  public ReadQuery at(long sequence, Duration wait) {
     return new ReadQuery(sequence, limit, concern, wait, atLeast, after, since);
   }
 
   /** Returns this query without a waiting time. */
-  ReadQuery withoutWaiting() {
-    return new ReadQuery(from, limit, concern, Duration.ZERO, atLeast, after, since);
+  public ReadQuery withoutWaiting() {
+    return at(from, Duration.ZERO);
   }
 
   /**
@@ -162,7 +143,7 @@ public record ReadQuery(
    *
    * @param lastVisible last sequence that the read concern shows
    */
-  long end(long lastVisible) {
+  public long end(long lastVisible) {
     return limit > lastVisible - from ? lastVisible : from + limit - 1;
   }
 

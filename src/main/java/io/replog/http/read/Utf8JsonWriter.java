@@ -15,7 +15,7 @@ import java.util.Arrays;
  * Writes entries as JSON directly from the bytes of their frames. Copies and escapes UTF-8 without
  * decoding it into strings. One thread at a time may use a writer.
  */
-final class Utf8JsonWriter {
+public final class Utf8JsonWriter {
   private static final byte[] HEX = "0123456789abcdef".getBytes(US_ASCII);
   private static final byte[] ESCAPE_HEX = "0123456789ABCDEF".getBytes(US_ASCII);
 
@@ -52,7 +52,7 @@ final class Utf8JsonWriter {
   /**
    * @param initialBytes initial size of the buffer, which grows as needed
    */
-  Utf8JsonWriter(int initialBytes) {
+  public Utf8JsonWriter(int initialBytes) {
     out = new byte[Math.max(initialBytes, MAX_DIGITS)];
   }
 
@@ -60,26 +60,26 @@ final class Utf8JsonWriter {
    * Returns the empty writer of the calling thread. The caller must {@link #take} the bytes before
    * the same thread calls this method again.
    */
-  static Utf8JsonWriter ofThread() {
+  public static Utf8JsonWriter ofThread() {
     Utf8JsonWriter out = OF_THREAD.get();
     out.size = 0;
     return out;
   }
 
   /** Returns the number of bytes written since the last {@link #take}. */
-  int size() {
+  public int size() {
     return size;
   }
 
   /** Returns a copy of the written bytes and empties this writer. */
-  byte[] take() {
+  public byte[] take() {
     byte[] taken = Arrays.copyOf(out, size);
     size = 0;
     return taken;
   }
 
   /** Writes bytes unchanged. */
-  Utf8JsonWriter raw(byte[] bytes) {
+  public Utf8JsonWriter raw(byte[] bytes) {
     ensureCapacity(bytes.length);
     System.arraycopy(bytes, 0, out, size, bytes.length);
     size += bytes.length;
@@ -87,12 +87,12 @@ final class Utf8JsonWriter {
   }
 
   /** Writes ASCII characters unchanged. */
-  Utf8JsonWriter raw(String ascii) {
+  public Utf8JsonWriter raw(String ascii) {
     return raw(ascii.getBytes(US_ASCII));
   }
 
   /** Writes one ASCII character unchanged. */
-  Utf8JsonWriter raw(char ascii) {
+  public Utf8JsonWriter raw(char ascii) {
     ensureCapacity(1);
     out[size++] = (byte) ascii;
     return this;
@@ -115,7 +115,7 @@ final class Utf8JsonWriter {
   }
 
   /** Writes the beginning of an entry's JSON object, up to the message. */
-  Utf8JsonWriter entryStart(EntryCursor entry) {
+  public Utf8JsonWriter entryStart(EntryCursor entry) {
     raw("{\"sequence\":").number(entry.sequence());
     raw(",\"epoch\":").number(entry.epoch());
     raw(",\"timestamp\":").number(entry.timestamp());
@@ -126,13 +126,13 @@ final class Utf8JsonWriter {
   }
 
   /** Writes the fields after the message: the hash and the cursor. Does not close the object. */
-  Utf8JsonWriter entryEnd(EntryCursor entry) {
+  public Utf8JsonWriter entryEnd(EntryCursor entry) {
     raw(",\"hash\":\"").hex(entry.bytes(), entry.hashAt(), Hash.BYTES);
     return raw("\",\"cursor\":\"").cursor(entry).raw('"');
   }
 
   /** Writes the position after an entry in the format of {@link Cursor}. */
-  Utf8JsonWriter cursor(EntryCursor entry) {
+  public Utf8JsonWriter cursor(EntryCursor entry) {
     return number(entry.sequence()).raw('-').hex(entry.bytes(), entry.hashAt(), Integer.BYTES);
   }
 

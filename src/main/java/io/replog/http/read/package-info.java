@@ -1,4 +1,4 @@
-/** Serves reads of the log: lists, single entries, long polls, live streams and raw frames. */
+/** Reads the log for responses, from the disk and the archive, and writes its entries as JSON. */
 @NullMarked
 package io.replog.http.read;
 

@@ -1,14 +1,16 @@
-package io.replog.http.read;
+package io.replog.http.follow;
 
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
 import io.replog.core.ReadConcern;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.read.CursorLocator;
 import io.replog.http.read.CursorLocator.Location;
+import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadableLog;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.FanOut;
 import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.OpenResponses;
 import io.replog.http.response.Permits;
@@ -26,7 +28,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens live streams of server-sent events: the log for {@link MessagesController}, and the
+ * Opens live streams of server-sent events: the log for {@code MessagesController}, and the
  * cluster's status for {@code ClusterController}. {@code HttpLimits.streams} is the maximum number
  * of open streams.
  */
@@ -36,6 +38,7 @@ public final class TailStreams {
   static final String CONTENT_TYPE = "text/event-stream; charset=utf-8";
 
   private final Node node;
+  private final ReadableLog log;
   private final CursorLocator cursors;
   private final OpenResponses openResponses;
   private final MemoryBudget memory;
@@ -49,6 +52,7 @@ public final class TailStreams {
 
   TailStreams(
       Node node,
+      ReadableLog log,
       CursorLocator cursors,
       OpenResponses openResponses,
       HttpSettings settings,
@@ -56,8 +60,8 @@ public final class TailStreams {
       @Named(ReaderThreads.READERS) ExecutorService readers,
       @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders) {
     this.node = node;
+    this.log = log;
     this.cursors = cursors;
-
     this.openStreams = new Permits(settings.limits().streams());
     this.openResponses = openResponses;
     this.memory = memory;
@@ -72,10 +76,12 @@ public final class TailStreams {
    *
    * @param location result of looking up the query's cursor; null if the query has no cursor
    */
-  HttpResponse<?> open(ReadQuery query, @Nullable Location location, ClientConnection connection) {
+  public HttpResponse<?> open(
+      ReadQuery query, @Nullable Location location, ClientConnection connection) {
     return events(
         new TailSource(
             node,
+            log,
             cursors,
             query,
             location,

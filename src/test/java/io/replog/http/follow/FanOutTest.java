@@ -1,4 +1,4 @@
-package io.replog.http.response;
+package io.replog.http.follow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

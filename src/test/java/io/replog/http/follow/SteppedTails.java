@@ -1,13 +1,14 @@
-package io.replog.http.read;
+package io.replog.http.follow;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.core.ReadConcern;
+import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadableLog;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.FanOut;
 import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.Node;
 import java.io.ByteArrayOutputStream;
@@ -60,7 +61,9 @@ public final class SteppedTails {
     }
     var query = new ReadQuery(1, limit, concern, Duration.ZERO, null, null, null);
     var fanOut = new FanOut(client.channel().eventLoop());
-    var source = new TailSource(node, null, query, null, shared, fanOut, memory.newShare(), client);
+    var log = new ReadableLog(node, readers::add, readers::add);
+    var source =
+        new TailSource(node, log, null, query, null, shared, fanOut, memory.newShare(), client);
     source.opened(new ChunkPublisher(source, client, readers::add));
     return new Tail(source);
   }

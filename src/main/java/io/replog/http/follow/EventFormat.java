@@ -1,7 +1,9 @@
-package io.replog.http.read;
+package io.replog.http.follow;
 
 import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
+import io.replog.http.read.EntryFormat;
+import io.replog.http.read.Utf8JsonWriter;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

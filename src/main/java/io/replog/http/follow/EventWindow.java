@@ -1,4 +1,4 @@
-package io.replog.http.read;
+package io.replog.http.follow;
 
 import io.replog.core.Hash;
 import io.replog.http.response.ChunkSource;

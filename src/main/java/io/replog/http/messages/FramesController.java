@@ -1,4 +1,4 @@
-package io.replog.http.read;
+package io.replog.http.messages;
 
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -7,6 +7,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.read.ListResponses;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
@@ -49,7 +50,9 @@ final class FramesController {
     long upTo = query.wholeNumber("upTo", from, Long.MAX_VALUE, Long.MAX_VALUE);
     ClientConnection connection = ClientConnection.of(request);
     return connection.supply(
-        readers, () -> responses.of(HttpResponse.ok(), read(from, upTo), connection));
+        readers,
+        () ->
+            responses.of(ListResponses.uncached(HttpResponse.ok()), read(from, upTo), connection));
   }
 
   private byte[] read(long from, long upTo) {

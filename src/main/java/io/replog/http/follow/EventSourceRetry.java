@@ -1,4 +1,4 @@
-package io.replog.http.read;
+package io.replog.http.follow;
 
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpMethod;

@@ -1,4 +1,4 @@
-package io.replog.http.read;
+package io.replog.http.messages;
 
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.MediaType;

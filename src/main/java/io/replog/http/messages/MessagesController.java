@@ -1,6 +1,4 @@
-package io.replog.http.read;
-
-import static java.util.Objects.requireNonNull;
+package io.replog.http.messages;
 
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -9,26 +7,25 @@ import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
-import io.replog.archive.Archive;
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
-import io.replog.core.LogStart;
+import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
-import io.replog.http.problem.ProblemException;
+import io.replog.http.read.CursorLocator;
 import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.read.CursorLocator.Location.Found;
+import io.replog.http.read.EntryListFormat;
+import io.replog.http.read.EntryListSource;
+import io.replog.http.read.EntryReader;
+import io.replog.http.read.ListResponses;
+import io.replog.http.read.ReadBarrier;
 import io.replog.http.read.ReadBarrier.Bounds;
-import io.replog.http.response.BufferedResponses;
+import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadableLog;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
-import io.replog.storage.log.LogRead;
-import jakarta.inject.Named;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the log as a list or as a live stream of server-sent events. */
@@ -37,29 +34,23 @@ final class MessagesController {
   private final Node node;
   private final ReadBarrier barrier;
   private final ListResponses lists;
-  private final BufferedResponses buffered;
+  private final ReadableLog log;
   private final TailStreams tails;
   private final CursorLocator cursors;
-  private final ExecutorService readers;
-  private final ExecutorService longReaders;
 
   MessagesController(
       Node node,
       ReadBarrier barrier,
       ListResponses lists,
-      BufferedResponses buffered,
+      ReadableLog log,
       TailStreams tails,
-      CursorLocator cursors,
-      @Named(ReaderThreads.READERS) ExecutorService readers,
-      @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders) {
+      CursorLocator cursors) {
     this.node = node;
     this.barrier = barrier;
     this.lists = lists;
-    this.buffered = buffered;
+    this.log = log;
     this.tails = tails;
     this.cursors = cursors;
-    this.readers = readers;
-    this.longReaders = longReaders;
   }
 
   @Get
@@ -67,27 +58,10 @@ final class MessagesController {
   CompletableFuture<? extends HttpResponse<?>> list(HttpRequest<?> request) {
     MessageFormat format = MessageFormat.of(request);
     ClientConnection connection = ClientConnection.of(request);
-    LogStart first = node.log().start();
     ReadQuery query =
         format == MessageFormat.EVENTS ? ReadQuery.ofTail(request) : ReadQuery.ofList(request);
-    Archive archive = node.archive();
-    if (archive == null || !query.beginsBefore(first)) {
-      return respond(query.startingAt(first), format, connection);
-    }
-    return connection
-        .supply(archive.readers(), () -> startInArchive(query, archive))
-        .thenComposeAsync(started -> respond(started, format, connection), connection::execute);
-  }
-
-  /** Fetches the first entry before the response begins, so that a failure becomes its status. */
-  private static ReadQuery startInArchive(ReadQuery query, Archive archive) {
-    if (query.since() != null) {
-      return query.startingAt(archive.start());
-    }
-    if (archive.read(query.from(), null, Long.MAX_VALUE) instanceof LogRead.Trimmed(long first)) {
-      throw new ProblemException(Problem.trimmed(query.from(), first));
-    }
-    return query;
+    return log.start(query, connection)
+        .thenCompose(started -> respond(started, format, connection));
   }
 
   private CompletableFuture<? extends HttpResponse<?>> respond(
@@ -112,7 +86,7 @@ final class MessagesController {
       // a rollback can put newer entries in the place of uncommitted ones; the stream skips older
       // ones
       long uncommitted = Math.max(query.from(), node.watermarks().committedSequence() + 1);
-      return search(query, connection)
+      return log.search(query, connection)
           .thenApplyAsync(
               found ->
                   tails.open(
@@ -134,15 +108,6 @@ final class MessagesController {
             connection::execute);
   }
 
-  /** Finds the first sequence of the query's time. The search may read long frames. */
-  private CompletableFuture<Long> search(ReadQuery query, ClientConnection connection) {
-    long since = requireNonNull(query.since());
-    Archive archive = node.archive();
-    return archive != null && query.beginsBefore(node.log().start())
-        ? connection.supply(archive.readers(), () -> archive.firstSince(since))
-        : connection.supply(longReaders, () -> node.log().firstSince(since));
-  }
-
   /**
    * Responds with the entries since a time. If the read concern shows none, it waits and searches
    * again, because the entries that arrive may still be older.
@@ -153,7 +118,7 @@ final class MessagesController {
         query,
         connection,
         bounds ->
-            search(query, connection)
+            log.search(query, connection)
                 .thenComposeAsync(
                     found -> {
                       Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
@@ -223,40 +188,13 @@ final class MessagesController {
             : new EntryListFormat.Lines();
     MutableHttpResponse<?> response = HttpResponse.ok().contentType(format.mediaType());
     if (!bounds.manualEntries().isEmpty()) {
-      return connection.supply(
-          readers,
-          () ->
-              buffered.of(
-                  response,
-                  manualEntries(bounds.manualEntries(), listFormat, from, end),
-                  connection));
+      return lists.ofManual(response, connection, bounds.manualEntries(), listFormat, from, end);
     }
     int readBytes = from == end ? EntryReader.SINGLE_READ_BYTES : EntryReader.BULK_READ_BYTES;
-    EntryReader entries =
-        hash == null
-            ? new EntryReader(node.log(), from, readBytes)
-            : EntryReader.after(node.log(), from - 1, hash, readBytes);
+    EntryReader entries = log.entries(from, hash, readBytes);
     return lists.of(
         response,
         connection,
-        share ->
-            new EntryListSource(
-                entries.through(node.archive()), listFormat, end, bounds.last(), share));
-  }
-
-  /**
-   * Writes the messages that a secondary without a cluster received by {@code POST /replicate}.
-   * They are in memory and have no hash.
-   */
-  private static byte[] manualEntries(
-      List<String> messages, EntryListFormat format, long from, long end) {
-    Utf8JsonWriter out = new Utf8JsonWriter(1024);
-    format.begin(out);
-    for (long sequence = from; sequence <= end; sequence++) {
-      byte[] message = messages.get((int) sequence - 1).getBytes(StandardCharsets.UTF_8);
-      format.manualEntry(out, sequence, message, sequence == from);
-    }
-    format.end(out, null);
-    return out.take();
+        share -> new EntryListSource(entries, listFormat, end, bounds.last(), share));
   }
 }

@@ -1,18 +1,24 @@
-package io.replog.http.read;
+package io.replog.http.follow;
 
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
+import io.replog.http.follow.EventWindow.Chunk;
+import io.replog.http.follow.EventWindow.Part;
+import io.replog.http.follow.EventWindow.Position;
 import io.replog.http.problem.Problem;
+import io.replog.http.read.CursorLocator;
 import io.replog.http.read.CursorLocator.Location;
-import io.replog.http.read.EventWindow.Chunk;
-import io.replog.http.read.EventWindow.Part;
-import io.replog.http.read.EventWindow.Position;
+import io.replog.http.read.EntryChunker;
+import io.replog.http.read.EntryReader;
+import io.replog.http.read.LogTruncatedException;
+import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadableLog;
+import io.replog.http.read.Utf8JsonWriter;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.FanOut;
 import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.MemoryBudget.Share;
 import io.replog.node.api.Node;
@@ -49,6 +55,7 @@ final class TailSource implements ChunkSource {
   private static final long MAX_PAUSE_MILLIS = 2000;
 
   private final Node node;
+  private final ReadableLog log;
   private final CursorLocator cursors;
   private final ReadQuery query;
   private final SharedTail tail;
@@ -97,6 +104,7 @@ final class TailSource implements ChunkSource {
    */
   TailSource(
       Node node,
+      ReadableLog log,
       CursorLocator cursors,
       ReadQuery query,
       @Nullable Location start,
@@ -105,6 +113,7 @@ final class TailSource implements ChunkSource {
       Share memory,
       ClientConnection client) {
     this.node = node;
+    this.log = log;
     this.cursors = cursors;
     this.query = query;
     this.tail = tail;
@@ -123,15 +132,12 @@ final class TailSource implements ChunkSource {
 
   private void readDiskAfter(long sequence, @Nullable Hash hash) {
     int readBytes = client.hasSmallBuffers() ? SMALL_CHUNK_BYTES : EntryReader.BULK_READ_BYTES;
-    EntryReader reader =
-        hash == null
-            ? new EntryReader(node.log(), sequence + 1, readBytes)
-            : EntryReader.after(node.log(), sequence, hash, readBytes);
+    EntryReader reader = log.entries(sequence + 1, hash, readBytes);
     if (skipsOlderEntries()) {
       reader.skipUntil(requireNonNull(query.since()));
     }
     format = new EventFormat(hash);
-    entries = new EntryChunker(reader.through(node.archive()), format, chunkBytes, memory);
+    entries = new EntryChunker(reader, format, chunkBytes, memory);
     entries.allowLongReads(longReads);
   }
 

@@ -1,13 +1,16 @@
-package io.replog.http.read;
+package io.replog.http.follow;
 
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
 import io.replog.core.ReadConcern;
-import io.replog.http.read.EventWindow.Chunk;
-import io.replog.http.read.EventWindow.Event;
-import io.replog.http.read.EventWindow.Position;
+import io.replog.http.follow.EventWindow.Chunk;
+import io.replog.http.follow.EventWindow.Event;
+import io.replog.http.follow.EventWindow.Position;
+import io.replog.http.read.EntryJsonWriter;
+import io.replog.http.read.EntryReader;
+import io.replog.http.read.Utf8JsonWriter;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.Node.Watermarks;

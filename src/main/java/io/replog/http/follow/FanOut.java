@@ -1,4 +1,4 @@
-package io.replog.http.response;
+package io.replog.http.follow;
 
 import java.util.ArrayDeque;
 import java.util.Queue;

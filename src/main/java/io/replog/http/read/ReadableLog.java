@@ -1,0 +1,220 @@
+package io.replog.http.read;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.replog.archive.Archive;
+import io.replog.core.Hash;
+import io.replog.core.LogStart;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.response.ClientConnection;
+import io.replog.http.response.ReaderThreads;
+import io.replog.node.api.Node;
+import io.replog.storage.log.LogRead;
+import io.replog.storage.log.SegmentedLog;
+import jakarta.inject.Named;
+import jakarta.inject.Singleton;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log as readers see it: the entries of the archive, followed by those of the local log. Every
+ * route that reads asks this class, which chooses the source and the threads. A slow store must
+ * delay no read of the local log, so the archive has threads of its own. A read that begins before
+ * the log fails with a {@link ProblemException}. Thread-safe.
+ */
+@Singleton
+public final class ReadableLog {
+  private final Node node;
+  private final Executor readers;
+  private final Executor longReaders;
+
+  public ReadableLog(
+      Node node,
+      @Named(ReaderThreads.READERS) Executor readers,
+      @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
+    this.node = node;
+    this.readers = readers;
+    this.longReaders = longReaders;
+  }
+
+  /** Returns the query with its actual first sequence, on the client's event loop. */
+  public CompletableFuture<ReadQuery> start(ReadQuery query, ClientConnection client) {
+    LogStart local = node.log().start();
+    if (!query.beginsBefore(local)) {
+      return completedFuture(query.startingAt(local));
+    }
+    return query.since() == null
+        ? require(query.from(), client).thenApply(_ -> query)
+        : beforeLocalLog(client, () -> startSince(query));
+  }
+
+  /**
+   * Completes on the client's event loop if an entry is not before the log. Fetches an archived
+   * entry before the response begins, so that a failure becomes its status.
+   */
+  public CompletableFuture<?> require(long sequence, ClientConnection client) {
+    return sequence >= node.log().firstSequence()
+        ? completedFuture(sequence)
+        : beforeLocalLog(
+            client,
+            () -> {
+              if (readArchive(sequence, null, Long.MAX_VALUE) instanceof LogRead.Trimmed(long at)) {
+                throw new ProblemException(missing(sequence, at));
+              }
+              return sequence;
+            });
+  }
+
+  /** Finds the first sequence of the query's time. The search may read long frames. */
+  public CompletableFuture<Long> search(ReadQuery query, ClientConnection client) {
+    long since = requireNonNull(query.since());
+    Archive archive = node.archive();
+    return archive != null && query.beginsBefore(node.log().start())
+        ? client.supply(archive.readers(), () -> archive.firstSince(since))
+        : client.supply(longReaders, () -> node.log().firstSince(since));
+  }
+
+  /**
+   * Returns a reader of the entries from a sequence on.
+   *
+   * @param hashBefore hash of the last entry that the client has read; reads fail with {@link
+   *     LogTruncatedException} if the log no longer contains it. Null if the client named a
+   *     sequence instead of a cursor
+   */
+  public EntryReader entries(long from, @Nullable Hash hashBefore, int readBytes) {
+    EntryReader entries =
+        hashBefore == null
+            ? new EntryReader(node.log(), from, readBytes)
+            : EntryReader.after(node.log(), from - 1, hashBefore, readBytes);
+    return entries.through(this);
+  }
+
+  /** Returns the hash of an entry; empty if the log ends before it. */
+  public CompletableFuture<Optional<Hash>> hash(long sequence, ClientConnection client) {
+    return lookUp(
+        sequence,
+        client,
+        () ->
+            sequence > node.watermarks().lastSequence()
+                ? Optional.empty()
+                : hashAt(sequence, sequence));
+  }
+
+  /**
+   * Looks up an entry of a long frame, so that the log has its hash and epoch in memory when the
+   * node's thread needs them.
+   */
+  public CompletableFuture<?> prefetch(long sequence, ClientConnection client) {
+    return hasNoLocalHash(sequence)
+        ? completedFuture(false)
+        : lookUp(sequence, client, () -> node.log().hashAt(sequence));
+  }
+
+  /** Returns the first sequence that this node serves. */
+  CompletableFuture<Long> firstSequence(ClientConnection client) {
+    long local = node.log().firstSequence();
+    return local == 1
+        ? completedFuture(local)
+        : beforeLocalLog(client, () -> firstSequenceOf(node.archive()));
+  }
+
+  /**
+   * Runs a lookup that calls {@link #hashAt}, unless the client has disconnected. That reads the
+   * entry's whole frame, which can have 12 MB, so a long frame belongs on {@link
+   * ReaderThreads#LONG_READERS}.
+   */
+  <T> CompletableFuture<T> lookUp(long sequence, ClientConnection client, Supplier<T> lookup) {
+    if (hasNoLocalHash(sequence)) {
+      return beforeLocalLog(client, lookup);
+    }
+    return client
+        .supply(
+            readers,
+            () -> isInLongFrame(sequence) ? Optional.<T>empty() : Optional.of(lookup.get()))
+        .thenCompose(
+            found ->
+                found
+                    .map(CompletableFuture::completedFuture)
+                    .orElseGet(() -> client.supply(longReaders, lookup)));
+  }
+
+  /**
+   * Returns the hash of an entry; empty if the log ends before it. Call it in {@link #lookUp}.
+   *
+   * @param wanted the entry that the client has asked for, which a problem names
+   */
+  Optional<Hash> hashAt(long sequence, long wanted) {
+    Optional<Hash> local = node.log().hashAt(sequence);
+    if (local.isPresent() || !hasNoLocalHash(sequence)) {
+      return local;
+    }
+    Archive archive = node.archive();
+    Optional<Hash> archived = archive == null ? Optional.empty() : archive.hashAt(sequence);
+    if (archived.isEmpty()) {
+      throw new ProblemException(missing(wanted, firstSequenceOf(archive)));
+    }
+    return archived;
+  }
+
+  /** Returns the threads for {@link #readArchive}; null if this node has no archive. */
+  @Nullable Executor archiveReaders() {
+    Archive archive = node.archive();
+    return archive == null ? null : archive.readers();
+  }
+
+  /** See {@link Archive#read}. Without an archive, every entry before the local log is trimmed. */
+  LogRead readArchive(long sequence, @Nullable Hash hashBefore, long upTo) {
+    Archive archive = node.archive();
+    return archive == null
+        ? new LogRead.Trimmed(node.log().firstSequence())
+        : archive.read(sequence, hashBefore, upTo);
+  }
+
+  /** Returns the response for an entry before the first one that this node serves. */
+  Problem missing(long sequence, long first) {
+    return Problem.trimmed(sequence, first);
+  }
+
+  private ReadQuery startSince(ReadQuery query) {
+    Archive archive = node.archive();
+    LogStart start = archive == null ? node.log().start() : archive.start();
+    if (query.beginsBefore(start)) {
+      String detail =
+          "entries up to %s have been trimmed; the log begins with entry %d"
+              .formatted(Instant.ofEpochMilli(start.timestampBefore()), start.sequence());
+      Problem trimmed = new Problem(Problem.Kind.TRIMMED, detail);
+      throw new ProblemException(trimmed.with("firstSequence", start.sequence()));
+    }
+    return query.startingAt(start);
+  }
+
+  /** Runs work that may read the archive, and completes on the client's event loop. */
+  private <T> CompletableFuture<T> beforeLocalLog(ClientConnection client, Supplier<T> work) {
+    Executor threads = archiveReaders();
+    return client
+        .supply(threads == null ? readers : threads, work)
+        .thenApplyAsync(result -> result, client::execute);
+  }
+
+  private long firstSequenceOf(@Nullable Archive archive) {
+    return archive == null ? node.log().firstSequence() : archive.firstSequence();
+  }
+
+  private boolean hasNoLocalHash(long sequence) {
+    return sequence < node.log().firstSequence() - 1;
+  }
+
+  /** The log has the hash of its last entry in memory. */
+  private boolean isInLongFrame(long sequence) {
+    SegmentedLog log = node.log();
+    return sequence < log.lastSequence()
+        && log.cursor(sequence).next(1, EntryReader.BULK_READ_BYTES, Long.MAX_VALUE)
+            instanceof LogRead.TooLong;
+  }
+}

@@ -1,6 +1,7 @@
 package io.replog.config;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.replog.config.Setting.Doc;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
@@ -9,20 +10,28 @@ import java.time.Duration;
  *
  * @param connections most open connections
  * @param streams most open event streams
- * @param idleTimeout longest time without a request, until the head of the next request has arrived
- * @param requestTimeout longest time from a request's head to the end of its body
- * @param slowReaderTimeout longest time in which the client receives no byte of a pending response
  */
 public record HttpLimits(
     int connections,
     int streams,
-    Duration idleTimeout,
-    Duration requestTimeout,
-    Duration slowReaderTimeout) {
+    @Setting(name = "limits.idle", byDefault = "75s", min = "50ms", max = "1h")
+        @Doc(
+            "The node closes a connection on which no complete request head arrives for this"
+                + " long. Choose a value above the time for which clients keep unused"
+                + " connections.")
+        Duration idleTimeout,
+    @Setting(name = "limits.request-time", byDefault = "60s", min = "50ms", max = "1h")
+        @Doc(
+            "The time limit for receiving a request body. The node answers 408 after it. The"
+                + " limit does not apply to the streams between nodes.")
+        Duration requestTimeout,
+    @Setting(name = "limits.slow-reader", byDefault = "30s", min = "50ms", max = "1h")
+        @Doc(
+            "The node closes the connection of a client that reads nothing of its response for"
+                + " this long. A client can resume an event stream with `Last-Event-ID`.")
+        Duration slowReaderTimeout) {
   /** The default limits of a node with a small heap. */
-  public static final HttpLimits DEFAULT =
-      new HttpLimits(
-          2000, 1000, Duration.ofSeconds(75), Duration.ofSeconds(60), Duration.ofSeconds(30));
+  public static final HttpLimits DEFAULT = Settings.defaults(HttpLimits.class, 2000, 1000);
 
   /** The most files, connections to other nodes and libraries that a node has open. */
   private static final int OTHER_OPEN_FILES = 100;

@@ -1,5 +1,7 @@
 package io.replog.config;
 
+import io.replog.config.Setting.Doc;
+import io.replog.config.Setting.Form;
 import io.replog.core.WriteConcern;
 import java.net.URI;
 import java.nio.file.Path;
@@ -8,7 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The validated settings of one node. {@link Property} describes each of them.
+ * The validated settings of one node. The groups below declare their settings with {@link Setting}.
+ * The other components derive from the constants of {@link Property}.
  *
  * @param id the configured node id; null: use the id stored in the data directory, or {@code
  *     defaultId} if the directory is new
@@ -18,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * @param newCluster whether a master starts a new log even if some secondaries do not answer
  * @param master the master at which a secondary registers itself; null if it does not register
  * @param supervisedBy the id of a process whose end stops this node, or null
- * @param repairTimeout how long a node with a damaged log tries to fetch the damaged entries from
- *     other nodes
  * @param kubernetes the Kubernetes objects of the cluster; null outside Kubernetes
  * @param trust authentication and TLS
  * @param hosts additional host names by which clients may address this node
@@ -41,63 +42,195 @@ public record NodeSettings(
     Duration delay,
     @Nullable Long supervisedBy,
     Appends appends,
+    Streams streams,
     Detection detection,
     Replication replication,
-    long segmentBytes,
+    Storage storage,
     Retention retention,
     Archive archive,
-    Duration repairTimeout,
-    Scrub scrub,
     boolean faultsEnabled,
-    LogFormat logFormat,
-    @Nullable URI tracingEndpoint,
+    Diagnostics diagnostics,
     @Nullable Kubernetes kubernetes,
     Trust trust,
     List<String> hosts,
     List<String> origins,
     HttpLimits limits) {
 
-  /**
-   * Background checks of closed segments.
-   *
-   * @param bytesPerSecond the read rate; 0 disables the checks
-   * @param pause the time between two checks of all closed segments
-   */
-  public record Scrub(long bytesPerSecond, Duration pause) {}
+  public long segmentBytes() {
+    return storage.segmentBytes();
+  }
 
-  /**
-   * Defaults and limits for appends.
-   *
-   * @param journal the default of {@code j}: whether a copy counts only when it is fsynced
-   * @param quorumNeeded whether the master rejects appends without a quorum
-   * @param maxWaiting the number of appends that may wait for copies at the same time
-   * @param maxTokenBytesPerSecond the rate of a token while other tokens append
-   */
+  /** Defaults and limits for appends. */
   public record Appends(
-      WriteConcern writeConcern,
-      boolean journal,
-      boolean quorumNeeded,
-      int maxWaiting,
-      long maxTokenBytesPerSecond,
-      DeduplicationMode deduplication,
-      int deduplicationEntries,
-      long deduplicationBytes,
-      Duration deduplicationAge) {}
+      @Setting(name = "write-concern.default", byDefault = "all")
+          @Doc(
+              "The write concern of an append without `w`: the number of copies that it waits for,"
+                  + " the master's included.")
+          WriteConcern writeConcern,
+      @Setting(name = "write-concern.journal", byDefault = "true")
+          @Doc(
+              "The value of `j` for an append without `j`. `true`: a copy counts when it is"
+                  + " fsynced. `false`: a copy counts when it is written.")
+          boolean journal,
+      @Setting(name = "quorum-append.enabled", byDefault = "true")
+          @Doc(
+              "Reject appends while the master has no quorum. With `false` the master accepts them,"
+                  + " and they may be lost.")
+          boolean quorumNeeded,
+      @Setting(name = "max-waiting-appends", byDefault = "50000", min = "1", max = "10000000")
+          @Doc(
+              "The maximum number of appends that wait for copies at the same time. The master"
+                  + " rejects further appends as `overloaded`.")
+          int maxWaiting,
+      @Setting(name = "max-token-bytes-per-second", byDefault = "16MiB", min = "1KiB", max = "1TiB")
+          @Doc(
+              "How much one token may append in a second, if another token has sent an append in"
+                  + " the last 10 minutes. Each message counts with 160 bytes more than its text."
+                  + " The master rejects further appends as `overloaded`.")
+          long maxTokenBytesPerSecond,
+      @Setting(name = "deduplication", byDefault = "key")
+          @Doc(
+              "When an append counts as a repetition of an earlier one. `key`: same"
+                  + " `Idempotency-Key`. `content`: same key or same message. Must be the same on"
+                  + " all nodes.")
+          DeduplicationMode deduplication,
+      @Setting(
+              name = "deduplication-window.entries",
+              byDefault = "100000",
+              min = "1",
+              max = "10000000")
+          @Doc(
+              "The master searches this many of the newest entries for repetitions. Must be the"
+                  + " same on all nodes.")
+          int deduplicationEntries,
+      @Setting(
+              name = "deduplication-window.bytes",
+              byDefault = "256MiB",
+              min = "1MiB",
+              max = "1024TiB")
+          @Doc(
+              "An append leaves the window once this much newer log exists. No trim passes the"
+                  + " window, so each disk must be larger. Must be the same on all nodes.")
+          long deduplicationBytes,
+      @Setting(name = "deduplication-window.age", byDefault = "24h", min = "1s", max = "3650d")
+          @Doc(
+              "How long the master recognizes a repetition, unless it has left the window of"
+                  + " entries or bytes before. Must be the same on all nodes.")
+          Duration deduplicationAge) {}
+
+  /** Named streams. */
+  public record Streams(
+      @Setting(name = "streams.enabled", byDefault = "true")
+          @Doc(
+              "With `false` the master rejects every write to a named stream, except by `replog"
+                  + " import`, and no stream expires. Existing streams stay readable.")
+          boolean enabled,
+      @Setting(name = "streams.memory", min = "1KiB", max = "1TiB")
+          @Doc(
+              "The memory for the state of named streams. Beyond it, the node rejects a request"
+                  + " that adds a stream, a producer or a reader (507). Must fit the smallest node."
+                  + " Default: a third of the heap.")
+          @Nullable Long memory,
+      @Setting(name = "streams.long-poll", byDefault = "30s", min = "50ms", max = "1h")
+          @Doc("How long a long poll of a named stream waits for new data.")
+          Duration longPoll) {
+    /** Returns {@link #memory} or its default. */
+    public long memoryBytes() {
+      return memory != null ? memory : Runtime.getRuntime().maxMemory() / 3;
+    }
+  }
+
+  /** Timeouts of failure detection and elections. */
+  public record Detection(
+      @Setting(name = "heartbeat", byDefault = "250ms", min = "10ms", max = "10m")
+          @Doc("The interval at which a master sends heartbeats to an idle secondary.")
+          Duration heartbeat,
+      @Setting(name = "suspected", byDefault = "1s", min = "20ms", max = "10m")
+          @Doc(
+              "A secondary that has not answered for this long is SUSPECTED. Must be above"
+                  + " `heartbeat`.")
+          Duration suspected,
+      @Setting(name = "unhealthy", byDefault = "3s", min = "30ms", max = "10m")
+          @Doc(
+              "A secondary that has not answered for this long is UNHEALTHY and does not count for"
+                  + " a quorum. Must be above `suspected`.")
+          Duration unhealthy,
+      @Setting(name = "election-timeout", byDefault = "800ms", min = "20ms", max = "10m")
+          @Doc(
+              "How long the secondaries must not have heard from the master before a standby can"
+                  + " take over. Each secondary adds a random time of up to the same length. Must"
+                  + " be above `heartbeat`.")
+          Duration electionTimeout) {}
+
+  /** Limits and retries of the replication to one secondary. */
+  public record Replication(
+      @Setting(name = "in-flight-limit", byDefault = "16MiB", min = "2MiB", max = "1GiB")
+          @Doc(
+              "The maximum number of bytes that a master has sent to a secondary without an"
+                  + " acknowledgment. Further entries wait in the master's log.")
+          long inFlightBytes,
+      @Setting(name = "retry.base", byDefault = "50ms", min = "1ms", max = "10m")
+          @Doc(
+              "The longest wait before the first retry of a failed delivery to a secondary. It"
+                  + " doubles with each further failure.")
+          Duration retryBase,
+      @Setting(name = "retry.ceiling", byDefault = "2s", min = "1ms", max = "10m")
+          @Doc("The longest wait between two retries. Must not be below `retry.base`.")
+          Duration retryCeiling,
+      @Setting(name = "request-timeout", byDefault = "5s", min = "50ms", max = "10m")
+          @Doc("The timeout of one request between nodes. An artificial `delay` does not count.")
+          Duration requestTimeout) {}
+
+  /** The log's files, their background checks and their repair. */
+  public record Storage(
+      @Setting(name = "segment-size", byDefault = "64MiB", min = "1MiB", max = "1GiB")
+          @Doc(
+              "The size limit of a log file (segment). The node starts a new segment when the next"
+                  + " write would exceed it.")
+          long segmentBytes,
+      @Setting(name = "repair.timeout", byDefault = "30s", min = "0", max = "10m")
+          @Doc(
+              "How long a node with a damaged log tries to fetch the damaged entries from other"
+                  + " nodes before it stops. `0`: the node stops at once.")
+          Duration repairTimeout,
+      @Setting(name = "scrub.rate", byDefault = "1MiB", min = "0", max = "1GiB")
+          @Doc(
+              "Bytes per second that the node reads to check closed segments for damage in the"
+                  + " background. `0`: no background check.")
+          long scrubBytesPerSecond,
+      @Setting(name = "scrub.pause", byDefault = "1h", min = "10ms", max = "365d")
+          @Doc(
+              "The pause between two background checks, and between the start of the node and the"
+                  + " first one. The node checks the whole log when it starts.")
+          Duration scrubPause) {}
 
   /**
-   * The part of the log that a master never trims automatically.
-   *
-   * @param bytes the minimum size; null: never trim by size
-   * @param age the minimum age; null: never trim by age
+   * The part of the log that a master never trims automatically. If both limits are set, the master
+   * trims a segment that exceeds one of them.
    */
-  public record Retention(@Nullable Long bytes, @Nullable Duration age) {}
+  public record Retention(
+      @Setting(name = "retention.bytes", min = "1MiB", max = "1024TiB")
+          @Doc(
+              "The master trims the oldest segments as long as at least this much log remains. It"
+                  + " only trims segments that every secondary has. Default: no trimming by size.")
+          @Nullable Long bytes,
+      @Setting(name = "retention.age", min = "1s", max = "36500d")
+          @Doc(
+              "The master trims segments whose last entry is this much older than the newest entry,"
+                  + " so an idle log keeps all its entries. It only trims segments that every"
+                  + " secondary has. Default: no trimming by age.")
+          @Nullable Duration age) {}
 
   /**
    * The archive of the log.
    *
    * @param url null if it is not set
    */
-  public record Archive(@Nullable URI url, Duration interval) {
+  public record Archive(
+      @Nullable URI url,
+      @Setting(name = "archive.interval", byDefault = "10s", min = "50ms", max = "1h")
+          @Doc("How long a committed entry waits at most before its upload to the archive begins.")
+          Duration interval) {
     /** The URL with which an operator ends the use of an archive. */
     public static final URI NONE = URI.create("none");
   }
@@ -151,38 +284,60 @@ public record NodeSettings(
     record OfFiles(Path certificate, Path key, Path authorities) implements Certificate {}
   }
 
-  /** Timeouts of failure detection and elections. */
-  public record Detection(
-      Duration heartbeat, Duration suspected, Duration unhealthy, Duration electionTimeout) {}
+  /** The program log and traces. */
+  public record Diagnostics(
+      @Setting(name = "log.format", byDefault = "text")
+          @Doc("The format of the program log on standard error: text lines or JSON objects.")
+          LogFormat logFormat,
+      @Setting(name = "tracing.endpoint")
+          @Doc(
+              "The URL of an OTLP/HTTP collector. The node sends it the spans of appends with a"
+                  + " sampled `traceparent`.")
+          @Nullable URI tracingEndpoint) {}
 
   /**
    * The Kubernetes objects of the cluster that this node belongs to.
    *
-   * @param api the API server; null: the API server of the pod's service account or of the
-   *     kubeconfig
    * @param namespace the namespace of these objects
-   * @param statefulSet the StatefulSet of the secondaries
-   * @param service the headless Service of the secondaries
-   * @param record the ConfigMap with the cluster record
    * @param scheme the scheme of the nodes' URLs
-   * @param leaveWithin how long a stopping secondary keeps serving while the master removes it from
-   *     the configuration
-   * @param replacedWithin how long a stopping master keeps serving until the pod that replaces it
-   *     needs the same data directory; zero if no pod shares the directory
    * @param clientService the Service that leads clients to this master, null if there is none
    */
   public record Kubernetes(
-      @Nullable URI api,
+      @Setting(name = "kubernetes.api")
+          @Doc(
+              "The URL of an API server that needs no credentials, for tests. Default: the API"
+                  + " server of the pod's service account, else of `KUBECONFIG`.")
+          @Nullable URI api,
       String namespace,
-      String statefulSet,
-      String service,
-      String record,
+      @Setting(
+              name = "kubernetes.stateful-set",
+              byDefault = "replog-secondary",
+              form = Form.OBJECT_NAME)
+          @Doc(
+              "The StatefulSet of the secondaries. Its `spec.replicas` is the number of secondaries"
+                  + " that the cluster should have.")
+          String statefulSet,
+      @Setting(name = "kubernetes.service", byDefault = "replog-secondary", form = Form.OBJECT_NAME)
+          @Doc(
+              "The headless Service of the secondaries. It needs a port named `http` and"
+                  + " `publishNotReadyAddresses`.")
+          String service,
+      @Setting(name = "kubernetes.record", byDefault = "replog-cluster", form = Form.OBJECT_NAME)
+          @Doc(
+              "The ConfigMap with the cluster record, which names the master that founded the"
+                  + " cluster. Keep it as long as the data.")
+          String record,
       String scheme,
-      Duration leaveWithin,
-      Duration replacedWithin,
+      @Setting(name = "kubernetes.leave-within", byDefault = "20s", min = "0", max = "10m")
+          @Doc(
+              "The longest time that a stopping secondary keeps serving while the master removes it"
+                  + " from the configuration. Must be below the pod's termination grace period.")
+          Duration leaveWithin,
+      @Setting(name = "kubernetes.replaced-within", byDefault = "0s", min = "0", max = "10m")
+          @Doc(
+              "The longest time that a stopping master keeps serving until the pod that replaces it"
+                  + " has started and needs the same data directory. `0s`: no pod shares the"
+                  + " directory. Must be below the pod's termination grace period.")
+          Duration replacedWithin,
       @Nullable String clientService) {}
-
-  /** Limits and retries of the replication to one secondary. */
-  public record Replication(
-      long inFlightBytes, Duration retryBase, Duration retryCeiling, Duration requestTimeout) {}
 }

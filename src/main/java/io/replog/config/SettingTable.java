@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the settings of one class and lists them in the order of the documentation's table. */
+/** Creates settings and lists them in the order of the documentation's table. */
 final class SettingTable {
   private final List<Property<?>> rows = new ArrayList<>();
 
   /** Returns all settings that were created so far. */
   List<Property<?>> rows() {
-    return rows;
+    return List.copyOf(rows);
   }
 
   /** Begins a setting without a default, or whose default depends on other settings. */
@@ -19,7 +19,7 @@ final class SettingTable {
   }
 
   /** Begins a setting. {@code defaultText} is the default as a user would write it. */
-  <T> Row<T> setting(String name, SettingType<T> type, String defaultText) {
+  <T> Row<T> setting(String name, SettingType<T> type, @Nullable String defaultText) {
     return new Row<>(name, type, defaultText);
   }
 
@@ -29,7 +29,7 @@ final class SettingTable {
     private final SettingType<T> type;
     private final @Nullable String defaultText;
     private final List<Property.Variable<T>> otherVariables = new ArrayList<>();
-    private @Nullable String option;
+    private @Nullable Flag flag;
 
     private Row(String name, SettingType<T> type, @Nullable String defaultText) {
       this.name = name;
@@ -37,8 +37,14 @@ final class SettingTable {
       this.defaultText = defaultText;
     }
 
-    Row<T> option(String commandLineOption) {
-      option = commandLineOption;
+    /** Adds a flag to both kinds of node. {@code usage} is as in {@code --port PORT}. */
+    Row<T> flag(String usage) {
+      return flag(usage, Flag.Scope.NODES);
+    }
+
+    Row<T> flag(String usage, Flag.Scope scope) {
+      String[] words = usage.split(" ", 2);
+      flag = new Flag(words[0], words.length == 1 ? null : words[1], scope);
       return this;
     }
 
@@ -52,12 +58,7 @@ final class SettingTable {
     Property<T> describedAs(String description) {
       Property<T> property =
           new Property<>(
-              "replog." + name,
-              option,
-              List.copyOf(otherVariables),
-              type,
-              defaultText,
-              description);
+              "replog." + name, flag, List.copyOf(otherVariables), type, defaultText, description);
       rows.add(property);
       return property;
     }

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 public record SettingType<T>(String allowed, Function<String, Optional<T>> reader) {
   private static final Pattern DURATION =
       Pattern.compile("(\\d{1,15}(?:\\.\\d{1,9})?)\\s*(ms|s|m|h|d)?");
-  private static final Pattern SIZE = Pattern.compile("(\\d{1,15})\\s*(KiB|MiB|GiB)?");
+  private static final Pattern SIZE = Pattern.compile("(\\d{1,15})\\s*(KiB|MiB|GiB|TiB)?");
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9](?:[A-Za-z0-9._-]{0,252})");
   private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*");
   private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,127}");
@@ -103,9 +103,18 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
 
   /** A duration: {@code 250ms}, {@code 1s}, {@code PT1S}, or a number of milliseconds. */
   public static SettingType<Duration> duration(Duration least, Duration most) {
+    return duration(text(least), text(most));
+  }
+
+  /** Like {@link #duration(Duration, Duration)}, with the bounds as users should read them. */
+  static SettingType<Duration> duration(String min, String max) {
+    Duration least = anyDuration(min).orElseThrow();
+    Duration most = anyDuration(max).orElseThrow();
     return new SettingType<>(
-        "a duration such as 250ms, 1s or PT1S, or a number of milliseconds, from %s to %s"
-            .formatted(text(least), text(most)),
+        "a duration such as 250ms, 1s or PT1S, or a number of milliseconds, from "
+            + min
+            + " to "
+            + max,
         text -> anyDuration(text).filter(d -> d.compareTo(least) >= 0 && d.compareTo(most) <= 0));
   }
 
@@ -133,11 +142,16 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
   }
 
   /** A size: {@code 16MiB} or a number of bytes. */
-  static SettingType<Long> size(long least, long most) {
+  public static SettingType<Long> size(String min, String max) {
+    long least = bytes(min).orElseThrow();
+    long most = bytes(max).orElseThrow();
     return new SettingType<>(
-        "a size such as 16MiB, or a number of bytes, from %s to %s"
-            .formatted(sizeText(least), sizeText(most)),
+        "a size such as 16MiB, or a number of bytes, from " + min + " to " + max,
         text -> bytes(text).filter(n -> n >= least && n <= most));
+  }
+
+  static SettingType<Long> size(long least, long most) {
+    return size(Long.toString(least), Long.toString(most));
   }
 
   static SettingType<WriteConcern> writeConcern() {
@@ -175,14 +189,6 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
             values.stream()
                 .filter(value -> text.equalsIgnoreCase(String.valueOf(value)))
                 .findFirst());
-  }
-
-  static SettingType<DeduplicationMode> deduplication() {
-    return oneOf(List.of(DeduplicationMode.values()));
-  }
-
-  static SettingType<LogFormat> logFormat() {
-    return oneOf(List.of(LogFormat.values()));
   }
 
   static SettingType<String> id() {
@@ -292,16 +298,6 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
     return seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
   }
 
-  private static String sizeText(long bytes) {
-    if (bytes % (1 << 30) == 0) {
-      return (bytes >> 30) + "GiB";
-    }
-    if (bytes % (1 << 20) == 0) {
-      return (bytes >> 20) + "MiB";
-    }
-    return bytes % (1 << 10) == 0 ? (bytes >> 10) + "KiB" : Long.toString(bytes);
-  }
-
   private static Optional<Long> whole(String text) {
     return Spelling.wholeNumber(text).filter(number -> number >= 0);
   }
@@ -316,6 +312,7 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
           case "KiB" -> 10;
           case "MiB" -> 20;
           case "GiB" -> 30;
+          case "TiB" -> 40;
           case null, default -> 0;
         };
     long number = Long.parseLong(matcher.group(1));

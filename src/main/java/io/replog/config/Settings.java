@@ -87,6 +87,12 @@ public final class Settings {
     return new Settings(kind, options, properties, System.getenv(), HostNames::ofThisMachine);
   }
 
+  /** Returns a group with the defaults of its settings. See {@link SettingGroup#read}. */
+  public static <R extends Record> R defaults(Class<R> group, @Nullable Object... derived) {
+    return new Settings(NodeKind.MASTER, Map.of(), Map.of(), Map.of(), HostNames::ofThisMachine)
+        .group(group, derived);
+  }
+
   /**
    * The URL of the node to which client commands connect.
    *
@@ -166,19 +172,15 @@ public final class Settings {
         kind == NodeKind.SECONDARY ? find(Property.MASTER).orElse(null) : null,
         delay(id),
         find(Property.SUPERVISED_BY).orElse(null),
-        appends(),
+        group(NodeSettings.Appends.class),
+        group(NodeSettings.Streams.class),
         detection(),
         replication(),
-        get(Property.SEGMENT_SIZE),
-        new NodeSettings.Retention(
-            find(Property.RETENTION_BYTES).orElse(null), find(Property.RETENTION_AGE).orElse(null)),
-        new NodeSettings.Archive(
-            find(Property.ARCHIVE_URL).orElse(null), get(Property.ARCHIVE_INTERVAL)),
-        get(Property.REPAIR_TIMEOUT),
-        new NodeSettings.Scrub(get(Property.SCRUB_RATE), get(Property.SCRUB_PAUSE)),
+        group(NodeSettings.Storage.class),
+        group(NodeSettings.Retention.class),
+        group(NodeSettings.Archive.class, find(Property.ARCHIVE_URL).orElse(null)),
         get(Property.FAULTS),
-        get(Property.LOG_FORMAT),
-        find(Property.TRACING_ENDPOINT).orElse(null),
+        group(NodeSettings.Diagnostics.class),
         KubernetesProperty.settings(this, kind, declared() != null),
         trust(),
         find(AccessProperty.HOSTS).orElse(List.of()),
@@ -186,16 +188,19 @@ public final class Settings {
         limits());
   }
 
+  /** See {@link SettingGroup#read}. */
+  <R extends Record> R group(Class<R> group, @Nullable Object... derived) {
+    return SettingGroup.read(group, this, derived);
+  }
+
   private HttpLimits limits() {
     int fitting = HttpLimits.defaultConnections(trust().certificate() != null);
     int connections = find(AccessProperty.CONNECTIONS).orElse(fitting);
-    return new HttpLimits(
+    return group(
+        HttpLimits.class,
         connections,
         find(AccessProperty.STREAMS)
-            .orElse(HttpLimits.defaultStreams(Math.min(connections, fitting))),
-        get(AccessProperty.IDLE),
-        get(AccessProperty.REQUEST_TIME),
-        get(AccessProperty.SLOW_READER));
+            .orElse(HttpLimits.defaultStreams(Math.min(connections, fitting))));
   }
 
   private boolean newCluster(@Nullable String id) {
@@ -308,57 +313,40 @@ public final class Settings {
         .replaceAll("^[._-]+", "");
   }
 
-  private NodeSettings.Appends appends() {
-    return new NodeSettings.Appends(
-        get(Property.WRITE_CONCERN),
-        get(Property.JOURNAL),
-        get(Property.QUORUM_APPEND),
-        get(Property.MAX_WAITING_APPENDS),
-        get(Property.MAX_TOKEN_BYTES_PER_SECOND),
-        get(Property.DEDUPLICATION),
-        get(Property.DEDUPLICATION_ENTRIES),
-        get(Property.DEDUPLICATION_BYTES),
-        get(Property.DEDUPLICATION_AGE));
-  }
-
   private NodeSettings.Detection detection() {
-    above(Property.SUSPECTED, Property.HEARTBEAT);
-    above(Property.UNHEALTHY, Property.SUSPECTED);
-    above(Property.ELECTION_TIMEOUT, Property.HEARTBEAT);
-    return new NodeSettings.Detection(
-        get(Property.HEARTBEAT),
-        get(Property.SUSPECTED),
-        get(Property.UNHEALTHY),
-        get(Property.ELECTION_TIMEOUT));
+    var detection = group(NodeSettings.Detection.class);
+    requireAbove("suspected", detection.suspected(), "heartbeat", detection.heartbeat());
+    requireAbove("unhealthy", detection.unhealthy(), "suspected", detection.suspected());
+    requireAbove(
+        "election-timeout", detection.electionTimeout(), "heartbeat", detection.heartbeat());
+    return detection;
   }
 
   private NodeSettings.Replication replication() {
-    if (get(Property.RETRY_CEILING).compareTo(get(Property.RETRY_BASE)) < 0) {
-      throw contradiction(Property.RETRY_CEILING, "not below", Property.RETRY_BASE);
+    var replication = group(NodeSettings.Replication.class);
+    if (replication.retryCeiling().compareTo(replication.retryBase()) < 0) {
+      throw contradiction("retry.ceiling", "not below", "retry.base");
     }
-    return new NodeSettings.Replication(
-        get(Property.IN_FLIGHT_LIMIT),
-        get(Property.RETRY_BASE),
-        get(Property.RETRY_CEILING),
-        get(Property.REQUEST_TIMEOUT));
+    return replication;
   }
 
-  private void above(Property<Duration> higher, Property<Duration> lower) {
-    if (get(higher).compareTo(get(lower)) <= 0) {
-      throw contradiction(higher, "above", lower);
+  private void requireAbove(String name, Duration value, String lowerName, Duration lower) {
+    if (value.compareTo(lower) <= 0) {
+      throw contradiction(name, "above", lowerName);
     }
   }
 
-  private InvalidSettingException contradiction(
-      Property<Duration> wrong, String how, Property<Duration> other) {
+  private InvalidSettingException contradiction(String wrongName, String how, String otherName) {
+    Property<?> wrong = Property.named(wrongName);
+    Property<?> other = Property.named(otherName);
     return new InvalidSettingException(
         "%s is %s; it must be %s %s, which is %s"
             .formatted(
                 source(wrong),
-                SettingType.text(get(wrong)),
+                SettingType.text((Duration) get(wrong)),
                 how,
                 source(other),
-                SettingType.text(get(other))));
+                SettingType.text((Duration) get(other))));
   }
 
   /** Returns whether an option, system property or variable sets the property. */

@@ -106,7 +106,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
   final void checkForPause() {
     long now = loop.nanoTime();
     long pause = now - lastHeartbeatNanos;
-    if (lastHeartbeatNanos != 0 && pause > config.unhealthyAfter().toNanos()) {
+    if (lastHeartbeatNanos != 0 && pause > config.detection().unhealthy().toNanos()) {
       LOG.warn(
           "this process did not run node={} waitedMs={} why=the machine is overloaded, or the"
               + " process or its disk was paused",

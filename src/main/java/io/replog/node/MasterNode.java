@@ -161,7 +161,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
       return;
     }
     // schedule the next tick first, since damage or a disk failure may end this one early
-    loop.schedule(config.heartbeat(), this::tick);
+    loop.schedule(config.detection().heartbeat(), this::tick);
     checkForPause();
     if (localLog.failure() != null && phases.phase() instanceof ActiveMaster) {
       // this node can make nothing durable any more, so a standby has to take over

@@ -82,7 +82,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
   /** Runs at every heartbeat: updates everything that changes with time. */
   private void tick() {
     // schedule the next tick first, since damage or a disk failure may end this one early
-    loop.schedule(config.heartbeat(), this::tick);
+    loop.schedule(config.detection().heartbeat(), this::tick);
     checkForPause();
     localLog.saveMark();
     role.requestLeave();

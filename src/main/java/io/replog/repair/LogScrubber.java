@@ -90,11 +90,11 @@ public final class LogScrubber implements AutoCloseable {
       boolean startNow = false;
       while (!closed) {
         DamagedLogException report =
-            nextReport(startNow ? Duration.ZERO : settings.scrub().pause());
+            nextReport(startNow ? Duration.ZERO : settings.storage().scrubPause());
         startNow = false;
         if (report != null) {
           startNow = onReport(report);
-        } else if (settings.scrub().bytesPerSecond() > 0) {
+        } else if (settings.storage().scrubBytesPerSecond() > 0) {
           scrubAll();
         }
       }
@@ -137,7 +137,7 @@ public final class LogScrubber implements AutoCloseable {
    */
   private boolean pace(int bytes) {
     try {
-      TimeUnit.NANOSECONDS.sleep((long) (bytes * NANOS / settings.scrub().bytesPerSecond()));
+      TimeUnit.NANOSECONDS.sleep((long) (bytes * NANOS / settings.storage().scrubBytesPerSecond()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
@@ -189,7 +189,7 @@ public final class LogScrubber implements AutoCloseable {
       return false;
     }
     String why = "no other node is known";
-    long deadline = System.nanoTime() + settings.repairTimeout().toNanos();
+    long deadline = System.nanoTime() + settings.storage().repairTimeout().toNanos();
     boolean gone = isGone(damage);
     while (!gone && !closed && !urls.isEmpty() && System.nanoTime() < deadline) {
       for (URI url : urls) {

@@ -53,7 +53,7 @@ public final class StartupRepair {
         damage.sequence(),
         state == null ? "-" : state.node(),
         peers);
-    long deadline = System.nanoTime() + settings.repairTimeout().toNanos();
+    long deadline = System.nanoTime() + settings.storage().repairTimeout().toNanos();
     String why = "no other node is known";
     while (!peers.isEmpty() && System.nanoTime() < deadline) {
       for (URI peer : peers) {

@@ -11,7 +11,6 @@ import io.micronaut.runtime.Micronaut;
 import io.micronaut.runtime.server.EmbeddedServer;
 import io.replog.cluster.SelfRegistration;
 import io.replog.cluster.kubernetes.KubernetesCluster;
-import io.replog.config.DeduplicationMode;
 import io.replog.config.InvalidSettingException;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
@@ -25,7 +24,6 @@ import io.replog.http.connection.ConnectionDrain;
 import io.replog.http.connection.ConnectionRelay;
 import io.replog.http.response.OpenResponses;
 import io.replog.http.settings.AllowedHosts;
-import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
 import io.replog.node.MasterNode;
@@ -337,31 +335,17 @@ public final class NodeServer {
 
   private NodeConfig config(String id) {
     List<URI> declared = settings.secondaries();
-    NodeSettings.Detection detection = settings.detection();
-    NodeSettings.Replication replication = settings.replication();
-    NodeSettings.Appends appends = settings.appends();
     return new NodeConfig(
         id,
         settings.advertise().toString(),
-        detection.heartbeat(),
-        detection.suspected(),
-        detection.unhealthy(),
-        detection.electionTimeout(),
-        replication.requestTimeout(),
-        replication.retryBase(),
-        replication.retryCeiling(),
-        Math.toIntExact(replication.inFlightBytes()),
         BATCH_BYTES,
-        appends.maxWaiting(),
         declared == null ? List.of() : declared.stream().map(URI::toString).toList(),
         bootstrap(id),
-        appends.quorumNeeded(),
-        appends.deduplication() == DeduplicationMode.CONTENT,
-        appends.deduplicationEntries(),
-        appends.deduplicationBytes(),
-        appends.deduplicationAge(),
-        settings.retention().bytes(),
-        settings.retention().age());
+        settings.detection(),
+        settings.replication(),
+        settings.appends(),
+        settings.retention(),
+        settings.streams());
   }
 
   private BootstrapMode bootstrap(String id) {
@@ -375,7 +359,6 @@ public final class NodeServer {
 
   /** Starts the context. Its beans that need the node must not be created before the node. */
   private ApplicationContext context(ReplicationEndpoint endpoint, EventLoops loops) {
-    NodeSettings.Appends appends = settings.appends();
     ApplicationContextBuilder builder =
         Micronaut.build(new String[0])
             .banner(false)
@@ -385,14 +368,13 @@ public final class NodeServer {
             .beanDefinitions(RuntimeBeanDefinition.of(Node.class, () -> requireNonNull(created)))
             .singletons(
                 new HttpSettings(
-                    new AppendDefaults(appends.writeConcern(), appends.journal()),
-                    appends.maxWaiting(),
-                    appends.maxTokenBytesPerSecond(),
+                    settings.appends(),
                     settings.faultsEnabled(),
-                    settings.tracingEndpoint(),
+                    settings.diagnostics().tracingEndpoint(),
                     ProcessLimits.check(settings.limits()),
                     allowedHosts(),
-                    readiness == null ? ProxyTimeouts.DEFAULT : ProxyTimeouts.BEHIND_SERVICE),
+                    readiness == null ? ProxyTimeouts.DEFAULT : ProxyTimeouts.BEHIND_SERVICE,
+                    settings.streams()),
                 endpoint);
     Optional.ofNullable(readiness).ifPresent(builder::singletons);
     registration().ifPresent(builder::singletons);

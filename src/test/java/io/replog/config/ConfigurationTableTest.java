@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -59,7 +61,7 @@ class ConfigurationTableTest {
     2. the system property (`-Dreplog.heartbeat=500ms`; with the script `./replog`:
        `REPLOG_JAVA_OPTS=-Dreplog.heartbeat=500ms`),
     3. the `REPLOG_*` environment variable,
-    4. the other environment variables in the table, from left to right,
+    4. the other environment variables in the tables, from left to right,
     5. the default.
 
     An empty environment variable counts as not set, except that a node does not start with an empty variable for its tokens
@@ -70,22 +72,37 @@ class ConfigurationTableTest {
     `replog.writeConcern.default` for `replog.write-concern.default`, and `REPLOG_WRITECONCERN_DEFAULT` for
     `REPLOG_WRITE_CONCERN_DEFAULT`.
 
-    A duration is `250ms`, `1s`, `PT1S` or a number of milliseconds. A size is `16MiB` or a number of bytes. A URL may omit
-    `http://`, and a host name has neither scheme nor port. Commas separate the items of a list.
-
-    | property, environment, option | default | allowed values | description |
-    |---|---|---|---|
+    A duration has the unit `ms`, `s`, `m`, `h` or `d`, or is `PT1S` or a number of milliseconds. A size has the unit `KiB`,
+    `MiB`, `GiB` or `TiB`, or is a number of bytes. A URL may omit `http://`, and a host name has neither scheme nor port.
+    Commas separate the items of a list.
     """
-        + Property.all().stream().map(ConfigurationTableTest::row).collect(Collectors.joining())
+        + Property.byTopic().entrySet().stream()
+            .map(ConfigurationTableTest::section)
+            .collect(Collectors.joining())
         + """
 
-        The script `./replog` reads three more variables: `REPLOG_JAVA_HOME` (the JDK), `REPLOG_HEAP` (the maximum
-        heap size) and `REPLOG_JAVA_OPTS` (additional JVM options).
+        `replog cluster` uses `--port` as the port of its first node and `--data` as the parent of all data directories
+        (default: `replog-data`). It passes all other settings to its nodes. It enables `replog.faults.enabled` unless that is
+        set to `false`.
 
-        `replog cluster` uses `--port` as the port of its first node and `--data` as the parent of all data
-        directories. It passes all other settings to its nodes. It enables `replog.faults.enabled` unless that is set to
-        `false`.
+        ## The script `./replog`
+
+        | variable | default | description |
+        |---|---|---|
+        | `REPLOG_JAVA_HOME` |  | The JDK, tried first. |
+        | `REPLOG_HEAP` | `384m` | The maximum heap size. |
+        | `REPLOG_JAVA_OPTS` |  | Additional JVM options, separated by spaces. |
+        | `REPLOG_COLLECT_CLASSES` | `true` | `false`: do not create the class cache, which halves the start time of a node. |
         """;
+  }
+
+  private static String section(Map.Entry<String, List<Property<?>>> topic) {
+    return "\n## "
+        + topic.getKey()
+        + "\n\n"
+        + "| property, environment, option | default | allowed values | description |\n"
+        + "|---|---|---|---|\n"
+        + topic.getValue().stream().map(ConfigurationTableTest::row).collect(Collectors.joining());
   }
 
   private static String row(Property<?> property) {

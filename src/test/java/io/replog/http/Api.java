@@ -13,10 +13,10 @@ import io.micronaut.web.router.Router;
 import io.netty.channel.Channel;
 import io.replog.cli.cluster.TemporaryDirectory;
 import io.replog.config.HttpLimits;
-import io.replog.core.WriteConcern;
+import io.replog.config.NodeSettings;
+import io.replog.config.Settings;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.settings.AllowedHosts;
-import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
 import io.replog.replication.http.HttpPeerTransport;
@@ -92,14 +92,13 @@ final class Api implements AutoCloseable {
             .singletons(
                 node,
                 new HttpSettings(
-                    new AppendDefaults(new WriteConcern.All(), true),
-                    50_000,
-                    16 << 20,
+                    Settings.defaults(NodeSettings.Appends.class),
                     faults,
                     tracing,
                     limits,
                     hosts,
-                    proxy),
+                    proxy,
+                    Settings.defaults(NodeSettings.Streams.class)),
                 new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES),
                 new PeerHttp(null))
             .banner(false)

@@ -11,7 +11,7 @@ final class ClockBugs {
   static final class RetentionByTheWallClock implements PlantedPortBug {
     @Override
     public void afterTurn(SimNode node) {
-      Duration retained = node.config().retainedFor();
+      Duration retained = node.config().retention().age();
       if (retained == null || node.activeEpoch() == 0) {
         return;
       }

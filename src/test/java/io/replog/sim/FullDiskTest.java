@@ -40,7 +40,8 @@ class FullDiskTest {
     scenario.awaitMaster(master);
     scenario.commit(master, "three");
     scenario.converge();
-    scenario.pass(master.config().heartbeat()); // the master updates its view at each heartbeat
+    scenario.pass(
+        master.config().detection().heartbeat()); // the master updates its view at each heartbeat
     assertThat(reportsForAllSecondaries(STREAMING)).isTrue();
     assertThat(scenario.log(standby)).containsExactly(LONG, "three");
   }

@@ -32,7 +32,10 @@ class LongMessageTest {
             // The simulator's small window would keep a master from sending a frame twice.
             @Override
             public NodeConfig configured(NodeConfig config, long incarnation) {
-              return Records.with(config, "inFlightBytes", 16 << 20);
+              return Records.with(
+                  config,
+                  "replication",
+                  Records.with(config.replication(), "inFlightBytes", 16 << 20));
             }
 
             @Override

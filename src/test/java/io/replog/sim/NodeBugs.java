@@ -58,7 +58,8 @@ final class NodeBugs {
   static final class LoseTheKeysOnFailover implements PlantedPortBug {
     @Override
     public NodeConfig configured(NodeConfig config, long incarnation) {
-      return Records.with(config, "deduplicationEntries", 1);
+      return Records.with(
+          config, "appends", Records.with(config.appends(), "deduplicationEntries", 1));
     }
   }
 

@@ -1,6 +1,8 @@
 package io.replog.sim;
 
 import io.replog.Records;
+import io.replog.config.NodeSettings;
+import io.replog.config.Settings;
 import io.replog.node.api.Faults;
 import io.replog.node.local.BootstrapMode;
 import io.replog.node.local.NodeConfig;
@@ -201,25 +203,24 @@ final class SimCluster {
     return new NodeConfig(
         id,
         url(id),
-        Duration.ofMillis(250),
-        Duration.ofSeconds(1),
-        Duration.ofSeconds(3),
-        Duration.ofMillis(800),
-        Duration.ofSeconds(2),
-        Duration.ofMillis(50),
-        Duration.ofSeconds(2),
-        4096,
         700,
-        40,
         declared,
         bootstrap,
-        true,
-        false,
-        shape.deduplicationEntries(),
-        shape.deduplicationBytes(),
-        shape.deduplicationWindow(),
-        shape.retainedBytes(),
-        shape.retainedFor());
+        Settings.defaults(NodeSettings.Detection.class),
+        new NodeSettings.Replication(
+            4096, Duration.ofMillis(50), Duration.ofSeconds(2), Duration.ofSeconds(2)),
+        Records.with(
+            Settings.defaults(NodeSettings.Appends.class),
+            "maxWaiting",
+            40,
+            "deduplicationEntries",
+            Math.toIntExact(shape.deduplicationEntries()),
+            "deduplicationBytes",
+            shape.deduplicationBytes(),
+            "deduplicationAge",
+            shape.deduplicationWindow()),
+        new NodeSettings.Retention(shape.retainedBytes(), shape.retainedFor()),
+        Settings.defaults(NodeSettings.Streams.class));
   }
 
   /** Returns the configuration of a master that joins a cluster and never begins a log. */

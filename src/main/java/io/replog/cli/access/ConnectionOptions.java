@@ -1,5 +1,6 @@
 package io.replog.cli.access;
 
+import io.replog.cli.terminal.SettingFlags;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.Credentials;
@@ -24,7 +25,6 @@ import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,14 +32,15 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
  * Options of the commands that connect to one node, such as {@code append}: URL, access token and
  * trusted certificates.
  */
+@Command
 public final class ConnectionOptions {
   private static final int LONGEST_TOKEN = 4096;
 
@@ -49,41 +50,19 @@ public final class ConnectionOptions {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec command;
 
-  @Option(
-      names = "--url",
-      paramLabel = "URL[,URL]",
-      description =
-          "The node to connect to; of several, the first that answers. Default: REPLOG_URL, else"
-              + " http://localhost:8080. Any node answers reads; a standby forwards appends to the"
-              + " active master, a secondary rejects them.")
-  private @Nullable String url;
-
-  @Option(
-      names = "--token",
-      paramLabel = "TOKEN",
-      description =
-          "The access token. Default: the content of --token-file, else REPLOG_TOKEN. Prefer one of"
-              + " these: other users of this machine can see command lines.")
-  private @Nullable String token;
-
-  @Option(
-      names = "--token-file",
-      paramLabel = "FILE",
-      description = "A file that contains only the token. Default: REPLOG_TOKEN_FILE.")
-  private @Nullable String tokenFile;
-
-  @Option(
-      names = "--ca-file",
-      paramLabel = "FILE",
-      description =
-          "The certificate authorities to trust for an https URL, as a PEM file. Default:"
-              + " REPLOG_TLS_CA_FILE, else the JDK's trust store.")
-  private @Nullable String caFile;
-
+  private final SettingFlags flags = new SettingFlags();
   private boolean isChecked;
 
+  @Spec
+  void addFlags(CommandSpec options) {
+    flags.addTo(
+        options,
+        List.of(
+            Property.URL, AccessProperty.TOKEN, AccessProperty.TOKEN_FILE, AccessProperty.CA_FILE));
+  }
+
   public boolean hasUrl() {
-    return url != null;
+    return flags.given().get(Property.URL) != null;
   }
 
   public ReplogClient client() {
@@ -95,9 +74,10 @@ public final class ConnectionOptions {
    * token would cross the network in clear text.
    */
   public URI url() {
-    List<URI> urls = Settings.urls(url);
+    List<URI> urls = Settings.urls(flags.given().get(Property.URL));
     if (!isChecked) {
-      checkEncryption(urls, this::credentials, caFile != null, err());
+      boolean hasCaOption = flags.given().get(AccessProperty.CA_FILE) != null;
+      checkEncryption(urls, this::credentials, hasCaOption, err());
       isChecked = true;
     }
     return urls.stream()
@@ -158,11 +138,11 @@ public final class ConnectionOptions {
   }
 
   public Credentials credentials() {
-    Map<Property<?>, @Nullable String> given = new HashMap<>();
-    given.put(
-        AccessProperty.TOKEN,
-        token == null && tokenFile != null ? readToken(Path.of(tokenFile)) : token);
-    given.put(AccessProperty.CA_FILE, caFile);
+    Map<Property<?>, @Nullable String> given = flags.given();
+    String tokenFile = given.get(AccessProperty.TOKEN_FILE);
+    if (given.get(AccessProperty.TOKEN) == null && tokenFile != null) {
+      given.put(AccessProperty.TOKEN, readToken(Path.of(tokenFile)));
+    }
     return credentials(given);
   }
 

@@ -5,7 +5,6 @@ import io.replog.archive.ArchivedLog;
 import io.replog.archive.Restore;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ReplogCommand;
-import io.replog.config.Property;
 import io.replog.config.SettingType;
 import io.replog.config.Spelling;
 import io.replog.core.Hash;
@@ -96,7 +95,8 @@ final class RangeOptions {
 
   private long first(ArchivedLog log, long last) {
     if (newest != null) {
-      return log.startKeeping(Property.RETENTION_BYTES.type().require("--newest", newest), last);
+      return log.startKeeping(
+          SettingType.size("1MiB", "1024TiB").require("--newest", newest), last);
     }
     return from == null ? log.first() : within("--from", from, log.first(), last);
   }

@@ -3,6 +3,7 @@ package io.replog.cli.cluster;
 import io.replog.cli.access.SecurityFiles;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
+import io.replog.cli.terminal.SettingFlags;
 import io.replog.config.ClusterSettings;
 import io.replog.config.NodeKind;
 import io.replog.config.Property;
@@ -16,7 +17,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code replog cluster}. */
 @Command(
@@ -28,25 +31,9 @@ import picocli.CommandLine.Option;
           + " are not restarted. Ctrl-C stops the cluster."
     })
 public final class ClusterCommand extends ReplogCommand {
-  @Option(
-      names = "--secondaries",
-      paramLabel = "N",
-      description = "Number of secondaries. Default: 2.")
-  private @Nullable String secondaries;
+  private final SettingFlags flags = new SettingFlags();
 
-  @Option(
-      names = "--masters",
-      paramLabel = "N",
-      description = "Number of masters. One is active, the others are standbys. Default: 1.")
-  private @Nullable String masters;
-
-  @Option(
-      names = "--delays",
-      paramLabel = "MS,MS",
-      description =
-          "Artificial delay of each secondary before it stores an entry, in order. Default: none.")
-  private @Nullable String delays;
-
+  // These three mean something else than for one node.
   @Option(
       names = "--port",
       paramLabel = "PORT",
@@ -101,6 +88,11 @@ public final class ClusterCommand extends ReplogCommand {
           "text (default); json: one JSON document when all nodes are ready. Other output goes to"
               + " the standard error.")
   private OutputFormat output = OutputFormat.text;
+
+  @Spec
+  void addFlags(CommandSpec command) {
+    flags.addTo(command, Property.clusterProperties());
+  }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -183,9 +175,7 @@ public final class ClusterCommand extends ReplogCommand {
   private Map<Property<?>, @Nullable String> given(@Nullable SecurityFiles security) {
     Map<Property<?>, @Nullable String> given =
         new LinkedHashMap<>(security == null ? Map.of() : security.settings());
-    given.put(Property.CLUSTER_SECONDARIES, secondaries);
-    given.put(Property.CLUSTER_MASTERS, masters);
-    given.put(Property.CLUSTER_DELAYS, delays);
+    given.putAll(flags.given());
     given.put(Property.HOST, host);
     given.put(Property.PORT, port);
     given.put(Property.DATA, data);

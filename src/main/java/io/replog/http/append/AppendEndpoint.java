@@ -77,7 +77,7 @@ public final class AppendEndpoint {
     this.authenticator = authenticator;
     this.bodies = bodies;
     this.lists = lists;
-    this.maxBytesPerSecond = settings.maxTokenBytesPerSecond();
+    this.maxBytesPerSecond = settings.appends().maxTokenBytesPerSecond();
     this.rate = new TokenRateLimit(maxBytesPerSecond);
   }
 

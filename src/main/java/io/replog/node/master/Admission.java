@@ -81,7 +81,7 @@ final class Admission {
 
   /** Refuses if the maximum number of appends waits already. Duplicates wait too. */
   private @Nullable Refusal checkOverload() {
-    int limit = context.config().maxWaiting();
+    int limit = context.config().appends().maxWaiting();
     return appends.waiting() >= limit ? new Refusal.Overloaded(limit) : null;
   }
 

@@ -152,7 +152,7 @@ final class Appends {
     this.scheduleEvaluation = scheduleEvaluation;
     this.window = window;
     this.deduplicator = window.deduplicator();
-    this.tokenKeys = new TokenKeys(MAX_TOKEN_KEYS, config.deduplicationWindow());
+    this.tokenKeys = new TokenKeys(MAX_TOKEN_KEYS, config.appends().deduplicationAge());
     this.lastSequence = localLog.lastSequence();
     this.lastHash = localLog.lastHash();
     this.confirmed = new ConfirmedEntries(lastSequence);

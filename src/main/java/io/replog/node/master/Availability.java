@@ -87,7 +87,9 @@ final class Availability {
       return ReadOnlyReason.NOT_ACTIVE;
     }
     boolean hasQuorum = context.state().membership().writeQuorum(this::canStoreEntries);
-    return hasQuorum || !context.config().quorumAppend() ? null : ReadOnlyReason.NO_QUORUM;
+    return hasQuorum || !context.config().appends().quorumNeeded()
+        ? null
+        : ReadOnlyReason.NO_QUORUM;
   }
 
   /**
@@ -200,7 +202,7 @@ final class Availability {
         context.otherMasters().healthy(),
         readWrite,
         context.state().membership(),
-        context.config().quorumAppend(),
+        context.config().appends().quorumNeeded(),
         first,
         last,
         confirmed.count(first, last),

@@ -208,7 +208,9 @@ public final class BootstrapPhase extends NonLeadingPhase {
       return null;
     }
     Duration patience =
-        sharedRecord ? context().config().unhealthyAfter() : context().config().electionTimeout();
+        sharedRecord
+            ? context().config().detection().unhealthy()
+            : context().config().detection().electionTimeout();
     boolean stillWaiting = context().loop().nanoTime() - enteredAtNanos < patience.toNanos();
     return mayFoundWithoutOthers(statuses.size(), declared) && !stillWaiting
         ? null
@@ -311,7 +313,7 @@ public final class BootstrapPhase extends NonLeadingPhase {
       return false;
     }
     return context().loop().nanoTime() - watchedSinceNanos
-        >= context().config().unhealthyAfter().toNanos();
+        >= context().config().detection().unhealthy().toNanos();
   }
 
   /** Returns an epoch above every known promised epoch. */

@@ -36,13 +36,14 @@ final class DeduplicationWindow {
     this.lastSequence = localLog.lastSequence();
     this.deduplicator =
         new Deduplicator(
-            config.deduplicationEntries(),
-            config.deduplicationBytes(),
-            SlewedClock.maxMillisIn(config.deduplicationWindow()));
+            config.appends().deduplicationEntries(),
+            config.appends().deduplicationBytes(),
+            SlewedClock.maxMillisIn(config.appends().deduplicationAge()));
     deduplicator.committed(lastSequence);
     // the window counts only frames, and each entry may have a segment with a header of its own
     long fileBytes =
-        config.deduplicationBytes() + config.deduplicationEntries() * SegmentHeader.BYTES;
+        config.appends().deduplicationBytes()
+            + (long) config.appends().deduplicationEntries() * SegmentHeader.BYTES;
     long from =
         Math.max(localLog.log().startKeeping(fileBytes), deduplicator.windowStart(lastSequence));
     from = Math.max(from, localLog.log().firstSequence());

@@ -49,8 +49,8 @@ final class LinearizableReads {
   }
 
   void requestReadIndex(Consumer<ReadPermit> onResult) {
-    long deadline = context.loop().nanoTime() + context.config().unhealthyAfter().toNanos();
-    if (waiting.size() >= context.config().maxWaiting()) {
+    long deadline = context.loop().nanoTime() + context.config().detection().unhealthy().toNanos();
+    if (waiting.size() >= context.config().appends().maxWaiting()) {
       onResult.accept(new ReadPermit.Overloaded());
       return;
     }

@@ -104,7 +104,7 @@ final class LogComparison {
     nextWaiting.clear();
     sequence = context.localLog().committedSequence();
     NodeConfig config = context.config();
-    heartbeatsLeft = 1 + config.unhealthyAfter().dividedBy(config.heartbeat());
+    heartbeatsLeft = 1 + config.detection().unhealthy().dividedBy(config.detection().heartbeat());
     comparisons.clear();
     reconciled = replicators.stream().filter(SecondaryReplicator::isStreaming).toList();
     for (PeerSession session : context.secondaries().all()) {

@@ -100,11 +100,11 @@ final class Retention {
   void tick() {
     LocalLog localLog = context.localLog();
     long wanted = keepFrom;
-    Long bytes = context.config().retainedBytes();
+    Long bytes = context.config().retention().bytes();
     if (bytes != null) {
       wanted = Math.max(wanted, localLog.log().startKeeping(bytes));
     }
-    Duration age = context.config().retainedFor();
+    Duration age = context.config().retention().age();
     if (age != null) {
       wanted = Math.max(wanted, startByAge(age));
     }

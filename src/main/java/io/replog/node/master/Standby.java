@@ -165,7 +165,7 @@ public final class Standby extends NonLeadingPhase {
     if (attemptTimer != null) {
       attemptTimer.cancel();
     }
-    long timeout = context().config().electionTimeout().toNanos();
+    long timeout = context().config().detection().electionTimeout().toNanos();
     long minimum = context().active() == null ? timeout / 16 : timeout;
     minimum += context().localLog().shouldStandBack() ? 4 * timeout : 0;
     long spread = context().active() == null ? timeout / 4 : timeout;

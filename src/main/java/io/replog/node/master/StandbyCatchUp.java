@@ -65,7 +65,8 @@ final class StandbyCatchUp {
       requestedAtNanos = context.loop().nanoTime(); // a long response is still arriving
     }
     boolean waiting =
-        context.loop().nanoTime() - requestedAtNanos < context.config().requestTimeout().toNanos();
+        context.loop().nanoTime() - requestedAtNanos
+            < context.config().replication().requestTimeout().toNanos();
     if (!(step instanceof Step.Idle) && waiting) {
       return;
     }

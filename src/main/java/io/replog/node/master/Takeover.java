@@ -448,8 +448,8 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     boolean voting = step instanceof Step.PreVote || step instanceof Step.Voting;
     long timeout =
         voting
-            ? context().config().electionTimeout().toNanos()
-            : 2 * context().config().requestTimeout().toNanos();
+            ? context().config().detection().electionTimeout().toNanos()
+            : 2 * context().config().replication().requestTimeout().toNanos();
     deadlineNanos = context().loop().nanoTime() + timeout;
   }
 }

@@ -61,7 +61,8 @@ public final class ClusterRecordUpdater {
       updateNeeded = true;
     }
     boolean due =
-        context.loop().nanoTime() - readAtNanos >= context.config().suspectedAfter().toNanos();
+        context.loop().nanoTime() - readAtNanos
+            >= context.config().detection().suspected().toNanos();
     if (updateNeeded && due) {
       readRecord();
     }

@@ -242,15 +242,16 @@ public final class MasterContext {
   }
 
   public Backoff backoff() {
-    return new Backoff(config.backoffBase(), config.backoffCeiling(), random);
+    return new Backoff(
+        config.replication().retryBase(), config.replication().retryCeiling(), random);
   }
 
   /** Returns the window in which an active master recognizes retried appends. */
   public ClusterView.Deduplication deduplication() {
     return new ClusterView.Deduplication(
-        config.deduplicationEntries(),
-        config.deduplicationBytes(),
-        config.deduplicationWindow().toMillis());
+        config.appends().deduplicationEntries(),
+        config.appends().deduplicationBytes(),
+        config.appends().deduplicationAge().toMillis());
   }
 
   /** Returns the active master, null if this node and its secondaries know none. */

@@ -45,7 +45,8 @@ public final class OtherMasters {
     }
     FailureDetector detector =
         known == null
-            ? new FailureDetector(config.suspectedAfter(), config.unhealthyAfter(), loop.nanoTime())
+            ? new FailureDetector(
+                config.detection().suspected(), config.detection().unhealthy(), loop.nanoTime())
             : known.detector();
     detector.answered(loop.nanoTime());
     contacts.put(node, new Contact(url, detector));

@@ -79,7 +79,8 @@ final class SeatPlanner {
       seats.add(seat(session, fills && replicator != null ? replicator.store() : null));
     }
     boolean stillWaiting =
-        context.loop().nanoTime() - createdAtNanos < context.config().electionTimeout().toNanos();
+        context.loop().nanoTime() - createdAtNanos
+            < context.config().detection().electionTimeout().toNanos();
     boolean all = caughtUpSessions.size() == seats.size();
     return all || (!stillWaiting && hasQuorum(caughtUpSessions, seats)) ? sorted(seats) : List.of();
   }

@@ -101,8 +101,8 @@ final class FramesSender {
   /** Returns whether there are entries to send and the window of unacknowledged bytes has room. */
   boolean canSend() {
     return progress.next() <= localLog.lastSequence()
-        && inFlight.hasRoom(config.inFlightBytes(), reader.isBehind(progress.next()))
-        && session.queuedBytes() < config.inFlightBytes();
+        && inFlight.hasRoom(config.replication().inFlightBytes(), reader.isBehind(progress.next()))
+        && session.queuedBytes() < config.replication().inFlightBytes();
   }
 
   /**

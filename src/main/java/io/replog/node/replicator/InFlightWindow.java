@@ -55,7 +55,7 @@ final class InFlightWindow {
    * @param readsFromLog whether the next frames are older than the last append, because the
    *     secondary is catching up
    */
-  boolean hasRoom(int maxBytes, boolean readsFromLog) {
+  boolean hasRoom(long maxBytes, boolean readsFromLog) {
     return notStored.bytes < maxBytes
         && notReceived.sent.size() < MAX_MESSAGES_IN_TRANSIT
         && !(readsFromLog && notReceived.bytes >= MAX_CATCH_UP_BYTES);

@@ -98,7 +98,8 @@ public final class PeerSession {
     this.statusRequest = statusRequest;
     this.listener = listener;
     this.detector =
-        new FailureDetector(config.suspectedAfter(), config.unhealthyAfter(), loop.nanoTime());
+        new FailureDetector(
+            config.detection().suspected(), config.detection().unhealthy(), loop.nanoTime());
   }
 
   public String url() {
@@ -210,7 +211,7 @@ public final class PeerSession {
     if (current == null) {
       return;
     }
-    if (++silentTicks > config.unhealthyAfter().dividedBy(config.heartbeat())) {
+    if (++silentTicks > config.detection().unhealthy().dividedBy(config.detection().heartbeat())) {
       current.close();
       onLinkClosed(attempt, "no answer");
     } else if (!hasReported()) {
@@ -256,8 +257,8 @@ public final class PeerSession {
   }
 
   /**
-   * Closes the current link, since another node answers at this URL, and retries after {@link
-   * NodeConfig#suspectedAfter}.
+   * Closes the current link, since another node answers at this URL, and retries after {@code
+   * replog.suspected}.
    */
   public void retryLater() {
     PeerLink current = link;
@@ -265,7 +266,7 @@ public final class PeerSession {
       current.close();
     }
     forgetLink();
-    connectAfter(config.suspectedAfter());
+    connectAfter(config.detection().suspected());
   }
 
   public void close() {

@@ -182,7 +182,8 @@ public final class SecondaryReplicator {
     }
     if (state instanceof Reconciling reconciling
         && reconciling.wasSentFor(status)
-        && loop.nanoTime() - reconciling.sentAtNanos() < config.electionTimeout().toNanos()) {
+        && loop.nanoTime() - reconciling.sentAtNanos()
+            < config.detection().electionTimeout().toNanos()) {
       return;
     }
     UUID previous = store();
@@ -278,7 +279,7 @@ public final class SecondaryReplicator {
   /** Called at every heartbeat. Repeats requests and batches that were not answered in time. */
   public void tick() {
     long now = loop.nanoTime();
-    long limit = config.requestTimeout().toNanos();
+    long limit = config.replication().requestTimeout().toNanos();
     switch (state) {
       case SearchingPrefix(CommonPrefixSearch search) ->
           continueSearch(search); // repeats the request
@@ -426,7 +427,7 @@ public final class SecondaryReplicator {
         && acknowledge.storedSequence() < progress().stored()) {
       // This acknowledgement is older than the reconciliation. If only such ones arrive, the
       // ReconcileLog message was lost: ask for the status again.
-      if (now - reconciling.sentAtNanos() >= config.requestTimeout().toNanos()) {
+      if (now - reconciling.sentAtNanos() >= config.replication().requestTimeout().toNanos()) {
         state = new Reconciling(null, now);
         session.requestStatus();
       }

@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Lets a secondary that has to terminate leave the cluster first. The secondary asks the active
  * master for permission and keeps serving until the master has removed its seat, or has decided
- * that the seat stays. If no master answers for {@link NodeConfig#unhealthyAfter}, the secondary
- * stops without permission. {@code SecondaryNode} begins the leave before the process ends.
+ * that the seat stays. If no master answers for {@code replog.unhealthy}, the secondary stops
+ * without permission. {@code SecondaryNode} begins the leave before the process ends.
  *
  * <p>Use on the node's thread only.
  */
@@ -58,7 +58,7 @@ public final class GracefulLeave {
 
   /**
    * Called at every heartbeat. The leave ends when this node has no seat any more, or when no
-   * master has answered for {@link NodeConfig#unhealthyAfter}.
+   * master has answered for {@code replog.unhealthy}.
    *
    * @return whether the node has to ask the master again
    */
@@ -69,7 +69,7 @@ public final class GracefulLeave {
     }
     if (membership.inForce().stream().allMatch(c -> c.seat(config.id()).isEmpty())) {
       end("it has no seat in the configuration");
-    } else if (loop.nanoTime() - last >= config.unhealthyAfter().toNanos()) {
+    } else if (loop.nanoTime() - last >= config.detection().unhealthy().toNanos()) {
       end("no master answers");
     }
     return onMayStop != null;

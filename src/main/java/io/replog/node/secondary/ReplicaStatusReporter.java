@@ -112,9 +112,9 @@ final class ReplicaStatusReporter {
         state.membership(),
         List.of(),
         new ClusterView.Deduplication(
-            config.deduplicationEntries(),
-            config.deduplicationBytes(),
-            config.deduplicationWindow().toMillis()),
+            config.appends().deduplicationEntries(),
+            config.appends().deduplicationBytes(),
+            config.appends().deduplicationAge().toMillis()),
         List.of(),
         null,
         null);

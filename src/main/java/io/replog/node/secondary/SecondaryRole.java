@@ -146,11 +146,12 @@ public final class SecondaryRole {
 
   /**
    * Returns whether this node has to register with a master. That is the case if it has not heard a
-   * master for {@link NodeConfig#unhealthyAfter}, unless it lost its seat while it was running.
+   * master for {@code replog.unhealthy}, unless it lost its seat while it was running.
    */
   public boolean wantsRegistration() {
     boolean heard =
-        active != null && voteGranter.timeSinceMasterHeard().compareTo(config.unhealthyAfter()) < 0;
+        active != null
+            && voteGranter.timeSinceMasterHeard().compareTo(config.detection().unhealthy()) < 0;
     return !heard && !readiness.isRemoved();
   }
 

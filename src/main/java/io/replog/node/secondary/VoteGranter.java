@@ -34,7 +34,7 @@ final class VoteGranter {
     this.loop = loop;
     this.localLog = localLog;
     this.random = random;
-    this.electionTimeout = config.electionTimeout();
+    this.electionTimeout = config.detection().electionTimeout();
     restartElectionTimeout();
   }
 
@@ -45,7 +45,10 @@ final class VoteGranter {
   void restartElectionTimeout() {
     masterHeardAtNanos = loop.nanoTime();
     electionTimeout =
-        config.electionTimeout().plusNanos(random.nextLong(config.electionTimeout().toNanos() + 1));
+        config
+            .detection()
+            .electionTimeout()
+            .plusNanos(random.nextLong(config.detection().electionTimeout().toNanos() + 1));
   }
 
   /**
@@ -64,7 +67,7 @@ final class VoteGranter {
   /** The current master steps down, so that candidates need not wait for the election timeout. */
   void onStepDown() {
     // more than any election timeout: the random timeout is at most twice the configured one
-    masterHeardAtNanos = loop.nanoTime() - 3 * config.electionTimeout().toNanos();
+    masterHeardAtNanos = loop.nanoTime() - 3 * config.detection().electionTimeout().toNanos();
   }
 
   /** The promise is on disk. The vote is sent once the log is on disk as well. */

@@ -79,7 +79,9 @@ final class RequestRouter implements Exchange.Router {
       return isAppend
           ? appends.begin(request, caller, connection)
           : new FrameworkExchange(
-              request, connection, needsBody(request, caller) ? bodies.collector(request) : null);
+              request,
+              connection,
+              needsBody(request, caller) ? bodies.collector(request, false) : null);
     } catch (ProblemException rejection) {
       return Exchange.answered(request, rejection.problem().response());
     }

@@ -88,7 +88,7 @@ final class Api implements AutoCloseable {
     ApplicationContext context =
         ApplicationContext.builder()
             .properties(properties)
-            .singletons(further)
+            .singletons(Stream.of(further).filter(bean -> !(bean instanceof PeerHttp)).toArray())
             .singletons(
                 node,
                 new HttpSettings(
@@ -100,7 +100,10 @@ final class Api implements AutoCloseable {
                     proxy,
                     Settings.defaults(NodeSettings.Streams.class)),
                 new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES),
-                new PeerHttp(null))
+                Stream.of(further)
+                    .filter(PeerHttp.class::isInstance)
+                    .findAny()
+                    .orElse(new PeerHttp(null)))
             .banner(false)
             .start();
     server = context.getBean(EmbeddedServer.class);
@@ -139,6 +142,12 @@ final class Api implements AutoCloseable {
   static Api guarded(AccessSettings access, HttpLimits limits) {
     return new Api(
         true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of(), access, access.tls());
+  }
+
+  /** A server that reaches other nodes with this client. */
+  static Api withPeers(PeerHttp peers) {
+    return new Api(
+        true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), PATIENT, Map.of(), peers);
   }
 
   static Api limited(HttpLimits limits) {

@@ -6,10 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.replog.core.AppendOutcome.Refused;
 import io.replog.core.AppendRequest;
+import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
 import io.replog.http.Api.Answer;
+import io.replog.http.access.AccessSettings;
+import io.replog.replication.http.PeerHttp;
+import io.replog.trust.TestIdentities;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -19,9 +23,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ForwardTest {
   @AutoClose private final Api master = Api.start();
@@ -150,6 +157,52 @@ class ForwardTest {
     assertThat(answer.join().status()).isEqualTo(504);
     assertThat(answer.join().problem()).isEqualTo("unknown-outcome");
     await().until(() -> master.node.waiting() == 0);
+  }
+
+  @Test
+  void aSilentMasterGivesUnknownOutcomeAfterTheClientsTimeout() {
+    master.node.answers = false;
+    try (Api brief = Api.impatient()) {
+      brief.node.view = standby.node.view;
+      brief.node.outcome = standby.node.outcome;
+
+      assertThat(brief.post("/messages", "{\"message\":\"a\",\"timeoutMs\":10}").problem())
+          .isEqualTo("unknown-outcome");
+      await().until(() -> master.node.waiting() == 0);
+    }
+  }
+
+  @Test
+  void aSilentMasterGivesUnknownOutcomeOnceTheStandbyKnowsNoMaster() {
+    master.node.answers = false;
+    var answer = standby.later(standby.append("{\"message\":\"a\"}"));
+    await().until(() -> master.node.waiting() == 1);
+
+    standby.node.changeCluster(
+        FakeNode.view(NodeRole.STANDBY, null, null, null, Membership.FOUNDING, List.of()));
+
+    assertThat(answer.orTimeout(20, TimeUnit.SECONDS).join().problem())
+        .isEqualTo("unknown-outcome");
+  }
+
+  /** In TLS 1.3 the standby learns of the rejection only after it has sent the request. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 1_000_000})
+  void aMasterThatRejectsTheStandbysCertificateGivesNotActive(int length) {
+    var trustsBoth = new AccessSettings(null, TestIdentities.tls("old", "new"), false, false);
+    var trustsNew = new AccessSettings(null, TestIdentities.tls("new"), false, false);
+    try (Api strict = Api.guarded(trustsNew);
+        Api rejected = Api.withPeers(new PeerHttp(trustsBoth.tls()))) {
+      rejected.node.view = standby.node.view;
+      rejected.node.outcome =
+          _ -> new Refused(new Refusal.NotMaster("http://127.0.0.1:" + strict.port()));
+
+      for (int i = 0; i < 10; i++) {
+        assertThat(rejected.post("/messages", "text/plain", new byte[length]).problem())
+            .isEqualTo("not-active");
+      }
+      assertThat(strict.node.appends).isEmpty();
+    }
   }
 
   @Test

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.Charset;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
@@ -201,6 +202,32 @@ class OrdinaryBodiesTest {
                 + "`,`id`:`7`,`source`:`/café 100%+`,`specversion`:`1.0`,`type`:`t`"
                 + member
                 + "}");
+  }
+
+  @Test
+  void gzipWithADamagedLaterMemberStoresNothing() throws IOException {
+    var body = new ByteArrayOutputStream();
+    body.writeBytes(gzip(bytes("a\n")));
+    body.writeBytes(bytes("b\n"));
+    body.writeBytes(gzip(bytes("c\n")));
+
+    Answer answer = post("?body=lines", "", body.toByteArray(), "Content-Encoding", "gzip");
+
+    assertThat(answer.status()).isEqualTo(400);
+    assertThat(answer.body()).contains("no whole gzip member follows the first 22 bytes");
+    assertThat(api.node.appends).isEmpty();
+  }
+
+  @Test
+  void aCloudEventKeepsDataThatIsAGzipFile() throws IOException {
+    byte[] file = gzip(bytes("a"));
+    String[] event = EVENT.toArray(String[]::new);
+    String[] packedTwice = {"Content-Encoding", "gzip", "Content-Encoding", "gzip"};
+
+    assertThat(stored(post("", "application/gzip", file, event)).getFirst())
+        .endsWith("`data_base64`:`" + Base64.getEncoder().encodeToString(file) + "`}");
+    assertThat(post("", "text/plain; charset=latin1", gzip(file), packedTwice).status())
+        .isEqualTo(415);
   }
 
   @Test

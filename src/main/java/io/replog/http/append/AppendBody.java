@@ -34,7 +34,8 @@ public record AppendBody(
    * @param headerKey the idempotency key of the header, null if there is none
    * @throws ProblemException 400, if the body has a key too
    */
-  AppendRequest request(AppendDefaults defaults, @Nullable String headerKey) {
+  AppendRequest request(
+      AppendDefaults defaults, @Nullable String headerKey, @Nullable String token) {
     if (headerKey != null && key != null) {
       throw ProblemException.invalid(
           "the body and the header %s both have a key; give it once"
@@ -46,6 +47,7 @@ public record AppendBody(
         journal == null ? defaults.journal() : journal,
         timeout,
         expectedSequence,
-        headerKey == null ? key : headerKey);
+        headerKey == null ? key : headerKey,
+        token);
   }
 }

@@ -1,15 +1,19 @@
 package io.replog.http.append;
 
 import io.micronaut.context.BeanProvider;
+import io.micronaut.core.convert.ConversionService;
+import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.MutableHttpResponse;
+import io.micronaut.http.netty.NettyHttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.replog.core.AppendOutcome;
-import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
 import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.connection.Exchange;
+import io.replog.http.forward.Forwarder;
+import io.replog.http.forward.RequestHold;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.EntryListFormat;
@@ -24,20 +28,18 @@ import io.replog.http.response.ProblemResponses;
 import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.Cancellable;
 import io.replog.trust.Caller;
 import jakarta.inject.Singleton;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code POST /messages} and {@code POST /} in every form, in front of the framework, whose
- * routing costs as much as the append itself. Authorizes and admits each append; an {@link
- * AppendExchange} parses and answers it. Thread-safe.
+ * routing costs as much as the append itself. Authorizes, admits and measures each append; an
+ * {@link AppendExchange} takes it from its head to its response. Thread-safe.
  */
 @Singleton
 public final class AppendEndpoint {
@@ -47,11 +49,11 @@ public final class AppendEndpoint {
   private static final long RATE_BYTES_PER_MESSAGE = 160;
 
   final Node node;
-  final AppendDefaults defaults;
-  final AppendMetrics metrics;
-  final AppendTraces traces;
   final BeanProvider<Forwarder> forwarder;
-  final AppendHold hold;
+  final RequestHold hold;
+  private final AppendDefaults defaults;
+  private final AppendMetrics metrics;
+  private final AppendTraces traces;
   private final RequestAuthenticator authenticator;
   private final RequestBody bodies;
   private final ListResponses lists;
@@ -64,7 +66,7 @@ public final class AppendEndpoint {
       AppendMetrics metrics,
       AppendTraces traces,
       BeanProvider<Forwarder> forwarder,
-      AppendHold hold,
+      RequestHold hold,
       RequestAuthenticator authenticator,
       RequestBody bodies,
       ListResponses lists) {
@@ -109,40 +111,33 @@ public final class AppendEndpoint {
       metrics.recordShed();
       throw new ProblemException(Problem.overloaded(full.limit()));
     }
-    return new AppendExchange(this, request, caller, connection, bodies.collector(request));
+    var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
+    var write =
+        new MessageWrite(
+            request.uri(), headers, defaults, appended -> responseWithList(appended, connection));
+    Forwarder.rejectIfPartitioned(headers, node.faults());
+    var body = bodies.collector(request, write.isBinary());
+    return new AppendExchange<>(this, write, request, headers, caller, connection, body);
   }
 
-  /**
-   * Appends like {@link Node#append}, within the rate of the client's token. The node begins after
-   * the event loop has read all requests that have arrived, so that these requests form one batch.
-   *
-   * @param isFirst false for a further attempt, which the rate has counted already
-   */
-  Cancellable append(
-      AppendRequest request,
-      boolean isFirst,
-      Consumer<AppendOutcome> onResult,
-      Executor loop,
-      Runnable onTaken) {
-    String token = request.token();
-    if (token == null
-        || !isFirst
-        || rate.tryAcquire(
-            token,
-            request.size() + RATE_BYTES_PER_MESSAGE * request.payloads().size(),
-            System.nanoTime())) {
-      return node.append(request, onResult, loop, onTaken);
-    }
-    onTaken.run();
-    onResult.accept(new AppendOutcome.Refused(new Refusal.RateExceeded(maxBytesPerSecond)));
-    return () -> {};
+  Measurement measure(Write.Parsed<?> write, HttpHeaders headers) {
+    return new Measurement(metrics, traces, write, headers);
+  }
+
+  /** Charges a write to the rate of the client's token. Returns the refusal, or null. */
+  AppendOutcome.@Nullable Refused charge(Caller caller, Write.Parsed<?> write) {
+    String token = caller.token();
+    long bytes = write.size() + RATE_BYTES_PER_MESSAGE * write.count();
+    return token == null || rate.tryAcquire(token, bytes, System.nanoTime())
+        ? null
+        : new AppendOutcome.Refused(new Refusal.RateExceeded(maxBytesPerSecond));
   }
 
   /**
    * Answers with all messages of the log, or without them if the node cannot send them: an error
    * status would tell the client that the log does not have the append.
    */
-  CompletableFuture<MutableHttpResponse<?>> responseWithList(
+  private CompletableFuture<MutableHttpResponse<?>> responseWithList(
       AppendOutcome.Appended appended, ClientConnection connection) {
     long last = node.watermarks().lastSequence();
     var head =

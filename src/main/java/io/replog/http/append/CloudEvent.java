@@ -95,9 +95,7 @@ final class CloudEvent {
 
   private static void writeData(JsonGenerator json, ContentType type, byte[] data)
       throws IOException {
-    // an event without a content type has JSON data
-    boolean isJson =
-        type.name().isEmpty() || type.name().endsWith("/json") || type.name().endsWith("+json");
+    boolean isJson = hasJson(type);
     byte[] utf8 = type.charset().equals(UTF_8) ? data : type.toUtf8(data);
     boolean isText = RequestBody.isUtf8(utf8);
     int mark = isJson ? RequestBody.markLength(utf8) : 0;
@@ -105,14 +103,25 @@ final class CloudEvent {
     if (isText && isJson && isOneJsonValue(text)) {
       json.writeFieldName("data");
       json.writeRawValue(text);
-    } else if (isText
-        && (type.isUnspecified()
-            || type.name().startsWith("text/")
-            || type.name().endsWith("xml"))) {
+    } else if (isText && hasPlainText(type)) {
       json.writeStringField("data", text);
     } else {
       json.writeStringField("data_base64", Base64.getEncoder().encodeToString(data));
     }
+  }
+
+  /** Returns whether the data of an event with this content type is meant to be text. */
+  static boolean hasText(ContentType type) {
+    return hasJson(type) || hasPlainText(type);
+  }
+
+  /** An event without a content type has JSON data. */
+  private static boolean hasJson(ContentType type) {
+    return type.name().isEmpty() || type.name().endsWith("/json") || type.name().endsWith("+json");
+  }
+
+  private static boolean hasPlainText(ContentType type) {
+    return type.isUnspecified() || type.name().startsWith("text/") || type.name().endsWith("xml");
   }
 
   private static boolean isOneJsonValue(String text) {

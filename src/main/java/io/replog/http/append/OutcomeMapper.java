@@ -32,7 +32,7 @@ import io.replog.http.response.AppendedJson;
 
 /** Maps the outcome of an append to an HTTP response. */
 final class OutcomeMapper {
-  static final String REPLAYED = "Idempotent-Replayed";
+  private static final String REPLAYED = "Idempotent-Replayed";
 
   // Netty copies an AsciiString as a whole, and a String character by character.
   private static final AsciiString LOCATION = AsciiString.cached(HttpHeaders.LOCATION);

@@ -1,6 +1,4 @@
-/**
- * Handles append requests: parsing, forwarding to the active master, responses, metrics and traces.
- */
+/** Handles the requests that write to the log: parsing, responses, metrics and traces. */
 @NullMarked
 package io.replog.http.append;
 

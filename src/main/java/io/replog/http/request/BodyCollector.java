@@ -2,6 +2,7 @@ package io.replog.http.request;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.replog.config.StrictGzipInputStream;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -17,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.zip.GZIPInputStream;
 
 /**
  * Collects the body of one request, and unpacks it. The {@link MemoryBudget} is charged for the
@@ -35,6 +35,7 @@ public final class BodyCollector {
   private final Share memory;
   private final Executor readers;
   private final boolean isGzip;
+  private boolean isText = true;
   private int maxBytes;
   private byte[] buffer = EMPTY;
   private int received;
@@ -63,6 +64,12 @@ public final class BodyCollector {
       throw tooLarge();
     }
     this.maxBytes = contentLength < 0 ? MAX_BYTES : (int) contentLength;
+  }
+
+  /** Makes the collector unpack the body only if its {@code Content-Encoding} says so. */
+  BodyCollector ofBytes() {
+    isText = false;
+    return this;
   }
 
   /** Returns the memory of the body. The caller closes it when it has no copy of the body left. */
@@ -99,7 +106,8 @@ public final class BodyCollector {
       Consumer<T> onParsed,
       Consumer<Throwable> onFailure) {
     // no text begins with gzip's first two bytes, so a sender may forget the header
-    boolean unpacks = isGzip || (received > 1 && buffer[0] == 0x1f && buffer[1] == (byte) 0x8b);
+    boolean unpacks =
+        isGzip || (isText && received > 1 && buffer[0] == 0x1f && buffer[1] == (byte) 0x8b);
     if (!unpacks && received < MIN_BYTES_FOR_READER_THREAD) {
       onParsed.accept(parser.apply(take()));
       return;
@@ -147,7 +155,8 @@ public final class BodyCollector {
   private byte[] unpack(byte[] packed) {
     maxBytes = MAX_BYTES;
     byte[] part = new byte[MemoryBudget.MIN_CHUNK_BYTES];
-    try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(packed), part.length)) {
+    try (InputStream in =
+        new StrictGzipInputStream(new ByteArrayInputStream(packed), part.length)) {
       for (int count = in.read(part); count >= 0; count = in.read(part)) {
         add(Unpooled.wrappedBuffer(part, 0, count));
       }

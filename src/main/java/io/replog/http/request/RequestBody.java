@@ -34,14 +34,21 @@ public final class RequestBody {
   /**
    * Returns the collector for the body of a request whose head has arrived.
    *
+   * @param isBinary whether the body may begin like gzip without being packed
    * @throws ProblemException 413 or 415, if the headers already show that the body is rejected
    */
-  public BodyCollector collector(HttpRequest head) {
-    return new BodyCollector(
-        memory.newShare(),
-        readers,
-        HttpUtil.getContentLength(head, -1L),
-        head.headers().get(HttpHeaderNames.CONTENT_ENCODING, ""));
+  public BodyCollector collector(HttpRequest head, boolean isBinary) {
+    var body =
+        new BodyCollector(
+            memory.newShare(), readers, HttpUtil.getContentLength(head, -1L), encoding(head));
+    return isBinary ? body.ofBytes() : body;
+  }
+
+  /** Several headers are one list. A sender that packs twice must not get one layer stored. */
+  private static String encoding(HttpRequest head) {
+    return head.headers().contains(HttpHeaderNames.CONTENT_ENCODING)
+        ? String.join(", ", head.headers().getAll(HttpHeaderNames.CONTENT_ENCODING))
+        : "";
   }
 
   /**

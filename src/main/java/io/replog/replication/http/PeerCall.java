@@ -22,6 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -34,6 +36,13 @@ import reactor.core.publisher.Sinks;
 public final class PeerCall {
   private static final String HANDLER = "call";
   private static final int PART_BYTES = 32 << 10;
+
+  /**
+   * BoringSSL's names for the alerts that only a handshake sends. In TLS 1.3 the client ends its
+   * handshake, and sends the request, before the server has checked the client's certificate.
+   */
+  private static final Pattern CERTIFICATE_REJECTED =
+      Pattern.compile("ALERT_\\w*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)");
 
   private final HttpRequest request;
   private final Consumer<Channel> pool;
@@ -89,13 +98,24 @@ public final class PeerCall {
 
   /** Fails the call with a {@link TimeoutException} unless the whole response arrives in time. */
   public PeerCall within(Duration time) {
-    var timer =
-        PeerHttp.LOOP.schedule(
-            () -> abort(new TimeoutException("no complete response in time")),
-            time.toMillis(),
-            TimeUnit.MILLISECONDS);
-    onEnd(() -> timer.cancel(false));
+    abortUnless(ended, time);
     return this;
+  }
+
+  /** Like {@link #within}, but the body may take any time. */
+  public void headWithin(Duration time) {
+    abortUnless(head, time);
+  }
+
+  private void abortUnless(CompletableFuture<?> awaited, Duration time) {
+    Runnable check =
+        () -> {
+          if (!awaited.isDone()) {
+            abort(new TimeoutException("no complete response in time"));
+          }
+        };
+    var timer = PeerHttp.LOOP.schedule(check, time.toMillis(), TimeUnit.MILLISECONDS);
+    onEnd(() -> timer.cancel(false));
   }
 
   /** Runs a task when the whole response has arrived or the call has failed. */
@@ -103,7 +123,7 @@ public final class PeerCall {
     var _ = ended.thenRun(task);
   }
 
-  /** After a failure, false means that the other node has received nothing of the request. */
+  /** After a failure, false means that the other node cannot have acted on the request. */
   public boolean hasBegun() {
     return hasBegun;
   }
@@ -141,7 +161,6 @@ public final class PeerCall {
 
   void send() {
     if (channel != null && !ended.isDone()) {
-      hasBegun = true;
       var _ = channel.write(request);
       sendPart(channel);
     }
@@ -155,6 +174,7 @@ public final class PeerCall {
     }
     boolean isLast = rest.readableBytes() <= PART_BYTES;
     unsent = isLast ? null : rest;
+    hasBegun = isLast; // a node acts only on a complete request
     connection
         .writeAndFlush(
             isLast
@@ -217,6 +237,11 @@ public final class PeerCall {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      if (!head.isDone()
+          && cause.getCause() instanceof SSLException alert
+          && CERTIFICATE_REJECTED.matcher(String.valueOf(alert.getMessage())).find()) {
+        hasBegun = false;
+      }
       abort(cause);
       var _ = context.close();
     }

@@ -1,0 +1,35 @@
+package io.replog.http.append;
+
+import io.micronaut.http.HttpHeaders;
+import io.replog.core.AppendOutcome;
+import org.jspecify.annotations.Nullable;
+
+/** The metrics and the trace of one write, from its parsed body to its outcome. */
+final class Measurement {
+  final long beganNanos = System.nanoTime();
+  private final AppendMetrics metrics;
+  private final AppendTraces traces;
+  private final AppendTraces.@Nullable Traced trace;
+  private final int count;
+  private final long size;
+  private boolean isAbandoned;
+
+  Measurement(
+      AppendMetrics metrics, AppendTraces traces, Write.Parsed<?> write, HttpHeaders headers) {
+    this.metrics = metrics;
+    this.traces = traces;
+    this.trace = traces.start(headers);
+    this.count = write.count();
+    this.size = write.size();
+  }
+
+  /** Notes that the wait ends because the client has disconnected, or has closed its output. */
+  void abandon() {
+    isAbandoned = true;
+  }
+
+  void finish(AppendOutcome outcome) {
+    metrics.recordResponse(count, size, outcome, isAbandoned, System.nanoTime() - beganNanos);
+    traces.finish(trace, outcome);
+  }
+}

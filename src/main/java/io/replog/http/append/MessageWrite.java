@@ -1,0 +1,112 @@
+package io.replog.http.append;
+
+import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MutableHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendOutcome.Appended;
+import io.replog.core.AppendRequest;
+import io.replog.core.Refusal;
+import io.replog.http.forward.ForwardedRequest;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.AppendHeaders;
+import io.replog.http.request.ContentType;
+import io.replog.http.request.QueryParameters;
+import io.replog.http.settings.AppendDefaults;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** {@code POST /messages} and {@code POST /}, in every form. */
+final class MessageWrite implements Write<AppendOutcome> {
+  private static final List<String> FORWARDED_HEADERS =
+      List.of(AppendHeaders.IDEMPOTENCY_KEY, AppendHeaders.PREFER, AppendTraces.TRACEPARENT);
+
+  private final AppendDefaults defaults;
+  private final Function<Appended, CompletableFuture<MutableHttpResponse<?>>> withList;
+  private final QueryParameters options;
+  private final ContentType type;
+  private final AppendFormat format;
+  private final @Nullable String key;
+  private final boolean wantsStatus200;
+  private final String preferred;
+
+  /**
+   * @param withList makes the response to {@code Prefer: return=representation}
+   * @throws ProblemException if the head is not valid
+   */
+  MessageWrite(
+      String target,
+      HttpHeaders headers,
+      AppendDefaults defaults,
+      Function<Appended, CompletableFuture<MutableHttpResponse<?>>> withList) {
+    this.defaults = defaults;
+    this.withList = withList;
+    this.options = QueryParameters.of(target, AppendBodyReader.PARAMETERS);
+    this.type = ContentType.of(headers.get(HttpHeaderNames.CONTENT_TYPE));
+    this.format = AppendFormat.of(type, options, CloudEvent.isBinary(headers));
+    this.key = AppendHeaders.key(headers.getAll(AppendHeaders.IDEMPOTENCY_KEY));
+    this.wantsStatus200 = options.wholeNumber(AppendBodyReader.STATUS, 200, 201, 201) == 200;
+    this.preferred = AppendHeaders.preferredReturn(headers);
+  }
+
+  @Override
+  public Parsed<AppendOutcome> parse(HttpHeaders headers, byte[] body, @Nullable String token) {
+    byte[] text =
+        format == AppendFormat.CLOUD_EVENT
+            ? CloudEvent.structured(headers, type, body)
+            : type.toUtf8(body);
+    AppendRequest request =
+        AppendBodyReader.read(text, format, options).request(defaults, key, token);
+    return new Parsed<>(
+        request.payloads().size(),
+        request.size(),
+        (node, onResult, via, onTaken) -> node.append(request, onResult, via, onTaken),
+        () ->
+            new ForwardedRequest(
+                HttpMethod.POST,
+                "/messages" + options.encoded(),
+                ForwardedRequest.select(headers, FORWARDED_HEADERS)
+                    .set(HttpHeaderNames.CONTENT_TYPE, format.mediaType()),
+                text,
+                request.timeout()));
+  }
+
+  @Override
+  public @Nullable Refusal refusal(AppendOutcome outcome) {
+    return outcome instanceof AppendOutcome.Refused(Refusal why) ? why : null;
+  }
+
+  @Override
+  public CompletableFuture<MutableHttpResponse<?>> finish(
+      AppendOutcome outcome, Measurement measurement) {
+    measurement.finish(outcome);
+    if (mayRead() && outcome instanceof Appended appended) {
+      return withList.apply(appended).thenApply(this::withWantedStatus);
+    }
+    return CompletableFuture.completedFuture(
+        withWantedStatus(
+            preferred.equals(AppendHeaders.MINIMAL)
+                    && outcome instanceof Appended appended
+                    && appended.satisfied()
+                ? OutcomeMapper.minimal(appended)
+                : OutcomeMapper.response(outcome)));
+  }
+
+  /** Returns whether the body is stored as bytes, even if they look like gzip. */
+  boolean isBinary() {
+    return format == AppendFormat.CLOUD_EVENT && !CloudEvent.hasText(type);
+  }
+
+  @Override
+  public boolean mayRead() {
+    return preferred.equals(AppendHeaders.REPRESENTATION);
+  }
+
+  private MutableHttpResponse<?> withWantedStatus(MutableHttpResponse<?> response) {
+    return wantsStatus200 && response.code() == 201 ? response.status(HttpStatus.OK) : response;
+  }
+}

@@ -54,13 +54,14 @@ class TidyTest {
             "<artifactId>micronaut-retry</artifactId>",
             "<artifactId>micronaut-kubernetes-discovery-client</artifactId>",
             "<artifactId>micronaut-test-junit5</artifactId>");
-    StringBuilder program = new StringBuilder();
-    for (Path source : files(file -> isSource(file) && file.startsWith("src/main"))) {
-      program.append(text(source));
-    }
-    assertThat(program)
-        .contains("import io.micronaut.http.client.HttpClient;")
-        .contains("import io.micronaut.retry.annotation.Retryable;");
+    assertThat(sources("src/main"))
+        .contains(
+            "import io.micronaut.http.server.netty.",
+            "import io.micronaut.http.client.HttpClient;",
+            "import io.micronaut.management.health.",
+            "import io.micronaut.retry.annotation.Retryable;",
+            "import io.micronaut.kubernetes.discovery.KubernetesDiscoveryClient;");
+    assertThat(sources("src/test")).containsPattern("(?m)^@MicronautTest");
   }
 
   /** The message of an I/O error depends on the locale. */
@@ -68,6 +69,14 @@ class TidyTest {
   void noErrorIsDetectedByItsMessage() throws IOException {
     assertThat(files(file -> isSource(file) && file.startsWith("src/main")))
         .allSatisfy(file -> assertThat(found(COMPARED_MESSAGE, text(file))).isEmpty());
+  }
+
+  private static String sources(String directory) throws IOException {
+    StringBuilder all = new StringBuilder();
+    for (Path source : files(file -> isSource(file) && file.startsWith(directory))) {
+      all.append(text(source));
+    }
+    return all.toString();
   }
 
   private static boolean isSource(Path file) {

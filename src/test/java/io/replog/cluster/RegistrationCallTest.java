@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.micronaut.context.ApplicationContext;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.client.HttpClient;
 import io.micronaut.http.client.exceptions.ContentLengthExceededException;
+import io.micronaut.test.extensions.junit5.annotation.MicronautTest;
+import jakarta.inject.Inject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -20,15 +21,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A hostile listener at the master's address answers a registration. */
+@MicronautTest(startApplication = false)
 @Timeout(60)
 class RegistrationCallTest {
-  @AutoClose private final ApplicationContext context = ApplicationContext.run();
+  @Inject HttpClient http;
   @AutoClose private Socket connection;
   private CompletableFuture<HttpStatus> status;
 
   @BeforeEach
   void receiveRegistration() throws IOException {
-    var call = new RegistrationCall(context.getBean(HttpClient.class), null);
+    var call = new RegistrationCall(http, null);
     try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       listener.setSoTimeout(20_000);
       URI url = URI.create("http://127.0.0.1:" + listener.getLocalPort());

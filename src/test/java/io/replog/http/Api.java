@@ -13,19 +13,13 @@ import io.micronaut.web.router.Router;
 import io.netty.channel.Channel;
 import io.replog.cli.cluster.TemporaryDirectory;
 import io.replog.config.HttpLimits;
-import io.replog.config.NodeSettings;
-import io.replog.config.Settings;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.settings.AllowedHosts;
-import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
-import io.replog.replication.http.HttpPeerTransport;
 import io.replog.replication.http.PeerHttp;
-import io.replog.replication.http.ReplicationEndpoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -34,11 +28,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,7 +47,7 @@ import java.util.stream.Stream;
  */
 final class Api implements AutoCloseable {
   private static final Duration TOO_LONG = Duration.ofSeconds(20);
-  private static final ProxyTimeouts PATIENT = new ProxyTimeouts(TOO_LONG, TOO_LONG, Duration.ZERO);
+  static final ProxyTimeouts PATIENT = new ProxyTimeouts(TOO_LONG, TOO_LONG, Duration.ZERO);
 
   final FakeNode node;
   private final Path directory;
@@ -76,36 +68,17 @@ final class Api implements AutoCloseable {
       ProxyTimeouts proxy,
       Map<String, Object> more,
       Object... further) {
-    try {
-      directory = Files.createTempDirectory("replog-api-");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    node = new FakeNode(directory);
-    Map<String, Object> properties = new HashMap<>(more);
-    properties.put("micronaut.server.port", -1);
-    properties.put("micronaut.server.host", "127.0.0.1");
-    ApplicationContext context =
-        ApplicationContext.builder()
-            .properties(properties)
-            .singletons(Stream.of(further).filter(bean -> !(bean instanceof PeerHttp)).toArray())
-            .singletons(
-                node,
-                new HttpSettings(
-                    Settings.defaults(NodeSettings.Appends.class),
-                    faults,
-                    tracing,
-                    limits,
-                    hosts,
-                    proxy,
-                    Settings.defaults(NodeSettings.Streams.class)),
-                new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES),
-                Stream.of(further)
-                    .filter(PeerHttp.class::isInstance)
-                    .findAny()
-                    .orElse(new PeerHttp(null)))
-            .banner(false)
-            .start();
+    this(
+        new FakeNodeContext(faults, tracing, limits, hosts, proxy, new PeerHttp(null))
+            .properties(more)
+            .singletons(further)
+            .start());
+  }
+
+  /** Takes over a started {@link FakeNodeContext}. */
+  Api(ApplicationContext context) {
+    directory = context.getBean(Path.class);
+    node = context.getBean(FakeNode.class);
     server = context.getBean(EmbeddedServer.class);
     context
         .getBean(NettyServerCustomizer.Registry.class)
@@ -144,12 +117,6 @@ final class Api implements AutoCloseable {
         true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of(), access, access.tls());
   }
 
-  /** A server that reaches other nodes with this client. */
-  static Api withPeers(PeerHttp peers) {
-    return new Api(
-        true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), PATIENT, Map.of(), peers);
-  }
-
   static Api limited(HttpLimits limits) {
     return new Api(true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of());
   }
@@ -172,6 +139,13 @@ final class Api implements AutoCloseable {
   static Api holding(Duration limit) {
     var timeouts = new ProxyTimeouts(TOO_LONG, TOO_LONG, limit);
     return new Api(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), timeouts, Map.of());
+  }
+
+  /** A server that reaches other nodes with this client. */
+  static Api withPeers(PeerHttp peers) {
+    return new Api(
+        new FakeNodeContext(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), PATIENT, peers)
+            .start());
   }
 
   static Api withoutFaults() {

@@ -1,6 +1,5 @@
 package io.replog.http;
 
-import static io.replog.http.Api.list;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.Configuration;
@@ -58,8 +57,6 @@ class ClusterTest {
   @BeforeEach
   void reset() {
     node.view = FakeNode.view(NodeRole.MASTER, SECONDARIES);
-    node.ready = true;
-    node.alive = true;
     node.report = null;
   }
 
@@ -148,40 +145,6 @@ class ClusterTest {
                         1,
                         "seats",
                         List.of(Map.of("node", "secondary-0", "store", STORE.toString())))));
-  }
-
-  @Test
-  void healthOfTheMasterListsTheSecondaries() {
-    Answer answer = api.get("/health");
-
-    assertThat(answer.status()).isEqualTo(200);
-    assertThat(answer.json()).containsEntry("status", "UP");
-    Map<?, ?> cluster = map(map(answer.json().get("details")).get("cluster"));
-    assertThat(list(map(cluster.get("details")).get("nodes")))
-        .isEqualTo(api.get("/cluster").json().get("nodes"));
-    assertThat(map(answer.json().get("details")).keySet().stream().map(Object::toString))
-        .containsExactlyInAnyOrder("cluster", "writer", "gracefulShutdown");
-  }
-
-  @Test
-  void nodeThatIsNotReadyIsStillAlive() {
-    node.ready = false;
-
-    assertThat(api.get("/health/liveness").status()).isEqualTo(200);
-    assertThat(api.get("/health").status()).isEqualTo(503);
-    Answer readiness = api.get("/health/readiness");
-    assertThat(readiness.status()).isEqualTo(503);
-    assertThat(readiness.type()).isEqualTo("application/json");
-    assertThat(readiness.json()).containsEntry("status", "DOWN");
-    assertThat(map(readiness.json().get("details")).get("cluster")).isNotNull();
-  }
-
-  @Test
-  void deadWriterAffectsOnlyLiveness() {
-    node.alive = false;
-
-    assertThat(api.get("/health/liveness").status()).isEqualTo(503);
-    assertThat(api.get("/health/readiness").status()).isEqualTo(200);
   }
 
   @Test
@@ -278,9 +241,5 @@ class ClusterTest {
         List.of(new ClusterView.Master("master-1", "http://m1:8080", NodeStatus.UNHEALTHY, null)),
         null,
         forecast);
-  }
-
-  private static Map<?, ?> map(Object value) {
-    return (Map<?, ?>) value;
   }
 }

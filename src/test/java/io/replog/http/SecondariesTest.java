@@ -2,23 +2,36 @@ package io.replog.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micronaut.context.ApplicationContext;
+import io.micronaut.test.extensions.junit5.annotation.MicronautTest;
 import io.replog.core.NodeRole;
 import io.replog.http.Api.Answer;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.RegistrationResult;
+import jakarta.inject.Inject;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests listing, registering and removing secondaries. */
+@MicronautTest(contextBuilder = FakeNodeContext.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SecondariesTest {
-  @AutoClose private static final Api api = Api.start();
-  private static final FakeNode node = api.node;
+  @Inject ApplicationContext context;
+  @Inject FakeNode node;
+  @AutoClose private Api api;
+
+  @BeforeAll
+  void connect() {
+    api = new Api(context);
+  }
 
   @BeforeEach
   void reset() {

@@ -1,0 +1,58 @@
+package io.replog.http;
+
+import io.micronaut.context.DefaultApplicationContextBuilder;
+import io.replog.config.HttpLimits;
+import io.replog.config.NodeSettings;
+import io.replog.config.Settings;
+import io.replog.http.settings.AllowedHosts;
+import io.replog.http.settings.HttpSettings;
+import io.replog.http.settings.ProxyTimeouts;
+import io.replog.replication.http.HttpPeerTransport;
+import io.replog.replication.http.PeerHttp;
+import io.replog.replication.http.ReplicationEndpoint;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+/**
+ * Gives the HTTP server a {@link FakeNode} in a temporary directory, and the other beans that a
+ * real node would bring. {@link Api} and {@code @MicronautTest} start it.
+ */
+public final class FakeNodeContext extends DefaultApplicationContextBuilder {
+  public FakeNodeContext() {
+    this(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), Api.PATIENT, new PeerHttp(null));
+  }
+
+  FakeNodeContext(
+      boolean faults,
+      URI tracing,
+      HttpLimits limits,
+      AllowedHosts hosts,
+      ProxyTimeouts proxy,
+      PeerHttp peers) {
+    Path directory;
+    try {
+      directory = Files.createTempDirectory("replog-api-");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    properties(Map.of("micronaut.server.port", -1, "micronaut.server.host", "127.0.0.1"));
+    banner(false);
+    singletons(
+        directory,
+        new FakeNode(directory),
+        new HttpSettings(
+            Settings.defaults(NodeSettings.Appends.class),
+            faults,
+            tracing,
+            limits,
+            hosts,
+            proxy,
+            Settings.defaults(NodeSettings.Streams.class)),
+        new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES),
+        peers);
+  }
+}

@@ -1441,6 +1441,8 @@ components:
             - urn:replog:problem:not-acceptable
             - urn:replog:problem:not-committed
             - urn:replog:problem:trimmed
+            - urn:replog:problem:gone
+            - urn:replog:problem:producer-fenced
             - urn:replog:problem:log-truncated
             - urn:replog:problem:conflict
             - urn:replog:problem:sequence-mismatch

@@ -6,16 +6,31 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers with which a browser lets a page of an allowed origin use the API (CORS). Micronaut's
- * filter would not see appends.
+ * The headers with which a browser lets a page of an allowed origin use the API (CORS), and keeps
+ * other pages from streams. Micronaut's filter would not see appends.
  */
 public final class Cors {
   private static final String EXPOSED =
       "Location, Retry-After, Idempotent-Replayed, Preference-Applied, Replog-Forwarded-By,"
           + " WWW-Authenticate";
+  private static final String EXPOSED_OF_STREAMS =
+      EXPOSED
+          + ", ETag, Stream-Next-Offset, Stream-Up-To-Date, Stream-Closed, Stream-Cursor,"
+          + " Stream-TTL, Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch,"
+          + " Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq";
+
+  // Netty copies an AsciiString as a whole, and a String character by character.
+  private static final AsciiString SANDBOX = AsciiString.cached("sandbox");
+  private static final AsciiString CONTENT_TYPE_OPTIONS =
+      AsciiString.cached("X-Content-Type-Options");
+  private static final AsciiString NO_SNIFF = AsciiString.cached("nosniff");
+  private static final AsciiString RESOURCE_POLICY =
+      AsciiString.cached("Cross-Origin-Resource-Policy");
+  private static final AsciiString SAME_ORIGIN = AsciiString.cached("same-origin");
 
   private Cors() {}
 
@@ -34,10 +49,23 @@ public final class Cors {
         .header(HttpHeaderNames.ACCESS_CONTROL_MAX_AGE, "600");
   }
 
-  static void allow(HttpHeaders response, String origin) {
+  static void allow(HttpHeaders response, String origin, boolean isOfStream) {
     response
         .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, origin)
-        .set(HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS, EXPOSED)
+        .set(
+            HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS,
+            isOfStream ? EXPOSED_OF_STREAMS : EXPOSED)
         .add(HttpHeaderNames.VARY, "Origin");
+  }
+
+  /**
+   * Keeps a browser from running a stream's content on the dashboard's origin, and other pages from
+   * embedding it. Allowed origins can still fetch it.
+   */
+  static void confine(HttpHeaders response) {
+    response
+        .set(HttpHeaderNames.CONTENT_SECURITY_POLICY, SANDBOX)
+        .set(CONTENT_TYPE_OPTIONS, NO_SNIFF)
+        .set(RESOURCE_POLICY, SAME_ORIGIN);
   }
 }

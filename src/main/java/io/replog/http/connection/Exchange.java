@@ -19,6 +19,7 @@ import io.netty.util.AsciiString;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.StreamPath;
 import io.replog.replication.http.StreamBody;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -51,6 +52,7 @@ public abstract class Exchange {
 
   private final HttpVersion version;
   private final boolean keepAlive;
+  private final boolean isOfStream;
   private ConnectionLimit.Use use = ConnectionLimit.Use.IDLE;
   private @Nullable String allowedOrigin;
   private @Nullable PipeliningHandler handler;
@@ -65,6 +67,8 @@ public abstract class Exchange {
             ? HttpVersion.HTTP_1_0
             : HttpVersion.HTTP_1_1;
     this.keepAlive = version.isKeepAliveDefault() && HttpUtil.isKeepAlive(request);
+    // anywhere in the target, since the framework may take //host/path for /path
+    this.isOfStream = request.uri().contains(StreamPath.PREFIX);
   }
 
   /** Returns an exchange that has its response already, and discards the body. */
@@ -207,7 +211,10 @@ public abstract class Exchange {
       HttpUtil.setKeepAlive(head, false);
     }
     if (allowedOrigin != null) {
-      Cors.allow(head.headers(), allowedOrigin);
+      Cors.allow(head.headers(), allowedOrigin, isOfStream);
+    }
+    if (isOfStream) {
+      Cors.confine(head.headers());
     }
     return staysOpen;
   }

@@ -28,6 +28,10 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - name: Install micromamba, with which the tests get their S3 servers
+        run: |
+          "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
+          sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
       - run: .ci/run
 
   vulnerabilities:
@@ -52,7 +56,7 @@ jobs:
 
   kubernetes:
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
@@ -61,7 +65,16 @@ jobs:
       - run: kind create cluster --config kind-config.yaml
       - run: docker build -t replog:0.3.0 .
       - run: kind load docker-image replog:0.3.0 --name replog
-      - run: k8s/e2e
+      - name: Install micromamba, with which the tests get their S3 servers
+        run: |
+          "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
+          sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
+      - run: |
+          # the pods reach this machine at the gateway of kind's network
+          gateway=$(docker exec replog-control-plane ip -4 route show default | cut -d' ' -f3)
+          variables=$(src/build/s3-server start target/e2e-s3 "$gateway")
+          eval "$variables"
+          E2E_S3_ENDPOINT=$TEST_S3_ENDPOINT k8s/e2e
 
   deployments:
     runs-on: ubuntu-24.04

@@ -19,7 +19,7 @@ env:
 jobs:
   verify:
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 100 # the 90 of ci.yml, and the packages
     outputs:
       version: ${{ steps.names.outputs.version }}
       image: ${{ steps.names.outputs.image }}
@@ -43,6 +43,10 @@ jobs:
           # names of images are lower case
           echo "version=$version" >>"$GITHUB_OUTPUT"
           echo "image=$REGISTRY/${GITHUB_REPOSITORY,,}" >>"$GITHUB_OUTPUT"
+      - name: Install micromamba, with which the tests get their S3 servers
+        run: |
+          "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
+          sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
       - run: .ci/run
       - run: mvn -B -ntp -f client package
       - name: collect the files of the release

@@ -98,6 +98,10 @@ archive:
   endpoint: ""
   # -- Region of the bucket. Empty: `us-east-1`
   region: ""
+  # -- `virtual` for a store that needs the bucket in the host name, or `path`. Empty: `path` with an `endpoint`, else `virtual`
+  addressingStyle: ""
+  # -- Name of an existing ConfigMap whose `ca.crt` has the private certificate authority of the store
+  caConfigMap: ""
   # -- Name of an existing Secret with `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Empty: a web identity (`serviceAccount.annotations`)
   existingSecret: ""
   # -- Egress rules (NetworkPolicy) with which the secondaries reach the store. Empty: port 443 and the port of `endpoint`, at any address. The chart does not limit the masters' egress

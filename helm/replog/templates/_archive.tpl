@@ -1,11 +1,32 @@
 {{/* The settings of the archive. All nodes get them: the active master uploads, and every node reads. */}}
 {{- define "replog.archiveEnv" -}}
-{{- range $value, $name := dict "url" "REPLOG_ARCHIVE_URL" "endpoint" "AWS_ENDPOINT_URL_S3" "region" "AWS_REGION" }}
+{{- range $value, $name := dict "url" "REPLOG_ARCHIVE_URL" "endpoint" "AWS_ENDPOINT_URL_S3" "region" "AWS_REGION" "addressingStyle" "AWS_S3_ADDRESSING_STYLE" }}
 {{- with get ($.Values.archive | default dict) $value }}
 - name: {{ $name }}
   value: {{ quote . }}
 {{- end }}
 {{- end }}
+{{- if (.Values.archive).caConfigMap }}
+- name: AWS_CA_BUNDLE
+  value: /etc/replog/archive-ca/ca.crt
+{{- end }}
+{{- end -}}
+
+{{- define "replog.archiveMounts" -}}
+{{- if (.Values.archive).caConfigMap -}}
+- name: archive-ca
+  mountPath: /etc/replog/archive-ca
+  readOnly: true
+{{- end -}}
+{{- end -}}
+
+{{- define "replog.archiveVolumes" -}}
+{{- with (.Values.archive).caConfigMap -}}
+- name: archive-ca
+  configMap:
+    name: {{ quote . }}
+    items: [{key: ca.crt, path: ca.crt}]
+{{- end -}}
 {{- end -}}
 
 {{/* The egress rules with which a secondary reaches the store, and on port 443 the token service of a web identity. */}}
@@ -83,6 +104,9 @@ that disk, a second restore would fence the secondaries and drop their newer ent
       mountPath: /data
     - name: tmp
       mountPath: /tmp
+    {{- with include "replog.archiveMounts" . }}
+    {{- . | nindent 4 }}
+    {{- end }}
     {{- with .Values.extraVolumeMounts }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -116,6 +116,9 @@ spec:
             {{- with include "replog.evidenceMounts" . }}
             {{- . | nindent 12 }}
             {{- end }}
+            {{- with include "replog.archiveMounts" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -127,6 +130,9 @@ spec:
         {{- . | nindent 8 }}
         {{- end }}
         {{- with include "replog.evidenceVolumes" . }}
+        {{- . | nindent 8 }}
+        {{- end }}
+        {{- with include "replog.archiveVolumes" . }}
         {{- . | nindent 8 }}
         {{- end }}
         {{- with .Values.extraVolumes }}

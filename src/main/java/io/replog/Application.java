@@ -40,6 +40,8 @@ public final class Application implements Callable<Integer> {
    */
   public static void main(String[] args) {
     Locale.setDefault(Locale.ROOT);
+    // or the JDK would drop the password in HTTPS_PROXY; it reads this once, for all HTTP clients
+    System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
     System.exit(Commands.execute(new Application(), Application::runNode, args));
   }
 

@@ -104,7 +104,8 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule trustKnowsOnlyTls = mayUse("trust", "tls");
 
-  @ArchTest static final ArchRule archiveKnowsNoNode = mayUse("archive", "core", "storage", "tls");
+  @ArchTest
+  static final ArchRule archiveKnowsNoNode = mayUse("archive", "core", "storage", "tls", "trust");
 
   @ArchTest static final ArchRule jsonKnowsNoPart = mayUse("json");
 

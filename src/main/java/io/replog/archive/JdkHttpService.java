@@ -1,20 +1,36 @@
 package io.replog.archive;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.replog.tls.StrictSslContext;
+import io.replog.trust.BadTrustFileException;
+import io.replog.trust.Certificates;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
@@ -38,6 +54,16 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
   /** An upload gets one more second for each of these bytes. */
   private static final int SLOWEST_BYTES_PER_SECOND = 128 << 10;
 
+  private final Map<String, String> variables;
+
+  public JdkHttpService() {
+    this(System.getenv());
+  }
+
+  JdkHttpService(Map<String, String> variables) {
+    this.variables = variables;
+  }
+
   @Override
   public JdkHttpService createHttpClientBuilder() {
     return this;
@@ -45,21 +71,47 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
 
   @Override
   public SdkHttpClient buildWithDefaults(AttributeMap defaults) {
+    ProxyVariables proxies = new ProxyVariables(variables);
     return new Client(
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(3))
-            .sslContext(StrictSslContext.of(null))
-            .build());
+            .sslContext(StrictSslContext.of(trusting(variables.getOrDefault("AWS_CA_BUNDLE", ""))))
+            .proxy(proxies)
+            .build(),
+        proxies);
   }
 
-  private record Client(HttpClient http) implements SdkHttpClient {
+  /** Keeps the JDK's authorities, since a private store's users may get credentials from Amazon. */
+  private static @Nullable SSLContext trusting(String bundle) {
+    if (bundle.isBlank()) {
+      return null;
+    }
+    try {
+      List<X509Certificate> authorities =
+          new ArrayList<>(Certificates.parse(Files.readString(Path.of(bundle), ISO_8859_1)));
+      authorities.addAll(List.of(Certificates.trustingPublicAuthorities().getAcceptedIssuers()));
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, new TrustManager[] {Certificates.trusting(authorities)}, null);
+      return context;
+    } catch (BadTrustFileException e) {
+      throw new ArchiveException("AWS_CA_BUNDLE " + bundle + ": " + e.getMessage(), e);
+    } catch (IOException | GeneralSecurityException e) {
+      throw new ArchiveException("AWS_CA_BUNDLE " + bundle + " is not readable: " + e, e);
+    }
+  }
+
+  private record Client(HttpClient http, ProxyVariables proxies) implements SdkHttpClient {
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
       SdkHttpRequest head = request.httpRequest();
       long length = Long.parseLong(head.firstMatchingHeader("Content-Length").orElse("0"));
+      // the JDK would pass an empty path on to a proxy
+      URI target =
+          (head.encodedPath().isEmpty() ? head.toBuilder().encodedPath("/").build() : head)
+              .getUri();
       HttpRequest.Builder out =
-          HttpRequest.newBuilder(head.getUri())
+          HttpRequest.newBuilder(target)
               .method(
                   head.method().name(),
                   request
@@ -76,8 +128,10 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
               values.forEach(value -> out.header(name, value));
             }
           });
+      // for HTTPS, the JDK sends this header only in the CONNECT request
+      proxies.authorization(target).ifPresent(value -> out.header("Proxy-Authorization", value));
       return new Call(
-          head.getUri().getAuthority(),
+          proxies.describe(target),
           TIMEOUT_SECONDS + length / SLOWEST_BYTES_PER_SECOND,
           http.sendAsync(
               out.build(), BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES)));
@@ -104,7 +158,11 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
             .responseBody(AbortableInputStream.create(new ByteArrayInputStream(response.body())))
             .build();
       } catch (ExecutionException e) {
-        throw new IOException("no answer from " + server + ": " + e.getCause(), e);
+        String hint =
+            e.getCause() instanceof SSLHandshakeException
+                ? "; for a private certificate authority, set AWS_CA_BUNDLE"
+                : "";
+        throw new IOException("no answer from " + server + ": " + e.getCause() + hint, e);
       } catch (TimeoutException e) {
         abort();
         throw new IOException("no answer from " + server + " within " + seconds + " s", e);

@@ -8,10 +8,14 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -30,18 +34,37 @@ import software.amazon.awssdk.utils.Md5Utils;
 
 /** An {@link ObjectStore} below a prefix of an S3 bucket. */
 final class S3Store implements ObjectStore {
+  private static final Logger LOG = LoggerFactory.getLogger(S3Store.class);
   private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
+  private static final int NOT_IMPLEMENTED = 501;
+  private static final Pattern OPTIONS = Pattern.compile("\\?[^/]*=");
+
+  /** What the store does with {@code If-None-Match}. Unless it honours it, a write reads first. */
+  private enum Condition {
+    UNKNOWN,
+    HONOURED,
+    UNSUPPORTED
+  }
+
+  private enum Put {
+    STORED,
+    EXISTS,
+    NOT_IMPLEMENTED
+  }
 
   private final String bucket;
   private final String prefix;
   private final Consumer<S3ClientBuilder> settings;
   private @Nullable S3Client client;
+  private volatile Condition condition = Condition.UNKNOWN;
+  private volatile boolean isPrefixAccepted;
 
   S3Store(URI url, Consumer<S3ClientBuilder> settings) {
     this.bucket = url.getAuthority();
     this.prefix = (url.getPath() + "/").replaceAll("/+", "/").substring(1);
     this.settings = settings;
+    this.isPrefixAccepted = !OPTIONS.matcher(prefix).find();
   }
 
   /** Returns a store with the endpoint, region and credentials of the AWS conventions. */
@@ -51,9 +74,7 @@ final class S3Store implements ObjectStore {
         url,
         builder ->
             builder
-                .forcePathStyle(
-                    variables.containsKey("AWS_ENDPOINT_URL")
-                        || variables.containsKey("AWS_ENDPOINT_URL_S3"))
+                .forcePathStyle(isPathStyle(variables))
                 // the default chain would wait for the instance metadata service outside of AWS
                 .region(
                     new AwsRegionProviderChain(
@@ -67,23 +88,36 @@ final class S3Store implements ObjectStore {
                         .getRegion()));
   }
 
+  /** Returns whether requests have the bucket in the path, and not in the host name. */
+  static boolean isPathStyle(Map<String, String> variables) {
+    String style = variables.getOrDefault("AWS_S3_ADDRESSING_STYLE", "");
+    return switch (style.strip().toLowerCase(Locale.ROOT)) {
+      case "path" -> true;
+      case "virtual" -> false;
+      case "", "auto" ->
+          variables.containsKey("AWS_ENDPOINT_URL") || variables.containsKey("AWS_ENDPOINT_URL_S3");
+      default ->
+          throw new ArchiveException(
+              "AWS_S3_ADDRESSING_STYLE must be path, virtual or auto, not " + style);
+    };
+  }
+
   @Override
   public boolean create(String key, ByteBuffer... content) {
-    long length = Stream.of(content).mapToLong(ByteBuffer::remaining).sum();
-    try {
-      String md5 = Md5Utils.md5AsBase64(stream(content));
-      client()
-          .putObject(
-              put -> put.bucket(bucket).key(prefix + key).ifNoneMatch("*").contentMD5(md5),
-              RequestBody.fromContentProvider(
-                  () -> stream(content), length, "application/octet-stream"));
-      return true;
-    } catch (IOException | RuntimeException e) {
-      if (hasStatus(e, PRECONDITION_FAILED)) {
-        return false;
-      }
-      throw failure("write", key, e);
+    refuseOptions();
+    Condition known = condition;
+    if (known != Condition.HONOURED && read(key, 0, 1) != null) {
+      return false;
     }
+    Put put = put(key, content, known != Condition.UNSUPPORTED);
+    if (put == Put.NOT_IMPLEMENTED) {
+      put = put(key, content, false);
+      learn(Condition.UNSUPPORTED);
+    } else if (put == Put.STORED && known == Condition.UNKNOWN) {
+      // only a second write shows whether the store ignores the header
+      learn(put(key, content, true) == Put.EXISTS ? Condition.HONOURED : Condition.UNSUPPORTED);
+    }
+    return put == Put.STORED;
   }
 
   @Override
@@ -106,6 +140,20 @@ final class S3Store implements ObjectStore {
 
   @Override
   public List<String> list(String directory, String after, int limit) {
+    refuseOptions();
+    return names(directory, after, limit);
+  }
+
+  @Override
+  public void delete(String key) {
+    try {
+      client().deleteObject(delete -> delete.bucket(bucket).key(prefix + key));
+    } catch (RuntimeException e) {
+      throw failure("delete", key, e);
+    }
+  }
+
+  private List<String> names(String directory, String after, int limit) {
     String path = prefix + directory;
     try {
       return client()
@@ -132,12 +180,47 @@ final class S3Store implements ObjectStore {
     }
   }
 
-  @Override
-  public void delete(String key) {
+  /** Other tools take options in the URL. An archive that has them in its prefix still opens. */
+  private void refuseOptions() {
+    if (!isPrefixAccepted && names("", "", 1).isEmpty()) {
+      throw new ArchiveException(
+          "the archive's URL takes no options: remove the part from \"?\", and set AWS_REGION,"
+              + " AWS_ENDPOINT_URL or AWS_S3_ADDRESSING_STYLE instead");
+    }
+    isPrefixAccepted = true;
+  }
+
+  private Put put(String key, ByteBuffer[] content, boolean isConditional) {
+    long length = Stream.of(content).mapToLong(ByteBuffer::remaining).sum();
     try {
-      client().deleteObject(delete -> delete.bucket(bucket).key(prefix + key));
-    } catch (RuntimeException e) {
-      throw failure("delete", key, e);
+      String md5 = Md5Utils.md5AsBase64(stream(content));
+      client()
+          .putObject(
+              put ->
+                  put.bucket(bucket)
+                      .key(prefix + key)
+                      .ifNoneMatch(isConditional ? "*" : null)
+                      .contentMD5(md5),
+              RequestBody.fromContentProvider(
+                  () -> stream(content), length, "application/octet-stream"));
+      return Put.STORED;
+    } catch (IOException | RuntimeException e) {
+      if (isConditional && hasStatus(e, PRECONDITION_FAILED)) {
+        return Put.EXISTS;
+      }
+      if (isConditional && isNotImplemented(e)) {
+        return Put.NOT_IMPLEMENTED;
+      }
+      throw failure("write", key, e);
+    }
+  }
+
+  private void learn(Condition found) {
+    condition = found;
+    if (found == Condition.UNSUPPORTED) {
+      LOG.warn(
+          "the archive's store ignores or refuses If-None-Match, so it lets objects be overwritten;"
+              + " this node reads before each write");
     }
   }
 
@@ -169,6 +252,12 @@ final class S3Store implements ObjectStore {
     return failure instanceof AwsServiceException answer && answer.statusCode() == status;
   }
 
+  private static boolean isNotImplemented(Exception failure) {
+    return hasStatus(failure, NOT_IMPLEMENTED)
+        || (failure instanceof AwsServiceException answer
+            && "NotImplemented".equals(answer.awsErrorDetails().errorCode()));
+  }
+
   private ArchiveException failure(String verb, String key, Exception cause) {
     String why =
         switch (cause) {
@@ -180,6 +269,7 @@ final class S3Store implements ObjectStore {
                       answer.awsErrorDetails().errorMessage());
           case AwsServiceException answer -> "HTTP status " + answer.statusCode();
           case SdkClientException local -> local.rawMessage();
+          case ArchiveException setting -> setting.getMessage();
           default -> cause.toString();
         };
     return new ArchiveException(

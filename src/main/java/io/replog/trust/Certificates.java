@@ -186,7 +186,7 @@ public final class Certificates {
   }
 
   /** Creates a trust manager that accepts the public authorities of the JDK. */
-  static X509ExtendedTrustManager trustingPublicAuthorities() {
+  public static X509ExtendedTrustManager trustingPublicAuthorities() {
     try {
       return trusting((KeyStore) null);
     } catch (GeneralSecurityException e) {

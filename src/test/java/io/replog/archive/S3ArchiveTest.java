@@ -2,18 +2,14 @@ package io.replog.archive;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.replog.config.SettingType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.URI;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
-import software.amazon.awssdk.regions.Region;
 
 /** The contract for the server that {@code src/build/s3-server} starts. */
 @EnabledIfEnvironmentVariable(named = "TEST_S3_ENDPOINT", matches = ".+")
@@ -49,14 +45,6 @@ class S3ArchiveTest extends ArchiveContract {
   }
 
   private static ObjectStore connect(String endpoint, String place, String secret) {
-    return new S3Store(
-        SettingType.archiveUrl().require("URL", "s3://" + place),
-        client ->
-            client
-                .endpointOverride(URI.create(endpoint))
-                .forcePathStyle(true)
-                .region(Region.US_EAST_1)
-                .credentialsProvider(
-                    StaticCredentialsProvider.create(AwsBasicCredentials.create("test", secret))));
+    return S3Stores.connect(endpoint, place, secret, Map.of());
   }
 }

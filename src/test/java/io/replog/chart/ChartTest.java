@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -221,6 +222,34 @@ class ChartTest {
             });
     assertThat(Chart.one(objects, "NetworkPolicy", "replog-secondary").text("spec.egress"))
         .contains("port=443", "port=8333");
+  }
+
+  @Test
+  void allNodesAndTheRestoreGetTheAuthorityAndTheAddressingStyleOfTheStore() {
+    List<Manifest> pods =
+        Chart.objects(ARCHIVE).stream().flatMap(object -> object.podSpecs().stream()).toList();
+    assertThat(pods)
+        .allSatisfy(
+            pod ->
+                assertThat(pod.text("volumes"))
+                    .contains("name=archive-ca, configMap={name=store-ca, items=[{key=ca.crt"));
+    assertThat(
+            Stream.of("containers", "initContainers")
+                .flatMap(
+                    kind ->
+                        pods.stream()
+                            .filter(pod -> pod.has(kind))
+                            .flatMap(pod -> pod.parts(kind).stream())))
+        .hasSize(3)
+        .allSatisfy(
+            container -> {
+              assertThat(container.text("env"))
+                  .contains(
+                      "name=AWS_CA_BUNDLE, value=/etc/replog/archive-ca/ca.crt",
+                      "name=AWS_S3_ADDRESSING_STYLE, value=virtual");
+              assertThat(container.text("volumeMounts"))
+                  .contains("name=archive-ca, mountPath=/etc/replog/archive-ca,");
+            });
   }
 
   @Test

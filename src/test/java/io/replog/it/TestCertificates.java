@@ -12,7 +12,10 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 
 /** A certificate authority for a test, and certificates for nodes on loopback, as PEM files. */
 final class TestCertificates {
@@ -57,6 +60,21 @@ final class TestCertificates {
     write(key(), pem("PRIVATE KEY", keyOf(alias).getEncoded()));
     write(certificate(), pem("CERTIFICATE", encoded(alias)));
     return alias;
+  }
+
+  /** Returns the context of a server that presents the newest certificate. */
+  SSLContext serverContext() throws GeneralSecurityException {
+    KeyStore keys = load();
+    for (String alias : Collections.list(keys.aliases())) {
+      if (!alias.equals("node-" + (numbered - 1))) {
+        keys.deleteEntry(alias);
+      }
+    }
+    KeyManagerFactory factory = KeyManagerFactory.getInstance("PKIX");
+    factory.init(keys, PASSWORD.toCharArray());
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(factory.getKeyManagers(), null, null);
+    return context;
   }
 
   private void keytool(String... arguments) throws IOException {

@@ -1,0 +1,147 @@
+package io.replog.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Stores that differ from Amazon's, played by a server on loopback. */
+class S3StoreTest {
+  private final Map<String, String> objects = new ConcurrentHashMap<>();
+  private final List<String> requests = new CopyOnWriteArrayList<>();
+  private volatile String conditions = "honours";
+  private HttpServer server;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+    server.createContext("/", this::serve);
+    server.start();
+  }
+
+  @AfterEach
+  void stop() {
+    server.stop(0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"honours, PUT-IF", "ignores, GET PUT", "501, GET PUT", "400, GET PUT"})
+  void writesAnObjectOnceWhateverTheStoreDoesWithConditions(String kind, String laterWrite) {
+    conditions = kind;
+    objects.put("/bucket/old", "old");
+    ObjectStore store = connect("bucket", Map.of());
+
+    assertThat(store.create("old", bytes("other"))).isFalse();
+    assertThat(store.create("a", bytes("a"))).isTrue();
+    assertThat(store.create("a", bytes("other"))).isFalse();
+    requests.clear();
+    assertThat(store.create("b", bytes("b"))).isTrue();
+
+    assertThat(String.join(" ", requests)).isEqualTo(laterWrite);
+    assertThat(objects).isEqualTo(Map.of("/bucket/old", "old", "/bucket/a", "a", "/bucket/b", "b"));
+  }
+
+  @Test
+  void refusesOptionsInTheUrlUnlessAnArchiveHasThemInItsPrefix() {
+    ObjectStore store = connect("bucket/q?region=eu-west-1", Map.of());
+    assertThatThrownBy(() -> store.create("a", bytes("a")))
+        .hasMessageContainingAll("takes no options", "AWS_REGION", "AWS_ENDPOINT_URL");
+    assertThatThrownBy(() -> store.list("", "", 1)).hasMessageContaining("takes no options");
+    assertThat(objects).isEmpty();
+
+    objects.put("/bucket/q?region=eu-west-1/old", "old");
+    assertThat(store.list("", "", 1)).containsExactly("old");
+    assertThat(store.create("a", bytes("a"))).isTrue();
+    assertThat(connect("bucket/why?", Map.of()).create("a", bytes("a"))).isTrue();
+  }
+
+  @Test
+  void namesABundleThatIsMissingOrHasNoCertificate(@TempDir Path directory) throws IOException {
+    Path bundle = directory.resolve("ca.pem");
+    ObjectStore store = connect("bucket", Map.of("AWS_CA_BUNDLE", bundle.toString()));
+    assertThatThrownBy(() -> store.list("", "", 1))
+        .hasMessageContaining("AWS_CA_BUNDLE " + bundle + " is not readable");
+    Files.write(bundle, new byte[] {0x30, (byte) 0x82});
+    assertThatThrownBy(() -> store.list("", "", 1))
+        .hasMessageContaining("AWS_CA_BUNDLE " + bundle + ": must contain a certificate in PEM");
+  }
+
+  @Test
+  void theAddressingStyleOverridesThatOfAnEndpoint() {
+    String style = "AWS_S3_ADDRESSING_STYLE";
+    assertThat(S3Store.isPathStyle(Map.of())).isFalse();
+    assertThat(S3Store.isPathStyle(Map.of(style, "Path"))).isTrue();
+    assertThat(S3Store.isPathStyle(Map.of("AWS_ENDPOINT_URL", "e"))).isTrue();
+    assertThat(S3Store.isPathStyle(Map.of("AWS_ENDPOINT_URL", "e", style, "virtual"))).isFalse();
+    assertThatThrownBy(() -> S3Store.isPathStyle(Map.of(style, "dns")))
+        .hasMessage(style + " must be path, virtual or auto, not dns");
+  }
+
+  private ObjectStore connect(String place, Map<String, String> variables) {
+    return S3Stores.connect(
+        "http://127.0.0.1:" + server.getAddress().getPort(), place, "secret", variables);
+  }
+
+  private static ByteBuffer bytes(String text) {
+    return ByteBuffer.wrap(text.getBytes(UTF_8));
+  }
+
+  private void serve(HttpExchange exchange) throws IOException {
+    String key = exchange.getRequestURI().getPath();
+    String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+    boolean isConditional = exchange.getRequestHeaders().containsKey("If-None-Match");
+    requests.add(exchange.getRequestMethod() + (isConditional ? "-IF" : ""));
+    if (key.equals("/bucket")) {
+      answer(
+          exchange,
+          200,
+          objects.keySet().stream()
+              .map(
+                  path ->
+                      "<Contents><Key>" + path.substring("/bucket/".length()) + "</Key></Contents>")
+              .collect(joining("", "<ListBucketResult>", "</ListBucketResult>")));
+    } else if (exchange.getRequestMethod().equals("GET")) {
+      answer(
+          exchange,
+          objects.containsKey(key) ? 200 : 404,
+          objects.getOrDefault(key, error("NoSuchKey")));
+    } else if (isConditional && conditions.matches("\\d+")) {
+      answer(exchange, Integer.parseInt(conditions), error("NotImplemented"));
+    } else if (isConditional && conditions.equals("honours") && objects.containsKey(key)) {
+      answer(exchange, 412, error("PreconditionFailed"));
+    } else {
+      objects.put(key, body);
+      answer(exchange, 200, "");
+    }
+  }
+
+  private static String error(String code) {
+    return "<Error><Code>" + code + "</Code></Error>";
+  }
+
+  private static void answer(HttpExchange exchange, int status, String body) throws IOException {
+    try (exchange) {
+      exchange.sendResponseHeaders(status, 0);
+      exchange.getResponseBody().write(body.getBytes(UTF_8));
+    }
+  }
+}

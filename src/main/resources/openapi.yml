@@ -447,6 +447,7 @@ paths:
                 properties:
                   firstSequence: {type: integer, format: int64}
                   heldBy: {type: string}
+                  archiveFirstSequence: {type: integer, format: int64, description: Where the archive begins now; only with an archive}
                 additionalProperties: false
               examples:
                 held: {value: {firstSequence: 900, heldBy: secondary-1 does not have the later entries}}
@@ -1303,11 +1304,21 @@ components:
       description: Only with an archive. Only the active master tells more than the URL
       required: [url]
       properties:
-        url: {type: string}
+        url: {type: string, description: Empty on a node that lacks the setting although its cluster has an archive}
         firstSequence: {type: integer, format: int64}
         archivedSequence: {type: integer, format: int64}
         lagMs: {type: integer, format: int64, description: How long the oldest committed entry outside the archive has waited}
-        lastError: {type: string, description: Why the last attempt to write the archive failed; absent after a success}
+        lastError: {type: string, description: "Why the last attempt to write the archive failed, or which entries it lacks; absent if all is well"}
+        gaps:
+          type: array
+          description: The first 100 ranges that the archive lacks and that nobody has accepted; absent without one
+          items:
+            type: object
+            required: [from, to]
+            properties:
+              from: {type: integer, format: int64}
+              to: {type: integer, format: int64}
+            additionalProperties: false
       additionalProperties: false
     AtRisk:
       type: object

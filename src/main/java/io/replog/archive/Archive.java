@@ -10,10 +10,14 @@ import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -27,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * with an {@link ArchiveException}. Thread-safe.
  */
 public final class Archive {
+  /** How long a read or trim waits for the store. Common proxies give up after 60 s. */
+  public static final Duration DEADLINE = Duration.ofSeconds(30);
+
   private static final Logger LOG = LoggerFactory.getLogger(Archive.class);
   private static final int PACK_BYTES = 8 << 20;
   private static final Duration FLOOR_MAX_AGE = Duration.ofSeconds(10);
@@ -34,9 +41,8 @@ public final class Archive {
   private final Options options;
   private final SegmentedLog local;
   private final Supplier<NodeState> state;
-  private final Executor readers =
-      Executors.newFixedThreadPool(
-          4, Thread.ofPlatform().name("archive-reader-", 0).daemon(true).factory());
+  private final Executor readers;
+  private final ObjectStore readStore;
   private final AtomicLong failures = new AtomicLong();
   private final BoundedCache<EraDirectory, ArchivedLog> logs = new BoundedCache<>(1, _ -> 1);
   private volatile long floorExpiresNanos = System.nanoTime();
@@ -66,29 +72,61 @@ public final class Archive {
    * The state of the uploads. Only the active master knows more than the URL.
    *
    * @param lagMs how long this master has had the oldest committed entry that the archive lacks
-   * @param lastError null after a success
+   * @param lastError null after a success, unless the archive has a gap
+   * @param gaps those that nobody has filled or accepted
    */
   public record Status(
       String url,
       @Nullable Long firstSequence,
       @Nullable Long archivedSequence,
       @Nullable Long lagMs,
-      @Nullable String lastError) {
+      @Nullable String lastError,
+      List<Gap> gaps) {
+    /** The status on a node that lacks the setting, although its cluster has an archive. */
+    private static final Status UNSET =
+        new Status(
+            "",
+            null,
+            null,
+            null,
+            "this node lacks the URL of its cluster's archive, and as the master trims nothing;"
+                + " set replog.archive.url again, or to none",
+            List.of());
+
+    /** Returns the status on a node; null if its cluster has no archive. */
+    public static @Nullable Status of(@Nullable Archive archive, ArchiveNote note) {
+      if (archive != null) {
+        return archive.status();
+      }
+      return note.hasArchive() ? UNSET : null;
+    }
+
     static Status notLeading(String url) {
-      return new Status(url, null, null, null, null);
+      return new Status(url, null, null, null, null, List.of());
     }
   }
 
   public Archive(Options options, SegmentedLog local, Supplier<NodeState> state) {
+    this(options, local, state, DEADLINE);
+  }
+
+  Archive(Options options, SegmentedLog local, Supplier<NodeState> state, Duration deadline) {
+    this.readers = Deadline.forEachTask(deadline, threads(4, "archive-reader-"));
+    this.readStore = new Deadline.Store(options.store, threads(8, "archive-request-"));
     this.options = options;
     this.local = local;
     this.state = state;
     this.status = Status.notLeading(options.url);
   }
 
+  /** Lets the active master of a cluster begin a new archive in a store, once. */
+  public static void allowNewArchive(ObjectStore store, UUID cluster) {
+    var _ = store.create(OriginSearch.consentKey(cluster), Envelope.wrap(0, _ -> {}));
+  }
+
   /** Returns the archiver for the master of an epoch. */
-  public Archiver lead(long epoch) {
-    return new Archiver(this, options, directory(epoch), local);
+  public Archiver lead(long epoch, ArchiveNote note) {
+    return new Archiver(this, options, directory(options.store, epoch), local, note);
   }
 
   /** Waits for the uploads that have been started, before the process ends. */
@@ -114,7 +152,10 @@ public final class Archive {
     listener = changed;
   }
 
-  /** Returns the threads for reads, so that a slow store delays no read of the local log. */
+  /**
+   * Returns the threads for reads, so that a slow store delays no read of the local log. Each task
+   * has the {@link #DEADLINE}.
+   */
   public Executor readers() {
     return readers;
   }
@@ -182,7 +223,8 @@ public final class Archive {
   }
 
   private ArchivedLog log() {
-    EraDirectory directory = directory(Math.max(state.get().logEpoch(), local.lastEpoch()));
+    EraDirectory directory =
+        directory(readStore, Math.max(state.get().logEpoch(), local.lastEpoch()));
     ArchivedLog log = logs.get(directory, () -> new ArchivedLog(directory));
     if (System.nanoTime() - floorExpiresNanos >= 0) {
       log.readFloor();
@@ -191,7 +233,17 @@ public final class Archive {
     return log;
   }
 
-  private EraDirectory directory(long epoch) {
-    return new EraDirectory(options.store, requireNonNull(state.get().clusterId()), Era.of(epoch));
+  private EraDirectory directory(ObjectStore store, long epoch) {
+    return new EraDirectory(store, requireNonNull(state.get().clusterId()), Era.of(epoch));
+  }
+
+  private static ThreadPoolExecutor threads(int count, String name) {
+    return new ThreadPoolExecutor(
+        count,
+        count,
+        0,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        Thread.ofPlatform().name(name, 0).daemon(true).factory());
   }
 }

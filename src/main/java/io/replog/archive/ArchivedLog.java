@@ -74,7 +74,14 @@ public final class ArchivedLog {
     }
     if (its.parent() != Origin.NO_PARENT) {
       EraDirectory parent = new EraDirectory(era.store(), era.cluster(), its.parent());
-      addParts(parent, parent.origin(), Math.min(last, its.ownFirst() - 1));
+      long end = Math.min(last, its.ownFirst() - 1);
+      try {
+        addParts(parent, parent.origin(), end);
+      } catch (ArchiveException.Damaged e) {
+        // the hash chain checks the parent's objects, and what they lack shows as a gap
+        LOG.warn("reading era {} without its origin: {}", parent.era(), e.getMessage());
+        parts.addFirst(new Part(parent, 1, end, ConcurrentHashMap.newKeySet()));
+      }
     }
   }
 
@@ -94,6 +101,29 @@ public final class ArchivedLog {
   /** Returns the highest archived sequence. Lists the whole era. */
   public long last() {
     return directory.objects(0).mapToLong(ObjectName::last).max().orElse(origin.ownFirst() - 1);
+  }
+
+  /** Returns the ranges from {@code from} to {@code last} that the listing lacks, in order. */
+  public List<Gap> gaps(long from, long last) {
+    return gaps(from, last, _ -> {});
+  }
+
+  List<Gap> gaps(long from, long last, Consumer<ObjectName> onListed) {
+    List<Gap> gaps = new ArrayList<>();
+    for (Part part : parts) {
+      long low = Math.max(from, part.first);
+      long high = Math.min(last, part.last);
+      if (low <= high) {
+        var names = part.directory.objects(low).filter(name -> name.first() <= high);
+        gaps.addAll(part.directory.markAccepted(Gap.in(names.peek(onListed), low, high)));
+      }
+    }
+    return gaps;
+  }
+
+  /** Records that an operator has given up the entries of one of the {@link #gaps}. */
+  public void accept(Gap gap) {
+    partOf(gap.first()).directory.accept(gap);
   }
 
   Origin origin() {
@@ -129,7 +159,12 @@ public final class ArchivedLog {
 
   /** Returns the first sequence up to {@code last} of a time or later, or {@code last + 1}. */
   public long firstSince(long millis, long last) {
-    return search(millis, first(), last, 0).orElse(last + 1);
+    return firstSince(millis, first(), last);
+  }
+
+  /** Like {@link #firstSince(long, long)}, but reads no entry before {@code from}. */
+  public long firstSince(long millis, long from, long last) {
+    return search(millis, from, last, 0).orElse(last + 1);
   }
 
   /**
@@ -301,7 +336,7 @@ public final class ArchivedLog {
         .max(Comparator.comparingLong(ObjectName::last));
   }
 
-  private Part partOf(long sequence) {
+  Part partOf(long sequence) {
     return parts.stream().filter(part -> sequence <= part.last).findFirst().orElseThrow();
   }
 

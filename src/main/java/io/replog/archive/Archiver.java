@@ -7,6 +7,7 @@ import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -22,6 +23,12 @@ public final class Archiver {
   private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
 
+  /** A survey of a short archive takes five requests, and each interval two or three. */
+  private static final int INTERVALS_PER_SURVEY = 60;
+
+  private static final Duration MAX_SURVEY_PAUSE = Duration.ofHours(1);
+  private static final Duration SURVEY_PAUSE_WITH_GAP = Duration.ofSeconds(5);
+
   /** With more samples, the newest ones merge, which overstates their lag. */
   private static final int MAX_SAMPLES = 1000;
 
@@ -29,28 +36,53 @@ public final class Archiver {
   private final Archive.Options options;
   private final EraDirectory directory;
   private final SegmentedLog log;
+  private final ArchiveNote note;
   private final Deque<Sample> unarchived = new ArrayDeque<>();
   private long idleSinceNanos;
+  private boolean isNoted;
 
   private volatile long committed;
   private volatile long wallMillis;
+  private volatile long nowNanos;
+  private volatile ArchiveNote.Past past = ArchiveNote.Past.HERE;
   private volatile boolean isBusy;
+  private volatile boolean isConfirming;
   private volatile boolean hasEnded;
-  private volatile Progress progress = new Progress(null, null, null);
+  private volatile Progress progress = new Progress(null, null, null, List.of());
 
   /** On the upload thread only. */
   private @Nullable Uploader uploader;
 
+  private long surveyedNanos;
+
   /** The master first saw this sequence committed at this time. */
   private record Sample(long sequence, long nanos) {}
 
-  private record Progress(@Nullable Long first, @Nullable Long archived, @Nullable String error) {}
+  private record Progress(
+      @Nullable Long first, @Nullable Long archived, @Nullable String error, List<Gap> gaps) {
+    @Nullable String problem() {
+      if (gaps.isEmpty()) {
+        return error;
+      }
+      return "%sthe archive lacks %s%s; retention waits until somebody fills or accepts the gap"
+          .formatted(
+              error == null ? "" : error + "; ",
+              gaps.getFirst(),
+              gaps.size() > 1 ? " and more" : "");
+    }
+  }
 
   private interface Step {
     void run(Uploader uploader) throws DamagedFrameException;
   }
 
-  Archiver(Archive archive, Archive.Options options, EraDirectory directory, SegmentedLog log) {
+  Archiver(
+      Archive archive,
+      Archive.Options options,
+      EraDirectory directory,
+      SegmentedLog log,
+      ArchiveNote note) {
+    this.note = note;
     this.archive = archive;
     this.options = options;
     this.directory = directory;
@@ -66,11 +98,19 @@ public final class Archiver {
   public void tick(long committedNow, long nanos, long millis) {
     committed = committedNow;
     wallMillis = millis;
+    nowNanos = nanos;
     long lagNanos = lagNanos(nanos);
     Progress now = progress;
+    if (!isNoted) {
+      isNoted = now.archived != null;
+      if (isNoted) {
+        note.onArchiveOpened(directory.cluster(), options.url());
+      }
+      past = note.past(directory.cluster(), options.url());
+    }
     archive.publish(
         new Archive.Status(
-            options.url(), now.first, now.archived, lagNanos / 1_000_000, now.error));
+            options.url(), now.first, now.archived, lagNanos / 1_000_000, now.problem(), now.gaps));
     if (isBusy) {
       idleSinceNanos = nanos;
     } else if (now.error == null || nanos - idleSinceNanos >= RETRY_PAUSE.toNanos()) {
@@ -88,10 +128,39 @@ public final class Archiver {
                           long last = committed;
                           to.upload(last, now.archived == null ? last : due);
                           to.deleteTails();
+                          if (uploader == null || isSurveyDue(to.inspector())) {
+                            survey(to);
+                          }
                         });
                 isBusy = false;
               });
     }
+  }
+
+  /**
+   * Asks the store whether it has the local entries below a sequence. Does nothing while another
+   * such check runs, or while the archive has an error or a gap.
+   *
+   * @param onConfirmed runs on another thread if retention may remove these entries
+   */
+  public void confirm(long before, Runnable onConfirmed) {
+    if (isConfirming || !isNoted || progress.problem() != null) {
+      return;
+    }
+    isConfirming = true;
+    options
+        .uploadThread()
+        .execute(
+            () -> {
+              // a new uploader would not have surveyed the archive
+              boolean isConfirmed =
+                  uploader != null
+                      && attempt(to -> to.confirm(before, committed)).problem() == null;
+              isConfirming = false;
+              if (isConfirmed) {
+                onConfirmed.run();
+              }
+            });
   }
 
   /**
@@ -114,6 +183,9 @@ public final class Archiver {
                       to -> {
                         to.raiseFloor(before);
                         archive.onFloorRaised();
+                        if (uploader == null || !to.inspector().gaps().isEmpty()) {
+                          survey(to);
+                        }
                       });
               if (after.error == null) {
                 onDone.accept(requireNonNull(after.first));
@@ -150,13 +222,30 @@ public final class Archiver {
     return unarchived.isEmpty() ? 0 : nanos - unarchived.getFirst().nanos;
   }
 
+  private boolean isSurveyDue(Inspector inspector) {
+    Duration limit = inspector.gaps().isEmpty() ? MAX_SURVEY_PAUSE : SURVEY_PAUSE_WITH_GAP;
+    long pause = Math.min(options.interval().toNanos() * INTERVALS_PER_SURVEY, limit.toNanos());
+    return nowNanos - surveyedNanos >= pause * inspector.pages();
+  }
+
+  private void survey(Uploader to) throws DamagedFrameException {
+    to.inspector().survey(to.archived());
+    surveyedNanos = nowNanos;
+  }
+
+  private Uploader newUploader(Progress before) throws DamagedFrameException {
+    ArchiveNote.Past known = before.archived == null ? past : ArchiveNote.Past.HERE;
+    Origin origin = new OriginSearch(log, committed, wallMillis, known).open(directory);
+    return new Uploader(directory, origin, log, options.packBytes(), committed, wallMillis);
+  }
+
   private Progress attempt(Step step) {
     Progress before = progress;
     Uploader current = uploader;
     String error = null;
     try {
       if (current == null) {
-        current = new Uploader(directory, log, options.packBytes(), committed, wallMillis);
+        current = newUploader(before);
       }
       step.run(current);
       if (uploader == null) {
@@ -179,8 +268,15 @@ public final class Archiver {
     uploader = error == null ? current : null;
     Progress after =
         current == null
-            ? new Progress(before.first, before.archived, error)
-            : new Progress(current.first(), current.archived(), error);
+            ? new Progress(before.first, before.archived, error, before.gaps)
+            : new Progress(
+                current.inspector().first(),
+                current.archived(),
+                error,
+                error == null ? current.inspector().gaps() : before.gaps);
+    if (!after.gaps.isEmpty() && !after.gaps.equals(before.gaps)) {
+      LOG.warn("the archive has a gap that the local log cannot fill gaps={}", after.gaps);
+    }
     progress = after;
     return after;
   }

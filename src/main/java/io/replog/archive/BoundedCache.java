@@ -2,7 +2,6 @@ package io.replog.archive;
 
 import java.util.LinkedHashMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
@@ -23,11 +22,7 @@ final class BoundedCache<K, V> {
   }
 
   V get(K key, Supplier<V> loader) {
-    try {
-      return load(key, loader).join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
+    return Deadline.await(load(key, loader));
   }
 
   /** Loads a missing value on this thread, but does not wait for another thread's load. */

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,8 @@ record DirectoryStore(Path root) implements ObjectStore {
     Path directory = requireNonNull(file.getParent());
     try {
       createDirectory(directory);
-      Path temporary = Files.createTempFile(directory, ".upload-", "");
+      // unlike Files.createTempFile, this lets the umask decide who may read the object
+      Path temporary = Files.createFile(directory.resolve(".upload-" + UUID.randomUUID()));
       try (FileChannel out = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
         for (ByteBuffer part : content) {
           // in small writes, because the JDK copies each one to a direct buffer and keeps that

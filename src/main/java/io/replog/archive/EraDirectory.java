@@ -1,5 +1,7 @@
 package io.replog.archive;
 
+import io.replog.core.DamagedFrameException;
+import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -12,6 +14,8 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
   static final String TAIL = "tail/";
   static final int PAGE = 1000;
   private static final String FLOOR = "floor/";
+  private static final String GAP = "gap/";
+  private static final String DAMAGED = "damaged/";
   private static final String ORIGIN = "origin";
 
   /** Returns the eras of a cluster, the oldest first. */
@@ -31,11 +35,6 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
   Optional<Origin> findOrigin() {
     return Optional.ofNullable(store.read(key(ORIGIN), 0, Envelope.MAX_BYTES))
         .map(bytes -> Origin.decode(key(ORIGIN), bytes));
-  }
-
-  /** Returns whether the era has neither an origin nor entries. */
-  boolean isUnused() {
-    return findOrigin().isEmpty() && objects(0).findAny().isEmpty();
   }
 
   Origin origin() {
@@ -64,6 +63,55 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
 
   void raiseFloor(long sequence) {
     var _ = store.create(key(FLOOR + ObjectName.number(sequence)), Envelope.wrap(0, _ -> {}));
+  }
+
+  /** Stores a pack or tail. Replaces an object of its name that has other bytes. */
+  ObjectName put(String kind, FrameRun frames) throws DamagedFrameException {
+    ObjectName name =
+        new ObjectName(
+            key(kind), frames.start().sequence(), frames.end().before(), frames.end().hashBefore());
+    ByteBuffer index = ObjectIndex.encode(frames);
+    if (!store.create(name.key(), index, frames.bytes())
+        && StoredObject.fetch(store, name, frames.size()).filter(StoredObject::isWhole).isEmpty()) {
+      store.delete(name.key());
+      if (!store.create(name.key(), index, frames.bytes())) {
+        throw new ArchiveException("cannot replace the damaged object " + name.key());
+      }
+    }
+    return name;
+  }
+
+  /** Saves the bytes of a damaged object where no reader looks. */
+  void keepDamaged(ObjectName name, ByteBuffer bytes) {
+    String key = new ObjectName(key(DAMAGED), name.first(), name.last(), name.lastHash()).key();
+    var _ = store.create(key, bytes);
+  }
+
+  void accept(Gap gap) {
+    String range = ObjectName.number(gap.last()) + "-" + ObjectName.number(gap.first());
+    var _ = store.create(key(GAP + range), Envelope.wrap(0, _ -> {}));
+  }
+
+  /** Marks the gaps that lie within accepted ranges. */
+  List<Gap> markAccepted(List<Gap> gaps) {
+    List<String[]> ranges =
+        (gaps.isEmpty() ? List.<String>of() : store.list(key(GAP), "", Integer.MAX_VALUE))
+            .stream()
+                .filter(name -> name.matches(ObjectName.NUMBER + "-" + ObjectName.NUMBER))
+                .map(name -> name.split("-", 2))
+                .toList();
+    return gaps.stream()
+        .map(
+            gap ->
+                new Gap(
+                    gap.first(),
+                    gap.last(),
+                    ranges.stream()
+                        .anyMatch(
+                            range ->
+                                Long.parseLong(range[1]) <= gap.first()
+                                    && gap.last() <= Long.parseLong(range[0]))))
+        .toList();
   }
 
   /** Lists, a page at a time, the packs or tails that end at or after a sequence. */

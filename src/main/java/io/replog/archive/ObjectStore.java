@@ -3,7 +3,9 @@ package io.replog.archive;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,16 @@ public interface ObjectStore {
    * @param after only names above this one
    */
   List<String> list(String directory, String after, int limit);
+
+  /**
+   * Like {@link #list}, with the MD5 of each object in lower-case hexadecimal digits. Any other
+   * text stands for a store that does not report it.
+   */
+  default SequencedMap<String, String> listWithMd5(String directory, String after, int limit) {
+    SequencedMap<String, String> names = new LinkedHashMap<>();
+    list(directory, after, limit).forEach(name -> names.put(name, ""));
+    return names;
+  }
 
   /** Deletes an object, if it exists. */
   void delete(String key);

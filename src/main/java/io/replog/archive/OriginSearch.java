@@ -2,38 +2,113 @@ package io.replog.archive;
 
 import io.replog.core.LogStart;
 import io.replog.storage.log.SegmentedLog;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the {@link Origin} of a new era. A recovery or restore may have given up archived entries,
- * so the new era continues an earlier one only as far as their hashes agree.
+ * Finds the {@link Origin} of a master's era, and writes it if the era is new. A recovery or
+ * restore may have given up archived entries, so a new era continues an earlier one only as far as
+ * their hashes agree. An archive that would hide entries which the cluster has archived before
+ * needs an operator's consent.
  */
-record OriginSearch(SegmentedLog log, long committed, long nowMillis) {
+record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNote.Past past) {
   private static final Logger LOG = LoggerFactory.getLogger(OriginSearch.class);
 
-  Origin originOf(EraDirectory directory) {
-    LogStart start = log.start();
-    Origin best =
-        new Origin(
-            Origin.NO_PARENT, start.sequence(), start.sequence(), nowMillis, start.hashBefore());
-    for (EraDirectory earlier : EraDirectory.all(directory.store(), directory.cluster())) {
-      if (earlier.era() < directory.era() && earlier.findOrigin().isPresent()) {
-        ArchivedLog parent = new ArchivedLog(earlier);
-        long shared = lastShared(parent);
-        if (shared > 0 && shared + 1 >= best.ownFirst()) {
-          best =
-              new Origin(
-                  earlier.era(),
-                  parent.first(),
-                  shared + 1,
-                  nowMillis,
-                  log.hashAt(shared).orElseThrow());
-        }
+  /** Returns the key of the object with which an operator allows one new beginning. */
+  static String consentKey(UUID cluster) {
+    return cluster + "/begin";
+  }
+
+  Origin open(EraDirectory directory) {
+    ObjectStore store = directory.store();
+    String consent = consentKey(directory.cluster());
+    boolean hasConsent = store.read(consent, 0, 1) != null;
+    if (directory.findOrigin().isEmpty()) {
+      Origin origin = newOrigin(directory, hasConsent);
+      boolean isNew = directory.create(origin);
+      if (isNew && directory.create(origin)) {
+        LOG.warn("the archive's store ignores If-None-Match, so it lets objects be overwritten");
+      }
+    }
+    if (hasConsent) {
+      store.delete(consent);
+    }
+    return directory.origin();
+  }
+
+  private Origin newOrigin(EraDirectory directory, boolean hasConsent) {
+    List<ArchivedLog> earlier =
+        EraDirectory.all(directory.store(), directory.cluster()).stream()
+            .filter(era -> era.era() < directory.era())
+            .flatMap(era -> parent(era).stream())
+            .toList();
+    Optional<ObjectName> oldest =
+        directory.objects(0).min(Comparator.comparingLong(ObjectName::first));
+    Origin origin = continuing(earlier);
+    boolean isAlone = origin.parent() == Origin.NO_PARENT;
+    long first = log.firstSequence();
+    String loss = null;
+    if (oldest.isPresent()) {
+      loss = "has no object " + directory.key("origin");
+    } else if (isAlone && earlier.stream().anyMatch(era -> era.first() < first)) {
+      loss = "has no era that leads to entry " + first;
+    } else if (earlier.isEmpty() && past == ArchiveNote.Past.HERE) {
+      loss = "has vanished: the store has nothing in " + directory.key("");
+    } else if (earlier.isEmpty() && past == ArchiveNote.Past.ELSEWHERE && first > 1) {
+      loss = "was at another URL, and this one lacks the entries before " + first;
+    }
+    if (loss != null && !hasConsent) {
+      throw new ArchiveException(
+          ("the archive %s; bring its objects here, or give up what is lost with"
+                  + " 'replog archive begin URL --cluster %s'")
+              .formatted(loss, directory.cluster()));
+    }
+    return oldest
+        .filter(name -> isAlone && name.first() < first)
+        .flatMap(name -> StoredObject.fetch(directory.store(), name, ObjectIndex.BLOCK_BYTES))
+        .flatMap(object -> object.intact().stream().findFirst())
+        .map(frames -> beginningAt(frames.start()))
+        .orElse(origin);
+  }
+
+  private Origin continuing(List<ArchivedLog> earlier) {
+    Origin best = beginningAt(log.start());
+    for (ArchivedLog parent : earlier) {
+      long shared = lastShared(parent);
+      // a trim of the parent must not take away entries that the local log has
+      long first = Math.min(parent.first(), log.firstSequence());
+      boolean isTrimmedMore =
+          best.parent() != Origin.NO_PARENT
+              && shared + 1 == best.ownFirst()
+              && first > best.first();
+      if (shared > 0
+          && shared + 1 >= best.ownFirst()
+          && first >= parent.parts().getFirst().first()
+          && !(isTrimmedMore && parent.gaps(best.first(), first - 1).isEmpty())) {
+        best =
+            new Origin(
+                parent.era(), first, shared + 1, nowMillis, log.hashAt(shared).orElseThrow());
       }
     }
     return best;
+  }
+
+  private Origin beginningAt(LogStart start) {
+    return new Origin(
+        Origin.NO_PARENT, start.sequence(), start.sequence(), nowMillis, start.hashBefore());
+  }
+
+  private static Optional<ArchivedLog> parent(EraDirectory era) {
+    try {
+      return Optional.of(new ArchivedLog(era));
+    } catch (ArchiveException.Damaged e) {
+      LOG.warn("the new era does not build on era {}: {}", era.era(), e.getMessage());
+      return Optional.empty();
+    }
   }
 
   /** Returns the end of the last local frame that both logs have; 0 if there is none. */

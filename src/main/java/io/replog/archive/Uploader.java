@@ -14,8 +14,6 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies committed frames from the local log to the store. It collects the next pack in memory, and
@@ -25,7 +23,6 @@ import org.slf4j.LoggerFactory;
  * <p>On the upload thread only. After an exception, a new uploader takes this one's place.
  */
 final class Uploader {
-  private static final Logger LOG = LoggerFactory.getLogger(Uploader.class);
   private static final int READ_BYTES = 256 << 10;
   private static final int PACKS_PER_ROUND = 16;
   private static final int DELETES_PER_ROUND = 20;
@@ -33,31 +30,28 @@ final class Uploader {
 
   private final EraDirectory directory;
   private final SegmentedLog log;
+  private final Inspector inspector;
   private final ByteBuffer pack;
   private final LogCursor cursor;
   private final Deque<ObjectName> tails = new ArrayDeque<>();
   private LogStart packStart;
   private LogStart packEnd;
-  private long first;
   private long archived;
 
   /** Finds where the archive ends, and checks that the local log continues it. */
-  Uploader(EraDirectory directory, SegmentedLog log, int packBytes, long committed, long nowMillis)
+  Uploader(
+      EraDirectory directory,
+      Origin origin,
+      SegmentedLog log,
+      int packBytes,
+      long committed,
+      long nowMillis)
       throws DamagedFrameException {
     this.directory = directory;
     this.log = log;
-    // a new origin in place of a lost one would give up the entries before the local log
-    if (directory.isUnused()) {
-      Origin origin = new OriginSearch(log, committed, nowMillis).originOf(directory);
-      boolean isNew = directory.create(origin);
-      if (isNew && directory.create(origin)) {
-        LOG.warn("the archive's store ignores If-None-Match, so it lets objects be overwritten");
-      }
-    }
-    Origin origin = directory.origin();
     checkHash(origin.ownFirst() - 1, origin.hashBefore(), committed);
-    first = Math.max(origin.first(), directory.floor());
-    long needed = Math.max(first, origin.ownFirst());
+    inspector = new Inspector(directory, origin, log, packBytes, nowMillis);
+    long needed = Math.max(inspector.first(), origin.ownFirst());
     long from = Math.max(needed, log.firstSequence());
     List<ObjectName> oldTails = directory.objects(EraDirectory.TAIL, from - 1).toList();
     List<ObjectName> packs = directory.objects(EraDirectory.PACK, from - 1).toList();
@@ -66,9 +60,6 @@ final class Uploader {
         .filter(name -> name.last() <= committed)
         .max(Comparator.comparingLong(ObjectName::last))
         .ifPresent(name -> checkHash(name.last(), name.lastHash(), committed));
-    if (from > needed && all.stream().noneMatch(name -> name.has(from - 1))) {
-      LOG.warn("the archive has a gap that the local log cannot fill before={}", from);
-    }
     archived = EraDirectory.firstMissing(all.stream(), from) - 1;
     if (archived > committed) {
       throw new ArchiveException(
@@ -82,8 +73,8 @@ final class Uploader {
     pack = ByteBuffer.allocate(packBytes);
   }
 
-  long first() {
-    return first;
+  Inspector inspector() {
+    return inspector;
   }
 
   /** Returns the sequence up to which the archive has the local log. */
@@ -122,10 +113,20 @@ final class Uploader {
     }
   }
 
+  /** See {@link Inspector#confirm}. */
+  void confirm(long before, long committed) throws DamagedFrameException {
+    upload(before - 1, 0);
+    if (packStart.sequence() < before && pack.position() > 0) {
+      putPack(collected());
+    }
+    inspector.confirm(before, archived, committed);
+  }
+
   void raiseFloor(long sequence) {
-    if (sequence > first) {
+    if (sequence > inspector.first()) {
+      inspector.checkOrigin();
       directory.raiseFloor(sequence);
-      first = sequence;
+      inspector.onFloorRaised(sequence);
     }
   }
 
@@ -150,36 +151,27 @@ final class Uploader {
   }
 
   private void putPack(FrameRun frames) throws DamagedFrameException {
-    var _ = put(EraDirectory.PACK, frames);
+    inspector.onPackWritten(
+        put(EraDirectory.PACK, frames), ObjectIndex.encode(frames), frames.bytes());
     packStart = frames.end();
     pack.clear();
   }
 
   private ObjectName put(String kind, FrameRun frames) throws DamagedFrameException {
-    ObjectName name =
-        new ObjectName(
-            directory.key(kind),
-            frames.start().sequence(),
-            frames.end().before(),
-            frames.end().hashBefore());
-    // fails if the archive has vanished: nobody could restore the new object
-    var _ = directory.origin();
-    // if the name exists, an earlier attempt or another master has stored the same bytes
-    var _ = directory.store().create(name.key(), ObjectIndex.encode(frames), frames.bytes());
+    // nobody could restore an object that goes to an empty mount point
+    inspector.checkOrigin();
+    ObjectName name = directory.put(kind, frames);
     archived = Math.max(archived, name.last());
     return name;
   }
 
   private void checkHash(long sequence, Hash hash, long committed) {
-    if (sequence <= committed && !log.hashAt(sequence).orElse(hash).equals(hash)) {
-      throw new ArchiveException(
-          "entry %d in %s differs from the local log; give this cluster another replog.archive.url"
-              .formatted(sequence, directory.key("")));
+    if (sequence <= committed) {
+      Inspector.requireSame(log, sequence, hash, directory);
     }
   }
 
-  private static LogStart startOfFrame(SegmentedLog log, long sequence)
-      throws DamagedFrameException {
+  static LogStart startOfFrame(SegmentedLog log, long sequence) throws DamagedFrameException {
     LogStart start = log.start();
     if (sequence == start.sequence()) {
       return start;
@@ -191,7 +183,7 @@ final class Uploader {
         : startOfFrame(log, before.firstSequence());
   }
 
-  private static ByteBuffer frames(LogRead read) {
+  static ByteBuffer frames(LogRead read) {
     if (read instanceof LogRead.Frames frames) {
       return frames.bytes();
     }

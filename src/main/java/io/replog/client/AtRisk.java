@@ -24,22 +24,31 @@ public record AtRisk(
     return ArchiveStatus.in(json);
   }
 
+  /** Returns the entries that the archive lacks, unless an operator has accepted their loss. */
+  public List<Range> archiveGaps() {
+    return ArchiveStatus.gapsIn(json);
+  }
+
   /** Parses the response. */
   static AtRisk of(Json answer, String json) {
-    List<Range> lost = new ArrayList<>();
-    for (Json range : answer.objects("lost")) {
-      Long from = range.number("from");
-      Long to = range.number("to");
-      if (from != null && to != null) {
-        lost.add(new Range(from, to));
-      }
-    }
     Long answered = answer.number("answered");
     return new AtRisk(
         answer.texts("without"),
-        lost,
+        ranges(answer.objects("lost")),
         answered == null ? 0 : answered,
         Boolean.TRUE.equals(answer.bool("readOnly")),
         json);
+  }
+
+  static List<Range> ranges(List<Json> objects) {
+    List<Range> ranges = new ArrayList<>();
+    for (Json range : objects) {
+      Long from = range.number("from");
+      Long to = range.number("to");
+      if (from != null && to != null) {
+        ranges.add(new Range(from, to));
+      }
+    }
+    return ranges;
   }
 }

@@ -54,6 +54,11 @@ public record ClusterView(
     return ArchiveStatus.in(json);
   }
 
+  /** Returns the entries that the archive lacks, unless an operator has accepted their loss. */
+  public List<AtRisk.Range> archiveGaps() {
+    return ArchiveStatus.gapsIn(json);
+  }
+
   /** Parses the response. Returns null if a required member is missing. */
   static @Nullable ClusterView of(Json answer, String json) {
     String node = answer.text("node");

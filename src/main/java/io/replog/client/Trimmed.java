@@ -1,5 +1,7 @@
 package io.replog.client;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,6 +11,15 @@ import org.jspecify.annotations.Nullable;
  * @param json the unparsed response
  */
 public record Trimmed(long firstSequence, @Nullable String heldBy, String json) {
+
+  /** Returns where the archive begins now; null if the response names no archive. */
+  public @Nullable Long archiveFirstSequence() {
+    try {
+      return json.isEmpty() ? null : Json.read(json).number("archiveFirstSequence");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
 
   static @Nullable Trimmed of(Json answer, String json) {
     Long first = answer.number("firstSequence");

@@ -1,6 +1,7 @@
 package io.replog.node;
 
 import io.replog.archive.Archive;
+import io.replog.archive.ArchiveNote;
 import io.replog.evidence.Equivocation;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
@@ -217,6 +218,11 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
   @Override
   public final @Nullable Archive archive() {
     return localLog.archive();
+  }
+
+  @Override
+  public final ArchiveNote archiveNote() {
+    return localLog.archiveNote();
   }
 
   @Override

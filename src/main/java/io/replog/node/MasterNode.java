@@ -35,6 +35,7 @@ import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
+import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.WrongCluster;
@@ -289,6 +290,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     switch (message) {
       case GossipMessage gossip -> detector.onGossip(session.node(), gossip, session::send);
       case StatusRequest(String node, _, String url, _) -> context.otherMasters().heard(node, url);
+      case HashResponse(long note, _, _) when note < 0 -> localLog.archiveNote().learn(note);
       case WrongCluster(UUID cluster) ->
           LOG.warn(
               "refused by a secondary of another cluster secondary={} itsCluster={} ours={}",

@@ -41,6 +41,8 @@ public final class Meters {
   public static final String SCRUB_LAST_ROUND = "replog.scrub.last.round.seconds";
   public static final String ARCHIVE_SEQUENCE = "replog.archive.sequence";
   public static final String ARCHIVE_LAG = "replog.archive.lag.seconds";
+  public static final String ARCHIVE_MISSING = "replog.archive.missing.entries";
+  public static final String ARCHIVE_ERROR = "replog.archive.error";
   public static final String ARCHIVE_FAILURES = "replog.archive.failures";
   public static final String DAMAGE_FOUND = "replog.damage.found";
   public static final String DAMAGE_REPAIRED = "replog.damage.repaired";

@@ -132,7 +132,10 @@ public sealed interface PeerMessage {
    */
   record Configure(Mastership mastership, Membership membership) implements ToSecondary {}
 
-  /** Asks for the hash at a sequence. It needs no promised epoch. */
+  /**
+   * Asks for the hash at a sequence. It needs no promised epoch. Here and in {@link HashResponse},
+   * a negative sequence is no question or answer, but the sender's {@code ArchiveNote}.
+   */
   record HashRequest(long sequence) implements ToSecondary {}
 
   /**

@@ -3,6 +3,7 @@ package io.replog.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.archive.ArchiveNote.Past;
 import io.replog.storage.Fate;
 import io.replog.storage.SimDisk;
 import io.replog.storage.SimulatedCrash;
@@ -56,7 +57,7 @@ class MemoryArchiveTest extends ArchiveContract {
 
     assertThatThrownBy(() -> newest().verify(1, 4, _ -> {}))
         .hasMessageContaining("entry 3 does not continue the hash chain");
-    assertThatThrownBy(() -> new Uploader(source.directory, source.log, 500, 4, 0))
+    assertThatThrownBy(() -> source.newUploader(Past.HERE))
         .hasMessageContaining("differs from the local log");
   }
 
@@ -116,19 +117,23 @@ class MemoryArchiveTest extends ArchiveContract {
     String key = source.directory.key("origin");
     store.delete(key);
 
-    assertThatThrownBy(() -> new Uploader(source.directory, source.log, 500, 18, 0))
+    assertThatThrownBy(() -> source.newUploader(Past.NOWHERE))
         .hasMessageContaining("no object " + key);
     assertThat(store.objects).doesNotContainKey(key);
   }
 
   @Test
-  void anUploaderNoticesAnEmptiedStoreAndTheNextOneUploadsTheLocalLogAgain() throws Exception {
+  void anUploaderNoticesAnEmptiedStoreAndTheNextOneNeedsConsentToBeginAgain() throws Exception {
     SourceLog source = new SourceLog(store).fill(5);
     store.objects.clear();
 
     assertThatThrownBy(() -> source.fill(1))
         .hasMessageContaining("no object " + source.directory.key("origin"));
-    new Uploader(source.directory, source.log, 500, 12, 0).upload(12, 12);
+    assertThatThrownBy(() -> source.newUploader(Past.HERE)).hasMessageContaining("has vanished");
+    assertThat(store.objects).isEmpty();
+    Archive.allowNewArchive(store, SourceLog.CLUSTER);
+    source.newUploader(Past.HERE).upload(12, 12);
+    assertThat(store.objects).doesNotContainKey(OriginSearch.consentKey(SourceLog.CLUSTER));
     assertThat(newest().verify(1, 12, _ -> {}).hashBefore()).isEqualTo(source.log.lastHash());
   }
 

@@ -36,7 +36,11 @@ final class SourceLog {
   }
 
   SourceLog(ObjectStore store, Disk disk) {
-    DataDirectory data = DataDirectory.open(disk, "master-0", UUID::randomUUID, SMALL);
+    this(store, disk, SMALL);
+  }
+
+  SourceLog(ObjectStore store, Disk disk, LogOptions options) {
+    DataDirectory data = DataDirectory.open(disk, "master-0", UUID::randomUUID, options);
     data.saveState(data.state().withCluster(CLUSTER));
     log = data.log();
     epoch = data.state().logEpoch() + 1;
@@ -56,6 +60,12 @@ final class SourceLog {
     return this;
   }
 
+  /** Makes the entries durable, so that a trim may remove them. */
+  void sync() throws IOException {
+    log.sync();
+    log.durableMark().write(log.mark().endingAt(log.lastSequence(), log.lastHash()));
+  }
+
   /** Appends and uploads batches of two entries, 10 ms apart. */
   SourceLog fill(int batches) {
     for (int i = 0; i < batches; i++) {
@@ -64,11 +74,19 @@ final class SourceLog {
     return this;
   }
 
+  /** Returns the uploader of a master that has just taken over. */
+  Uploader newUploader(ArchiveNote.Past past) throws DamagedFrameException {
+    long last = log.lastSequence();
+    Origin origin = new OriginSearch(log, last, log.lastTimestamp(), past).open(directory);
+    uploader = new Uploader(directory, origin, log, packBytes, last, log.lastTimestamp());
+    return uploader;
+  }
+
   Uploader upload() {
     long last = log.lastSequence();
     try {
       if (uploader == null) {
-        uploader = new Uploader(directory, log, packBytes, last, log.lastTimestamp());
+        uploader = newUploader(ArchiveNote.Past.NOWHERE);
       }
       while (uploader.archived() < last) {
         uploader.upload(last, last);

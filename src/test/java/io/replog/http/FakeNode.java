@@ -1,6 +1,7 @@
 package io.replog.http;
 
 import io.replog.archive.Archive;
+import io.replog.archive.ArchiveNote;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendOutcome.Copy;
@@ -21,6 +22,7 @@ import io.replog.node.api.NodeStats;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.storage.DataDirectory;
+import io.replog.storage.SimDisk;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
@@ -82,6 +84,7 @@ final class FakeNode implements Node, AutoCloseable {
   volatile TrimResult trimming = new TrimResult.Done(1, null);
   volatile VerifyReport report;
   private volatile Archive archive;
+  private final ArchiveNote archiveNote = new ArchiveNote(new SimDisk("note"));
   volatile EntryTimeline trace;
   volatile boolean acceptsManualEntries;
   volatile ClusterView view = view(NodeRole.MASTER, List.of());
@@ -262,7 +265,13 @@ final class FakeNode implements Node, AutoCloseable {
   }
 
   @Override
+  public ArchiveNote archiveNote() {
+    return archiveNote;
+  }
+
+  @Override
   public void requireArchive(Archive configured) {
+    archiveNote.require();
     archive = configured;
   }
 

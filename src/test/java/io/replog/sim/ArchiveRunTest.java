@@ -227,6 +227,8 @@ class ArchiveRunTest {
         if (archived().last() > directory.log().lastSequence()) {
           seen.add("era gave up entries");
         }
+        // a new era begins no later than its local log
+        answeredFirst = Math.min(answeredFirst, directory.log().firstSequence());
         committed.subList((int) directory.log().firstSequence() - 1, committed.size()).clear();
       }
       cluster.start();
@@ -276,9 +278,7 @@ class ArchiveRunTest {
 
     /** Returns the log in a pruned copy of the store that has no faults. */
     private ArchivedLog archived() {
-      MemoryStore copy = new MemoryStore();
-      copy.objects.putAll(store.objects);
-      ArchivedCluster all = new ArchivedCluster(copy, null);
+      ArchivedCluster all = new ArchivedCluster(store.copy(), null);
       all.prune(false, _ -> {});
       return all.log(era);
     }

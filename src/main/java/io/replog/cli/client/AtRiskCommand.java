@@ -49,7 +49,7 @@ public final class AtRiskCommand extends ReplogCommand {
               : TerminalWriter.escapeLineFeeds(
                   sentence(String.join(" and ", atRisk.without()), outcome(atRisk))));
       if (output == OutputFormat.text) {
-        printArchive(atRisk.archive(), out);
+        printArchive(atRisk.archive(), atRisk.archiveGaps(), out);
       }
     }
     return ExitCodes.DONE;
@@ -63,21 +63,29 @@ public final class AtRiskCommand extends ReplogCommand {
     return "If %s were lost now, %s.".formatted(nodes, outcome);
   }
 
-  static void printArchive(@Nullable ArchiveStatus archive, PrintWriter out) {
+  static void printArchive(
+      @Nullable ArchiveStatus archive, List<AtRisk.Range> gaps, PrintWriter out) {
     if (archive == null) {
       return;
     }
     Long last = archive.archivedSequence();
     Long lagMs = archive.lagMs();
+    String lacking =
+        gaps.stream()
+            .map(gap -> gap.from() == gap.to() ? "" + gap.from() : gap.from() + " to " + gap.to())
+            .collect(Collectors.joining(", "));
     String state =
         last == null || lagMs == null
             ? "is in an unknown state"
-            : "has the log up to entry %d, and is %d s behind"
-                .formatted(last, Math.ceilDiv(lagMs, 1000));
+            : "has the log up to entry %d%s, and is %d s behind"
+                .formatted(
+                    last,
+                    gaps.isEmpty() ? "" : " except for " + lacking,
+                    Math.ceilDiv(lagMs, 1000));
     String error = archive.lastError() == null ? "" : " Last error: " + archive.lastError();
     out.println(
         TerminalWriter.escapeLine(
-            out, "The archive %s %s.%s".formatted(archive.url(), state, error)));
+            out, "%s %s.%s".formatted(("The archive " + archive.url()).strip(), state, error)));
   }
 
   static String outcome(AtRisk atRisk) {

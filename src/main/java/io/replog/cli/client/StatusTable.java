@@ -126,7 +126,8 @@ final class StatusTable {
     MachineWarning.of(activeView == null ? view : activeView)
         .ifPresent(warning -> out.println(TerminalWriter.escapeLine(out, warning)));
     printAtRisk(activeView == null ? view.atRisk() : activeView.atRisk(), out);
-    AtRiskCommand.printArchive((activeView == null ? view : activeView).archive(), out);
+    ClusterView best = activeView == null ? view : activeView;
+    AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
   }
 
   /**

@@ -18,7 +18,8 @@ import picocli.CommandLine.Option;
     name = "trim",
     description =
         "Permanently deletes old messages on all nodes. Deletes only complete segment files, and"
-            + " only messages that every secondary has; so the log may begin before N.")
+            + " only messages that every secondary has; so the log may begin before N."
+            + " Also gives up these messages in the archive: a restore no longer has them.")
 public final class TrimCommand extends ReplogCommand {
   @Option(
       names = "--before",
@@ -52,6 +53,13 @@ public final class TrimCommand extends ReplogCommand {
             "The log begins with entry "
                 + trimmed.firstSequence()
                 + TerminalWriter.escapeLineFeeds(why));
+        Long inArchive = trimmed.archiveFirstSequence();
+        if (inArchive != null) {
+          out.println(
+              "The archive begins with entry "
+                  + inArchive
+                  + (inArchive > 1 ? "; a restore does not have the entries before it" : ""));
+        }
       }
     }
     return ExitCodes.DONE;

@@ -9,7 +9,6 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
 import io.micronaut.json.JsonMapper;
 import io.micronaut.serde.annotation.SerdeImport;
-import io.replog.archive.Archive;
 import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
@@ -33,7 +32,6 @@ import java.util.concurrent.CompletableFuture;
 @Controller("/cluster")
 @SerdeImport(ClusterView.Active.class)
 @SerdeImport(ClusterView.Master.class)
-@SerdeImport(Archive.Status.class)
 @SerdeImport(ClusterView.Quorum.class)
 @SerdeImport(ClusterView.Deduplication.class)
 @SerdeImport(ClusterView.Discovery.class)
@@ -120,7 +118,8 @@ final class ClusterController {
     view.masters().forEach(master -> known.add(master.node()));
     List<String> unknown = lost.stream().filter(id -> !known.contains(id)).toList();
     return unknown.isEmpty()
-        ? HttpResponse.ok(ClusterDocument.AtRisk.of(forecast.ifLost(lost), node.archive()))
+        ? HttpResponse.ok(
+            ClusterDocument.AtRisk.of(forecast.ifLost(lost), ClusterDocument.ArchiveState.of(node)))
         : Problem.invalid(
                 "parameter \"without\" names unknown nodes: %s; the nodes are %s"
                     .formatted(String.join(", ", unknown), String.join(", ", known)))

@@ -52,7 +52,7 @@ record ClusterDocument(
     ClusterView.@Nullable Discovery discovery,
     @Nullable List<JsonNode> evidence,
     @Nullable List<AtRisk> atRisk,
-    Archive.@Nullable Status archive) {
+    @Nullable ArchiveState archive) {
 
   /**
    * The JSON of {@code GET /cluster/at-risk}.
@@ -67,19 +67,51 @@ record ClusterDocument(
       List<Range> lost,
       long answered,
       boolean readOnly,
-      @JsonInclude(JsonInclude.Include.NON_NULL) Archive.@Nullable Status archive) {
-    static AtRisk of(LossForecast.Loss loss, @Nullable Archive archive) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ArchiveState archive) {
+    static AtRisk of(LossForecast.Loss loss, @Nullable ArchiveState archive) {
       return new AtRisk(
           loss.without(),
           loss.firstLost() == 0 ? List.of() : List.of(new Range(loss.firstLost(), loss.lastLost())),
           loss.confirmed(),
           loss.readOnly(),
-          archive == null ? null : archive.status());
+          archive);
     }
   }
 
   @Serdeable.Serializable
   record Range(long from, long to) {}
+
+  /** See {@link Archive.Status}. */
+  @Serdeable.Serializable
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record ArchiveState(
+      String url,
+      @Nullable Long firstSequence,
+      @Nullable Long archivedSequence,
+      @Nullable Long lagMs,
+      @Nullable String lastError,
+      @Nullable List<Range> gaps) {
+    private static final int MAX_GAPS = 100;
+
+    static @Nullable ArchiveState of(Node node) {
+      Archive.Status status = Archive.Status.of(node.archive(), node.archiveNote());
+      if (status == null) {
+        return null;
+      }
+      List<Range> gaps =
+          status.gaps().stream()
+              .limit(MAX_GAPS)
+              .map(gap -> new Range(gap.first(), gap.last()))
+              .toList();
+      return new ArchiveState(
+          status.url(),
+          status.firstSequence(),
+          status.archivedSequence(),
+          status.lagMs(),
+          status.lastError(),
+          gaps.isEmpty() ? null : gaps);
+    }
+  }
 
   enum Mode {
     READ_WRITE,
@@ -133,7 +165,6 @@ record ClusterDocument(
   /** Converts a view of the cluster. */
   static ClusterDocument of(ClusterView view, AppendDefaults defaults, Node node) {
     List<Equivocation> evidence = node.evidence();
-    Archive archive = node.archive();
     return new ClusterDocument(
         view.clusterId(),
         view.node(),
@@ -155,7 +186,7 @@ record ClusterDocument(
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
         atRisk(view.lossForecast()),
-        archive == null ? null : archive.status());
+        ArchiveState.of(node));
   }
 
   private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast) {

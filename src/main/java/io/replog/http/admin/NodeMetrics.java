@@ -129,6 +129,20 @@ final class NodeMetrics {
         Meters.ARCHIVE_LAG,
         "Seconds that the oldest committed entry outside the archive has waited",
         n -> ofArchive(n, archive -> archive.status().lagMs()) / 1e3);
+    gauge(
+        Meters.ARCHIVE_MISSING,
+        "Entries in gaps of the archive that nobody has filled or accepted, on the active master",
+        n ->
+            ofArchive(
+                n,
+                archive ->
+                    archive.status().gaps().stream()
+                        .mapToLong(gap -> gap.last() - gap.first() + 1)
+                        .sum()));
+    gauge(
+        Meters.ARCHIVE_ERROR,
+        "1 while the archive has an error or a gap, or this master or standby lacks its URL",
+        n -> toNumber(hasArchiveError(n)));
     FunctionCounter.builder(Meters.ARCHIVE_FAILURES, node, n -> ofArchive(n, Archive::failures))
         .description("Failed attempts to write the archive")
         .register(registry);
@@ -236,6 +250,11 @@ final class NodeMetrics {
     return reason == null
         || reason == ReadOnlyReason.NO_QUORUM
         || reason == ReadOnlyReason.NOT_ACTIVE;
+  }
+
+  private static boolean hasArchiveError(Node node) {
+    Archive.Status status = Archive.Status.of(node.archive(), node.archiveNote());
+    return node.role() != NodeRole.SECONDARY && status != null && status.lastError() != null;
   }
 
   private static double ofArchive(Node node, Function<Archive, @Nullable Long> number) {

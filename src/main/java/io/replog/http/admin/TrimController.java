@@ -54,7 +54,8 @@ final class TrimController {
 
   private static HttpResponse<?> response(TrimResult result) {
     return switch (result) {
-      case TrimResult.Done(long first, var heldBy) -> HttpResponse.ok(new Trimmed(first, heldBy));
+      case TrimResult.Done(long first, var heldBy, var inArchive) ->
+          HttpResponse.ok(new Trimmed(first, heldBy, inArchive));
       case TrimResult.OutOfRange(long highest) ->
           Problem.invalid(
                   "\"before\" must be a number from 1 to %d: later entries are not committed"
@@ -67,7 +68,8 @@ final class TrimController {
   }
 
   @Serdeable.Serializable
-  record Trimmed(long firstSequence, @Nullable String heldBy) {}
+  record Trimmed(
+      long firstSequence, @Nullable String heldBy, @Nullable Long archiveFirstSequence) {}
 
   private static long before(byte[] bytes) {
     Long before =

@@ -178,8 +178,14 @@ public interface MasterApi {
      *
      * @param heldBy why the log does not begin with the requested sequence, in one line for users;
      *     null if it does
+     * @param archiveFirstSequence where the archive begins now; null without an archive
      */
-    record Done(long firstSequence, @Nullable String heldBy) implements TrimResult {}
+    record Done(long firstSequence, @Nullable String heldBy, @Nullable Long archiveFirstSequence)
+        implements TrimResult {
+      public Done(long firstSequence, @Nullable String heldBy) {
+        this(firstSequence, heldBy, null);
+      }
+    }
 
     /** The requested sequence is above {@code highest}, which follows the last committed entry. */
     record OutOfRange(long highest) implements TrimResult {}

@@ -1,6 +1,7 @@
 package io.replog.node.api;
 
 import io.replog.archive.Archive;
+import io.replog.archive.ArchiveNote;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
@@ -34,6 +35,9 @@ public interface Node extends MasterApi, RepairApi, ExperimentApi, Lifecycle {
 
   /** The archive, which has the entries before {@link #log()}; null if the node has none. */
   @Nullable Archive archive();
+
+  /** Knows whether the cluster has an archive, also if this node lacks the setting. */
+  ArchiveNote archiveNote();
 
   /**
    * Makes this node, as the master, trim only archived entries. Call it before the node starts.

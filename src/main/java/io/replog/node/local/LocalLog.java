@@ -1,6 +1,7 @@
 package io.replog.node.local;
 
 import io.replog.archive.Archive;
+import io.replog.archive.ArchiveNote;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.Hash;
@@ -76,7 +77,7 @@ public final class LocalLog {
   private final AtomicLong rolledBack = new AtomicLong();
   private volatile Watermarks watermarks;
   private volatile @Nullable Archive archive;
-  private boolean needsArchive;
+  private final ArchiveNote archiveNote;
 
   /**
    * @param directory open and recovered
@@ -85,6 +86,7 @@ public final class LocalLog {
   public LocalLog(DataDirectory directory, NodeLoop loop, Executor syncThread) {
     this.directory = directory;
     this.loop = loop;
+    this.archiveNote = new ArchiveNote(directory.disk());
     this.groupCommit =
         directory.groupCommit(syncThread, result -> loop.execute(() -> onSynced(result)));
     this.committed = Math.min(log().mark().committedSequence(), log().lastSequence());
@@ -93,12 +95,12 @@ public final class LocalLog {
 
   /** See {@code Node.requireArchive}. */
   public void requireArchive(@Nullable Archive configured) {
-    needsArchive = true;
+    archiveNote.require();
     archive = configured;
   }
 
-  public boolean needsArchive() {
-    return needsArchive;
+  public ArchiveNote archiveNote() {
+    return archiveNote;
   }
 
   /** From any thread. */

@@ -1,6 +1,7 @@
 package io.replog.node.master;
 
 import io.replog.archive.Archive;
+import io.replog.archive.ArchiveNote;
 import io.replog.archive.Archiver;
 import io.replog.core.CommitTracker;
 import io.replog.core.Configuration;
@@ -11,10 +12,14 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.replication.PeerMessage.HashRequest;
+import io.replog.storage.log.SealedSegment;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,11 +28,15 @@ import org.jspecify.annotations.Nullable;
  * keeps uncommitted and unarchived entries, entries that a seat or a learner does not have on disk,
  * entries in the deduplication window, and entries whose append waits for signatures. Heartbeats
  * carry the limit to the secondaries, and standbys trim like them. Each node deletes whole segments
- * of its own log.
+ * of its own log. With an archive, the retention releases a segment only when the {@link Archiver}
+ * has just found its entries in the store.
  *
  * <p>On the node's thread only.
  */
 final class Retention {
+  /** One check of the store covers segments up to this size, so that its evidence is fresh. */
+  private static final long BYTES_PER_CHECK = 256 << 20;
+
   private final MasterContext context;
   private final Map<PeerSession, SecondaryReplicator> replicators;
   private final LongSupplier oldestKey;
@@ -36,6 +45,7 @@ final class Retention {
   private long keepFrom;
   private long startByAge;
   private long nextSearchNanos;
+  private boolean hasEnded;
 
   /**
    * How far the log may be trimmed now.
@@ -61,7 +71,7 @@ final class Retention {
       CommitTracker<?> tracker,
       long epoch) {
     Archive archive = context.localLog().archive();
-    this.archiver = archive == null ? null : archive.lead(epoch);
+    this.archiver = archive == null ? null : archive.lead(epoch, context.localLog().archiveNote());
     this.tracker = tracker;
     this.context = context;
     this.replicators = replicators;
@@ -78,7 +88,10 @@ final class Retention {
     return keepFrom;
   }
 
-  /** Passes the committed entries to the archive, if there is one. Called at every heartbeat. */
+  /**
+   * Passes the committed entries to the archive, if there is one, and tells the secondaries whether
+   * there is. Called at every heartbeat.
+   */
   void archive() {
     // a founder may still give up its cluster
     if (archiver != null && context.state().incumbentEpoch() > 0) {
@@ -87,10 +100,15 @@ final class Retention {
           context.loop().nanoTime(),
           context.loop().currentTimeMillis());
     }
+    ArchiveNote note = context.localLog().archiveNote();
+    if (note.isWorthTelling()) {
+      replicators.keySet().forEach(session -> session.send(new HashRequest(note.asSequence())));
+    }
   }
 
   /** The master no longer leads. */
   void end() {
+    hasEnded = true;
     if (archiver != null) {
       archiver.end(context.localLog().committedSequence());
     }
@@ -108,7 +126,34 @@ final class Retention {
     if (age != null) {
       wanted = Math.max(wanted, startByAge(age));
     }
-    trim(limit(wanted).keepFrom());
+    long allowed = limit(wanted).keepFrom();
+    if (archiver == null) {
+      trim(allowed);
+      return;
+    }
+    long before = endOfSegments(allowed);
+    if (before > localLog.log().firstSequence()) {
+      archiver.confirm(before, () -> context.loop().execute(() -> onConfirmed(before)));
+    }
+  }
+
+  /** Returns the sequence after the oldest segments below a limit that one check covers. */
+  private long endOfSegments(long limit) {
+    long end = 0;
+    long bytes = 0;
+    for (SealedSegment segment : context.localLog().log().view().sealedSegmentsBefore(limit)) {
+      bytes += segment.end();
+      if (end == 0 || bytes <= BYTES_PER_CHECK) {
+        end = segment.last() + 1;
+      }
+    }
+    return end;
+  }
+
+  private void onConfirmed(long before) {
+    if (!hasEnded && trim(limit(before).keepFrom()) == before) {
+      tick();
+    }
   }
 
   /**
@@ -125,7 +170,8 @@ final class Retention {
   }
 
   /**
-   * Trims on request. Unlike the configured retention, this also gives up archived entries.
+   * Trims on request. Unlike the configured retention, this also gives up archived entries. So it
+   * needs no evidence for them, but deletes nothing before the archive has recorded the trim.
    *
    * @param before the requested first sequence
    */
@@ -135,24 +181,40 @@ final class Retention {
       return;
     }
     Limit limit = limit(before);
-    long first = trim(limit.keepFrom());
     if (archiver == null) {
-      onResult.accept(done(before, first, limit));
+      onResult.accept(done(before, trim(limit.keepFrom()), limit, null));
       return;
     }
-    Consumer<TrimResult> later = result -> context.loop().execute(() -> onResult.accept(result));
+    AtomicBoolean isAnswered = new AtomicBoolean();
+    Consumer<TrimResult> answer =
+        result -> {
+          if (!isAnswered.getAndSet(true)) {
+            onResult.accept(result);
+          }
+        };
+    Consumer<String> fail = why -> answer.accept(new TrimResult.ArchiveFailed(why));
+    String silence = "no answer from the archive's store yet; the trim may still take effect";
+    var _ = context.loop().schedule(Archive.DEADLINE, () -> fail.accept(silence));
+    LongConsumer finish =
+        firstArchived -> {
+          long first =
+              hasEnded
+                  ? context.localLog().log().firstSequence()
+                  : trim(limit(limit.keepFrom()).keepFrom());
+          answer.accept(done(before, Math.min(first, firstArchived), limit, firstArchived));
+        };
     archiver.trim(
-        Math.min(before, Math.max(first, limit.keepFrom())),
-        firstArchived -> later.accept(done(before, Math.min(first, firstArchived), limit)),
-        why -> later.accept(new TrimResult.ArchiveFailed(why)));
+        Math.min(before, Math.max(context.localLog().log().firstSequence(), limit.keepFrom())),
+        firstArchived -> context.loop().execute(() -> finish.accept(firstArchived)),
+        why -> context.loop().execute(() -> fail.accept(why)));
   }
 
-  private static TrimResult done(long before, long first, Limit limit) {
+  private static TrimResult done(long before, long first, Limit limit, @Nullable Long inArchive) {
     String why = limit.heldBy();
     if (first < before && why == null) {
       why = "only whole segments are deleted, and the next one has entries from " + before + " on";
     }
-    return new TrimResult.Done(first, first < before ? why : null);
+    return new TrimResult.Done(first, first < before ? why : null, inArchive);
   }
 
   /**
@@ -172,10 +234,9 @@ final class Retention {
             .atMost(tracker.lowestUncertified(), "a certified append waits for signatures");
     if (archiver != null) {
       limit = limit.atMost(archiver.archived() + 1, "later entries are not archived yet");
-    } else if (context.localLog().needsArchive()) {
+    } else if (context.localLog().archiveNote().hasArchive()) {
       limit =
-          limit.atMost(
-              1, "this master has had an archive; set replog.archive.url again, or to none");
+          limit.atMost(1, "this cluster has an archive; set replog.archive.url again, or to none");
     }
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {

@@ -22,6 +22,7 @@ import io.replog.replication.PeerMessage.FetchRequest;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerMessage.HashRequest;
+import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.Heartbeat;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.LeaveResponse;
@@ -215,6 +216,11 @@ public final class SecondaryRole {
       case Replicate replicate -> receiver.replicate(peer, replicate);
       case Heartbeat heartbeat -> onHeartbeat(peer, heartbeat);
       case Configure configure -> onConfigure(peer, configure);
+      case HashRequest(long note) when note < 0 -> {
+        if (peer == master) {
+          localLog.archiveNote().adopt(note);
+        }
+      }
       case HashRequest request -> send(peer, statusReporter.hash(request));
       case FetchRequest request -> send(peer, statusReporter.frames(request, replicaStatus()));
       case StepDown stepDown -> onStepDown(peer, stepDown);
@@ -240,6 +246,10 @@ public final class SecondaryRole {
       send(peer, new WrongCluster(cluster));
     } else {
       send(peer, new StatusResponse(replicaStatus()));
+      if (localLog.archiveNote().hasArchive()) {
+        long note = localLog.archiveNote().asSequence();
+        send(peer, new HashResponse(note, null, note));
+      }
       if (cluster != null && cluster.equals(request.clusterId())) {
         peers.except(peer).forEach(other -> send(other, request));
       }

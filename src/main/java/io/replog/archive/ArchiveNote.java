@@ -1,0 +1,166 @@
+package io.replog.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.replog.storage.disk.Disk;
+import io.replog.storage.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a node knows about its cluster's archive, whatever its own settings say. With this note, a
+ * master that lacks the setting trims nothing, and one that finds the store empty begins no second
+ * archive. The active master tells the secondaries its note, and they tell every other master.
+ *
+ * <p>On the node's thread only, except for {@link #hasArchive}.
+ */
+public final class ArchiveNote {
+  /** Exists unless the note is {@link #NONE}. Earlier releases leave it empty. */
+  public static final String FILE = "needs-archive";
+
+  private static final Logger LOG = LoggerFactory.getLogger(ArchiveNote.class);
+  private static final long NONE = 0;
+
+  /** A node has the setting, but no master is known to have reached the store. */
+  private static final long WANTED = 1;
+
+  /** The note of an earlier release: an archive has begun at some URL. */
+  private static final long SOMEWHERE = 2;
+
+  /** From this value on, a note is the {@link #digest} of the URL at which an archive has begun. */
+  private static final long FIRST_DIGEST = 3;
+
+  private final Disk disk;
+  private final Set<Long> heard = new HashSet<>();
+  private volatile long value;
+  private boolean isGivenUp;
+
+  /** Where the cluster has archived before, as seen from one URL. */
+  enum Past {
+    NOWHERE,
+    HERE,
+    ELSEWHERE
+  }
+
+  public ArchiveNote(Disk disk) {
+    this.disk = disk;
+    try {
+      value = disk.exists(FILE) ? read(disk) : NONE;
+    } catch (IOException e) {
+      LOG.warn("cannot read {}: {}", disk.describe(FILE), e.toString());
+      value = SOMEWHERE;
+    }
+  }
+
+  /** Notes in a restored data directory where its log has come from. */
+  public static void write(Disk disk, UUID cluster, String url) throws IOException {
+    write(disk, digest(cluster, url));
+  }
+
+  /** Returns whether the cluster has an archive. */
+  public boolean hasArchive() {
+    return value != NONE;
+  }
+
+  /** This node has the setting. */
+  public void require() {
+    set(Math.max(value, WANTED));
+  }
+
+  /** The operator has ended the use of the archive. As the master, this node tells the others. */
+  public void giveUp() {
+    isGivenUp = true;
+    set(NONE);
+  }
+
+  /** Returns whether this node, as the active master, has something to tell. */
+  public boolean isWorthTelling() {
+    return hasArchive() || isGivenUp;
+  }
+
+  /**
+   * Returns the note as a negative sequence. It travels in a request for a hash, or in the answer,
+   * because earlier releases take these for an unknown entry, but close a link on a new message.
+   */
+  public long asSequence() {
+    return ~value;
+  }
+
+  /** A secondary takes the note of its master. */
+  public void adopt(long sequence) {
+    if (!isGivenUp) {
+      set(~sequence);
+    }
+  }
+
+  /** A master or standby adds the note of a secondary to its own. It never forgets this way. */
+  public void learn(long sequence) {
+    heard.add(~sequence);
+    if (!isGivenUp && value < Math.min(~sequence, FIRST_DIGEST)) {
+      set(~sequence);
+    }
+  }
+
+  Past past(UUID cluster, String url) {
+    long here = digest(cluster, url);
+    if (heard.contains(here)) {
+      set(here);
+    }
+    if (value == here || value == SOMEWHERE) {
+      return Past.HERE;
+    }
+    return value < SOMEWHERE ? Past.NOWHERE : Past.ELSEWHERE;
+  }
+
+  void onArchiveOpened(UUID cluster, String url) {
+    set(digest(cluster, url));
+  }
+
+  private void set(long next) {
+    if (next == value) {
+      return;
+    }
+    if (value == NONE || next == NONE) {
+      LOG.info("the cluster {} an archive", next == NONE ? "no longer has" : "has");
+    }
+    value = next;
+    try {
+      write(disk, next);
+    } catch (IOException e) {
+      LOG.warn("cannot update {}: {}", disk.describe(FILE), e.toString());
+    }
+  }
+
+  private static long digest(UUID cluster, String url) {
+    String place = cluster + (url + "/").replaceAll("/+", "/");
+    long bits = UUID.nameUUIDFromBytes(place.getBytes(UTF_8)).getMostSignificantBits();
+    return FIRST_DIGEST + (bits >>> 2);
+  }
+
+  private static long read(Disk disk) throws IOException {
+    try (DiskFile file = disk.open(FILE, Disk.Access.READ)) {
+      ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES);
+      return file.read(bytes, 0) == Long.BYTES && bytes.getLong(0) > NONE
+          ? bytes.getLong(0)
+          : SOMEWHERE;
+    }
+  }
+
+  private static void write(Disk disk, long value) throws IOException {
+    if (value == NONE) {
+      disk.delete(FILE);
+    } else {
+      try (DiskFile file =
+          disk.open(FILE, disk.exists(FILE) ? Disk.Access.WRITE : Disk.Access.CREATE)) {
+        file.write(ByteBuffer.allocate(Long.BYTES).putLong(0, value), 0);
+        file.force();
+      }
+    }
+    disk.syncDirectory("");
+  }
+}

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param journal true if a copy counts once it is on disk, false if it counts once it is stored
  * @param timeout how long to wait for the write concern, null for no limit
  * @param expectedSequence the sequence that the first message must get, null for any
- * @param key idempotency key, 1 to 200 characters, or null
+ * @param key idempotency key, 1 to 200 characters, or null; empty if the payloads are stream
+ *     entries
  * @param token name of the client's token, null if clients need no token
  */
 public record AppendRequest(

@@ -178,6 +178,39 @@ public final class FrameCodec {
   }
 
   /**
+   * Decodes those frames of a buffer whose key is present and empty, and skips the others without
+   * checking them. The buffer must consist of whole frames; its position stays unchanged.
+   */
+  public static List<Frame> decodeWithEmptyKey(ByteBuffer frames) throws DamagedFrameException {
+    ByteBuffer in = frames.duplicate();
+    List<Frame> decoded = new ArrayList<>();
+    while (in.hasRemaining()) {
+      int start = in.position();
+      int size = frameSize(in);
+      if (hasEmptyKey(in)) {
+        decoded.add(decode(in.position(start)));
+      }
+      in.position(start + size);
+    }
+    return decoded;
+  }
+
+  private static boolean hasEmptyKey(ByteBuffer frame) throws DamagedFrameException {
+    skipToBody(frame);
+    int flags = flags(frame);
+    if ((flags & KEYED) == 0) {
+      return false;
+    }
+    getVarint(frame); // epoch
+    getVarint(frame); // sequence
+    timestamp(frame);
+    if ((flags & BATCH) != 0) {
+      getVarint(frame);
+    }
+    return getVarint(frame) == 0;
+  }
+
+  /**
    * Decodes only the header of the frame at the buffer's position and moves the position past the
    * frame. Checks the length and the CRC. Faster than {@link #decode} because it does not create
    * entries.

@@ -33,6 +33,9 @@ public sealed interface Refusal {
   /** An earlier append used the same idempotency key for other messages. */
   record KeyReused(String key, long sequence) implements Refusal {}
 
+  /** An import of stream frames is not possible, or not like this. */
+  record BadImport(String why) implements Refusal {}
+
   /** The write concern asks for more copies than the cluster has. */
   record TooManyCopies(int asked, int declared) implements Refusal {}
 

@@ -2,10 +2,13 @@ package io.replog.node;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveNote;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
 import io.replog.evidence.Equivocation;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
 import io.replog.node.api.Node;
+import io.replog.node.api.StreamApi;
 import io.replog.node.evidence.EquivocationDetector;
 import io.replog.node.evidence.EquivocationProofs;
 import io.replog.node.evidence.EvidenceKeys;
@@ -55,6 +58,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
   final FaultGate faultGate;
   final EvidenceKeys keys;
   final EquivocationDetector detector;
+  private final StreamApi streams = new NodeStreams(this);
   private volatile boolean repairsDamage;
   private String lastFailure = "";
   private long lastHeartbeatNanos;
@@ -232,6 +236,25 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
       archive.onChange(this::clusterChanged);
     }
   }
+
+  @Override
+  public final StreamApi streams() {
+    return streams;
+  }
+
+  /** Answers {@link StreamApi#write}. */
+  abstract Cancellable write(
+      StreamRequest request,
+      Consumer<StreamOutcome> onResult,
+      Executor via,
+      Runnable onTaken,
+      Executor readers);
+
+  /** Answers {@link StreamApi#renew}. */
+  void renew(String name) {}
+
+  /** A reader of a stream has begun to wait for entries. On the node's thread. */
+  void onReaderWaits() {}
 
   @Override
   public final Watermarks watermarks() {

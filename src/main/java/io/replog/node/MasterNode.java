@@ -7,6 +7,8 @@ import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.core.Seat;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.Signed;
 import io.replog.node.api.ClusterView;
@@ -52,6 +54,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -171,6 +174,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     }
     memberDiscovery.tick();
     localLog.checkDisk();
+    localLog.streams().advance();
     context.secondaries().all().forEach(PeerSession::tick);
     phases.phase().tick();
     detector.tick();
@@ -359,9 +363,40 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   @Override
   public Cancellable append(
       AppendRequest request, Consumer<AppendOutcome> onResult, Executor via, Runnable onTaken) {
+    return enqueue(
+        phase -> phase.append(request, onResult),
+        why -> onResult.accept(new AppendOutcome.Refused(why)),
+        via,
+        onTaken);
+  }
+
+  @Override
+  Cancellable write(
+      StreamRequest request,
+      Consumer<StreamOutcome> onResult,
+      Executor via,
+      Runnable onTaken,
+      Executor readers) {
+    // a fork keeps its body in memory while it waits for its source
+    boolean isFork =
+        request.action() instanceof StreamRequest.Create create && create.fork() != null;
+    Consumer<StreamOutcome> answer =
+        isFork ? ((Consumer<StreamOutcome>) _ -> onTaken.run()).andThen(onResult) : onResult;
+    return enqueue(
+        phase -> phase.write(request, answer, readers),
+        why -> answer.accept(StreamOutcome.refused(why)),
+        via,
+        isFork ? () -> {} : onTaken);
+  }
+
+  private Cancellable enqueue(
+      Function<Phase, Cancellable> request,
+      Consumer<Refusal> onRefused,
+      Executor via,
+      Runnable onTaken) {
     if (!queuePlaces.tryAcquire()) {
       onTaken.run();
-      onResult.accept(new AppendOutcome.Refused(QUEUE_FULL));
+      onRefused.accept(QUEUE_FULL);
       return () -> {};
     }
     DeferredCancellation handle = new DeferredCancellation();
@@ -369,7 +404,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         () -> {
           queuePlaces.release();
           onTaken.run();
-          append(request, onResult, handle);
+          start(request, onRefused, handle);
         };
     via.execute(() -> loop.executeWithLowPriority(() -> afterDelay(append)));
     return handle;
@@ -383,21 +418,38 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     }
   }
 
-  private void append(
-      AppendRequest request, Consumer<AppendOutcome> onResult, DeferredCancellation handle) {
-
+  private void start(
+      Function<Phase, Cancellable> request,
+      Consumer<Refusal> onRefused,
+      DeferredCancellation handle) {
     if (phases.isRetired() && phases.phase() instanceof ActiveMaster) {
-      onResult.accept(new AppendOutcome.Refused(new Refusal.NotActive("this master is stopping")));
+      onRefused.accept(new Refusal.NotActive("this master is stopping"));
       return;
     }
     try {
-      handle.attach(phases.phase().append(request, onResult));
+      handle.attach(request.apply(phases.phase()));
     } catch (StorageException failure) {
       // the append has no sequence yet: the failure hit the search for an earlier append with the
       // same key
-      Refusal why = new Refusal.NotActive(String.valueOf(failure.getMessage()));
-      onResult.accept(new AppendOutcome.Refused(why));
+      onRefused.accept(new Refusal.NotActive(String.valueOf(failure.getMessage())));
       throw failure;
+    }
+  }
+
+  @Override
+  void renew(String name) {
+    loop.execute(
+        () -> {
+          if (phases.phase() instanceof ActiveMaster active) {
+            active.renew(name);
+          }
+        });
+  }
+
+  @Override
+  void onReaderWaits() {
+    if (phases.phase() instanceof Standby standby) {
+      standby.pollForReaders();
     }
   }
 

@@ -4,6 +4,8 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
 import io.replog.node.api.MasterApi;
@@ -87,6 +89,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     localLog.saveMark();
     role.requestLeave();
     localLog.checkDisk();
+    localLog.streams().advance();
     gossip();
     updateView();
   }
@@ -195,6 +198,18 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
       AppendRequest request, Consumer<AppendOutcome> onResult, Executor via, Runnable onTaken) {
     onTaken.run();
     onResult.accept(new AppendOutcome.Refused(new Refusal.NotMaster(notMaster().active())));
+    return () -> {};
+  }
+
+  @Override
+  Cancellable write(
+      StreamRequest request,
+      Consumer<StreamOutcome> onResult,
+      Executor via,
+      Runnable onTaken,
+      Executor readers) {
+    onTaken.run();
+    onResult.accept(StreamOutcome.refused(new Refusal.NotMaster(notMaster().active())));
     return () -> {};
   }
 

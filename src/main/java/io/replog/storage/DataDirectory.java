@@ -342,6 +342,15 @@ public final class DataDirectory implements Closeable {
     }
   }
 
+  /** Returns the free space that the file system reports, in bytes. */
+  public long usableBytes() {
+    try {
+      return disk.usableBytes();
+    } catch (IOException e) {
+      throw StorageException.of(disk.describe(""), e);
+    }
+  }
+
   public SegmentedLog log() {
     return log;
   }

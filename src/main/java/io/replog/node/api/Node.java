@@ -89,6 +89,11 @@ public interface Node extends MasterApi, RepairApi, ExperimentApi, Lifecycle {
     return append(request, onResult, Runnable::run, () -> {});
   }
 
+  /** The named streams. */
+  default StreamApi streams() {
+    throw new UnsupportedOperationException("this node has no streams");
+  }
+
   /**
    * Returns the refusal for any further append while the queue of new appends is full, null
    * otherwise. Cheap enough to call for each append.

@@ -60,6 +60,7 @@ public final class LocalLog {
   private final DataDirectory directory;
   private final NodeLoop loop;
   private final GroupCommit groupCommit;
+  private final StreamApplier streams;
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private List<Frame> lastFrames = List.of();
@@ -91,6 +92,9 @@ public final class LocalLog {
         directory.groupCommit(syncThread, result -> loop.execute(() -> onSynced(result)));
     this.committed = Math.min(log().mark().committedSequence(), log().lastSequence());
     this.watermarks = new Watermarks(log().lastSequence(), committed);
+    long seed = state().store().getLeastSignificantBits() ^ loop.nanoTime();
+    this.streams = new StreamApplier(log(), loop, this::committedSequence, seed);
+    subscribers.add(streams::advance);
   }
 
   /** See {@code Node.requireArchive}. */
@@ -110,6 +114,16 @@ public final class LocalLog {
 
   public SegmentedLog log() {
     return directory.log();
+  }
+
+  /** The streams in the committed part of this log. */
+  public StreamApplier streams() {
+    return streams;
+  }
+
+  /** Returns the free space on the disk of this log, in bytes. */
+  public long usableBytes() {
+    return directory.usableBytes();
   }
 
   public NodeState state() {
@@ -211,6 +225,7 @@ public final class LocalLog {
       lackOfRoom = e.getMessage();
       throw e;
     }
+    streams.onAppended(frames);
     lastFrames = frames;
     lastFramesJoined = null;
     groupCommit.request();
@@ -328,21 +343,26 @@ public final class LocalLog {
         last,
         file,
         why);
-    log().truncateAfter(sequence);
+    try {
+      log().truncateAfter(sequence);
+    } finally {
+      streams.onTruncated();
+    }
     rolledBack.addAndGet(last - sequence);
     publish();
   }
 
   /**
    * Trims whole segments before {@code sequence}, if they are committed and durable on this node.
-   * Keeps a segment that cannot be read, or whose file cannot be deleted.
+   * Keeps a segment that a stream needs, that cannot be read, or whose file cannot be deleted.
    *
    * @return the first sequence after the trim
    */
   public long trimBefore(long sequence) {
     if (log().failure() == null) {
       try {
-        return log().trimBefore(Math.min(sequence, committed + 1));
+        long wanted = Math.min(sequence, committed + 1);
+        return log().trimBefore(streams.hold().limitLocalTrim(wanted, durableSequence()));
       } catch (StorageException e) {
         LOG.warn("not trimmed node={} why={}", state().node(), e.getMessage());
       }
@@ -388,7 +408,11 @@ public final class LocalLog {
         log().firstSequence(),
         last,
         why);
-    log().restartAt(start);
+    try {
+      log().restartAt(start);
+    } finally {
+      streams.restart();
+    }
     committed = start.before();
     publish();
   }

@@ -6,6 +6,8 @@ import io.replog.core.CommitTracker;
 import io.replog.core.Deduplicator.Earlier;
 import io.replog.core.Membership;
 import io.replog.core.NodeState;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.Signed;
 import io.replog.node.api.ClusterView;
@@ -40,6 +42,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,6 +79,9 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   private final Availability availability;
   private final Admission admission;
   private final AppendFaults appendFaults;
+  private final StreamOverlay overlay;
+  private final StreamHeadroom headroom;
+  private final StreamWrites streamWrites;
   private final Certification certification;
   private final Retention retention;
   private final CommitNotifier commitNotifier;
@@ -102,6 +108,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             localLog.durableSequence(),
             localLog.lastSequence()); // a takeover commits the whole log
     this.timeline = new ReplicationTimeline(context, replicators.values());
+    this.overlay = new StreamOverlay(localLog);
+    this.headroom = new StreamHeadroom(localLog);
     this.appends =
         new Appends(
             context.config(),
@@ -112,6 +120,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             tracker,
             timeline::copies,
             this::onStored,
+            overlay::onRefused,
             this::scheduleEvaluation);
     timeline.setMasterTimes(appends.appendedTimes(), appends.durableTimes());
     this.reads = new LinearizableReads(context, replicators.values(), this::nextHeartbeat);
@@ -130,9 +139,15 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     this.leaveRequests = new LeaveRequests(context);
     this.availability =
         new Availability(
-            context, mastership, replicators, appends.confirmed(), reconfiguration::isLeaving);
+            context,
+            mastership,
+            replicators,
+            appends.confirmed(),
+            reconfiguration::isLeaving,
+            headroom);
     this.admission = new Admission(context, availability, appends);
     this.appendFaults = new AppendFaults(context.faults(), appends);
+    this.streamWrites = new StreamWrites(context, availability, headroom, appends, overlay, reads);
     this.certification =
         new Certification(
             context, mastership, replicators.values(), tracker, this::scheduleEvaluation);
@@ -164,6 +179,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
         context.localLog().lastSequence(),
         mastership.clusterId());
     context.active(new ClusterView.Active(context.config().id(), context.config().url()));
+    streamWrites.begin();
     reconfiguration.proposeOpenTransition();
     for (PeerSession session : context.secondaries().all()) {
       ReplicaStatus status = session.replicaStatus();
@@ -184,6 +200,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     context.active(null);
     commitNotifier.end();
     retention.end();
+    streamWrites.end();
     appends.failPending();
     certification.failPending();
     reads.failPending();
@@ -228,8 +245,20 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     };
   }
 
+  @Override
+  public Cancellable write(
+      StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+    return streamWrites.write(request, onResult, readers);
+  }
+
+  /** Restarts the TTL of a stream that a client has read. */
+  public void renew(String name) {
+    streamWrites.upkeep().renew(name);
+  }
+
   /** Replicates the frames that were just written, while the local fsync runs. */
   private void onStored() {
+    overlay.onWritten();
     replicators.values().forEach(SecondaryReplicator::sendPending);
     scheduleEvaluation();
   }
@@ -393,6 +422,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     replicators.keySet().removeIf(session -> !context.secondaries().all().contains(session));
     replicators.values().forEach(SecondaryReplicator::tick);
     reads.tick();
+    headroom.tick();
+    streamWrites.tick();
     logComparison.tick();
     recordUpdater.tick();
     certification.tick();
@@ -465,7 +496,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   /** Returns the number of appends that wait for their write concern. */
   public int appendsWaiting() {
-    return appends.waiting();
+    return streamWrites.waiting() + appends.waiting();
   }
 
   /** Returns the bytes sent to each secondary and not yet acknowledged, by node id. */

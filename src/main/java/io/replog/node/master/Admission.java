@@ -5,6 +5,7 @@ import io.replog.core.AppendRequest;
 import io.replog.core.Deduplicator.Earlier;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.StreamEntry;
 import io.replog.node.membership.MasterContext;
 import org.jspecify.annotations.Nullable;
 
@@ -51,10 +52,14 @@ final class Admission {
     if (refusal == null) {
       refusal = checkOverload();
     }
+    boolean isImport = StreamEntry.KEY.equals(request.key());
+    if (refusal == null && isImport) {
+      refusal = StreamImport.check(request, context.config().streams().enabled());
+    }
     if (refusal != null) {
       return reject(refusal);
     }
-    Decision duplicate = appends.findDuplicate(request, keepFrom);
+    Decision duplicate = isImport ? null : appends.findDuplicate(request, keepFrom);
     if (duplicate != null) {
       return duplicate;
     }

@@ -105,6 +105,7 @@ final class Appends {
   private final CommitTracker<Pending> tracker;
   private final LongFunction<List<AppendOutcome.Copy>> copies;
   private final Runnable onStored;
+  private final Runnable onRefused;
   private final Runnable scheduleEvaluation;
   private final long epoch;
   private final DeduplicationWindow window;
@@ -129,6 +130,7 @@ final class Appends {
    * @param window must be loaded
    * @param copies returns the copies of a sequence, for the answer
    * @param onStored called after frames were written
+   * @param onRefused called after frames could not be written
    * @param scheduleEvaluation makes the master advance the committed sequence and answer the
    *     appends whose write concern is met, at the end of this turn
    */
@@ -141,6 +143,7 @@ final class Appends {
       CommitTracker<Pending> tracker,
       LongFunction<List<AppendOutcome.Copy>> copies,
       Runnable onStored,
+      Runnable onRefused,
       Runnable scheduleEvaluation) {
     this.config = config;
     this.loop = loop;
@@ -149,6 +152,7 @@ final class Appends {
     this.tracker = tracker;
     this.copies = copies;
     this.onStored = onStored;
+    this.onRefused = onRefused;
     this.scheduleEvaluation = scheduleEvaluation;
     this.window = window;
     this.deduplicator = window.deduplicator();
@@ -255,17 +259,10 @@ final class Appends {
   Node.Cancellable assignSequence(AppendRequest request, Consumer<AppendOutcome> onResult) {
     long timestamp = clock.millis(loop.nanoTime(), loop.currentTimeMillis());
     long first = lastSequence + 1;
-    Frame frame =
-        FrameCodec.encode(
-            chain, lastHash, first, epoch, timestamp, request.key(), request.payloads());
-    frames.add(frame);
-    frameBytes += frame.size();
-    lastSequence = frame.last().sequence();
-    lastHash = frame.last().hash();
-    Earlier identified = window.remember(frame);
-    if (identified != null && request.key() != null && request.token() != null) {
-      turnKeys.add(
-          new TokenKey(request.token(), Deduplicator.identityOf(request.key()), identified));
+    if (StreamImport.isImport(request)) {
+      StreamImport.frames(request).forEach(payloads -> addFrame(request, payloads, timestamp));
+    } else {
+      addFrame(request, request.payloads(), timestamp);
     }
     Pending pending = new Pending(request, onResult, first, lastSequence, epoch, false);
     turnAppends.add(pending);
@@ -276,6 +273,21 @@ final class Appends {
       loop.atEndOfTurn(this::flush);
     }
     return () -> cancel(pending);
+  }
+
+  private void addFrame(AppendRequest request, List<byte[]> payloads, long timestamp) {
+    Frame frame =
+        FrameCodec.encode(
+            chain, lastHash, lastSequence + 1, epoch, timestamp, request.key(), payloads);
+    frames.add(frame);
+    frameBytes += frame.size();
+    lastSequence = frame.last().sequence();
+    lastHash = frame.last().hash();
+    Earlier identified = window.remember(frame);
+    if (identified != null && request.key() != null && request.token() != null) {
+      turnKeys.add(
+          new TokenKey(request.token(), Deduplicator.identityOf(request.key()), identified));
+    }
   }
 
   /**
@@ -332,7 +344,7 @@ final class Appends {
   }
 
   /** Writes the frames that this turn has collected to the log, with one write. */
-  private void flush() {
+  void flush() {
     if (frames.isEmpty()) {
       return;
     }
@@ -369,6 +381,7 @@ final class Appends {
     lastSequence = localLog.lastSequence();
     lastHash = localLog.lastHash();
     deduplicator.truncateAfter(lastSequence, refusedBytes);
+    onRefused.run();
     Refusal refusal =
         cause instanceof DiskFullException
             ? new Refusal.DiskFull(String.valueOf(cause.getMessage()))

@@ -40,6 +40,7 @@ final class Availability {
   private final Map<PeerSession, SecondaryReplicator> replicators;
   private final ConfirmedEntries confirmed;
   private final Predicate<String> isLeaving;
+  private final StreamHeadroom headroom;
 
   /** The reason that was logged last, null if the master accepted appends then. */
   private @Nullable ReadOnlyReason logged;
@@ -54,7 +55,9 @@ final class Availability {
       Mastership mastership,
       Map<PeerSession, SecondaryReplicator> replicators,
       ConfirmedEntries confirmed,
-      Predicate<String> isLeaving) {
+      Predicate<String> isLeaving,
+      StreamHeadroom headroom) {
+    this.headroom = headroom;
     this.context = context;
     this.mastership = mastership;
     this.replicators = replicators;
@@ -62,8 +65,14 @@ final class Availability {
     this.isLeaving = isLeaving;
   }
 
-  /** Returns why the master refuses all appends now, null if it accepts them. */
+  /** Returns why the master refuses appends now, null if it accepts them. */
   @Nullable Refusal refusal() {
+    Refusal refusal = refusalOfAll();
+    return refusal == null ? headroom.refusal() : refusal;
+  }
+
+  /** Returns why the master refuses even the deletion of a stream, null if it accepts that. */
+  @Nullable Refusal refusalOfAll() {
     return switch (reason()) {
       case null -> null;
       case DISK_FAILED -> new Refusal.DiskFailed(String.valueOf(context.localLog().failure()));
@@ -132,6 +141,9 @@ final class Availability {
     Membership membership = context.state().membership();
     Configuration newest = membership.newest();
     ReadOnlyReason reason = reason();
+    if (reason == null && headroom.refusal() != null) {
+      reason = ReadOnlyReason.DISK_FULL;
+    }
     logChange(reason, available(newest) + 1, newest.majority());
     List<ClusterView.Secondary> nodes = new ArrayList<>();
     for (PeerSession session : context.secondaries().all()) {

@@ -9,6 +9,7 @@ import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.SlewedClock;
+import io.replog.core.stream.StreamEntry;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.storage.log.LogCursor;
@@ -74,7 +75,8 @@ final class DeduplicationWindow {
   @Nullable Earlier remember(Frame frame) {
     Entry first = frame.first();
     deduplicator.addBytes(frame.size());
-    Earlier earlier = first.key() != null || byContent ? remember(frame, first) : null;
+    boolean hasIdentity = (first.key() != null || byContent) && !StreamEntry.isStreamFrame(frame);
+    Earlier earlier = hasIdentity ? remember(frame, first) : null;
     deduplicator.advance(frame.last().sequence(), first.epoch(), first.timestamp());
     deduplicator.committed(localLog.committedSequence());
     return earlier;

@@ -8,6 +8,8 @@ import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.core.ReplicationState;
 import io.replog.core.Seat;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.NotMaster;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -127,13 +130,22 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
 
   @Override
   public Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult) {
-    String active = notMaster().active();
-    onResult.accept(
-        new AppendOutcome.Refused(
-            active == null
-                ? new Refusal.NotActive(notLeadingReason())
-                : new Refusal.NotMaster(active)));
+    onResult.accept(new AppendOutcome.Refused(refusal()));
     return () -> {};
+  }
+
+  @Override
+  public Cancellable write(
+      StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+    onResult.accept(StreamOutcome.refused(refusal()));
+    return () -> {};
+  }
+
+  private Refusal refusal() {
+    String active = notMaster().active();
+    return active == null
+        ? new Refusal.NotActive(notLeadingReason())
+        : new Refusal.NotMaster(active);
   }
 
   @Override

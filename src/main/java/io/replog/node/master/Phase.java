@@ -2,12 +2,15 @@ package io.replog.node.master;
 
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.ReplicaStatus;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -40,4 +43,7 @@ public interface Phase extends MasterApi {
 
   /** Answers {@link io.replog.node.api.Node#append}. */
   Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult);
+
+  /** Answers {@link io.replog.node.api.StreamApi#write}. */
+  Cancellable write(StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers);
 }

@@ -9,6 +9,7 @@ import io.replog.core.Seat;
 import io.replog.core.SlewedClock;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.local.LocalLog;
+import io.replog.node.local.StreamHold;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
@@ -227,9 +228,11 @@ final class Retention {
   }
 
   private Limit limit(long wanted) {
+    StreamHold.Limit streams = context.localLog().streams().hold().limit();
     Limit limit =
         new Limit(wanted, null)
             .atMost(context.localLog().committedSequence() + 1, "later entries are not committed")
+            .atMost(streams.keepFrom(), streams.why())
             .atMost(oldestKey.getAsLong(), "later entries are in the deduplication window")
             .atMost(tracker.lowestUncertified(), "a certified append waits for signatures");
     if (archiver != null) {

@@ -25,7 +25,11 @@ import org.slf4j.LoggerFactory;
 public final class Standby extends NonLeadingPhase {
   private static final Logger LOG = LoggerFactory.getLogger(Standby.class);
 
+  /** Time between two rounds of copying while readers of streams wait. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+
   private final StandbyCatchUp catchUp;
+  private boolean isPolling;
   private NodeLoop.@Nullable Timer attemptTimer;
   private boolean eager;
   private @Nullable String idConflict;
@@ -47,7 +51,25 @@ public final class Standby extends NonLeadingPhase {
   @Override
   public void enter() {
     scheduleAttempt();
+    pollForReaders();
     tryEagerly();
+  }
+
+  /** Copies the log more often than at each heartbeat, for as long as readers of streams wait. */
+  public void pollForReaders() {
+    if (isPolling || phases().phase() != this || !context().localLog().streams().hasReaders()) {
+      return;
+    }
+    isPolling = true;
+    context().secondaries().all().forEach(PeerSession::requestStatus);
+    context()
+        .loop()
+        .schedule(
+            POLL_INTERVAL,
+            () -> {
+              isPolling = false;
+              pollForReaders();
+            });
   }
 
   @Override
@@ -68,6 +90,9 @@ public final class Standby extends NonLeadingPhase {
   @Override
   public void onStatus(PeerSession session, ReplicaStatus status) {
     updateActiveMaster();
+    if (isPolling) {
+      catchUp.tick();
+    }
     tryEagerly();
   }
 

@@ -41,6 +41,7 @@ public final class SegmentedLog {
   private final LogReader reader;
   private final SealedSegments sealedSegments;
   private final FsyncGuard fsyncGuard;
+  private final int segmentBytes;
   private volatile LogView view;
 
   /** Creates the log from the result of recovery. Takes over the open file of the view. */
@@ -49,6 +50,7 @@ public final class SegmentedLog {
     this.disk = disk;
     this.mark = mark;
     this.view = recovered;
+    this.segmentBytes = options.segmentBytes();
     this.fsyncGuard = new FsyncGuard(disk.describe(LogFiles.LOG));
     this.writer = new SegmentWriter(disk, options);
     this.unsynced = new UnsyncedSegments(disk);
@@ -389,6 +391,11 @@ public final class SegmentedLog {
     } catch (IOException e) {
       throw fail(e);
     }
+  }
+
+  /** Returns the size at which the log begins a new segment. */
+  public int segmentBytes() {
+    return segmentBytes;
   }
 
   /** Returns where the log would begin with the fewest newest segments that have these bytes. */

@@ -1,0 +1,78 @@
+package io.replog.core.stream;
+
+import io.replog.core.AppendOutcome;
+import io.replog.core.Refusal;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a {@link StreamRequest}. Every result but {@link Failed} and {@link Disabled} is
+ * final: a majority has the entries on disk that it relies on.
+ */
+public sealed interface StreamOutcome {
+  /**
+   * The stream exists as requested.
+   *
+   * @param isNew false if it existed before; the master has then ignored the request's body
+   * @param next the offset of the stream's end
+   */
+  record Created(boolean isNew, String contentType, Offset next, boolean closed)
+      implements StreamOutcome {}
+
+  /**
+   * The stream has the append, or is closed as requested.
+   *
+   * @param isDuplicate true if an earlier request had done that, so that nothing was written
+   * @param next the offset of the stream's end, also for a duplicate
+   * @param producer the epoch and highest number of the request's producer, null if it has none
+   */
+  record Appended(boolean isDuplicate, Offset next, boolean closed, @Nullable Producer producer)
+      implements StreamOutcome {}
+
+  record Deleted() implements StreamOutcome {}
+
+  record NotFound() implements StreamOutcome {}
+
+  /** The stream was deleted, and keeps its name while it has forks. */
+  record Gone() implements StreamOutcome {}
+
+  /** The stream is closed, and ends at {@code next}. */
+  record Closed(Offset next) implements StreamOutcome {}
+
+  /** The stream, or the source of the fork, has the content type {@code expected}. */
+  record WrongContentType(String expected) implements StreamOutcome {}
+
+  /** The stream cannot be created: its name is taken, or the source of the fork was deleted. */
+  record Conflict(String why) implements StreamOutcome {}
+
+  /** {@code Stream-Seq} is not above {@code last}. */
+  record StaleSeq(String last) implements StreamOutcome {}
+
+  /** The producer has written with the higher epoch {@code current}. */
+  record StaleEpoch(long current) implements StreamOutcome {}
+
+  /** The producer has left out a number. */
+  record ProducerGap(long expected, long received) implements StreamOutcome {}
+
+  /** The source of the fork does not exist. */
+  record SourceNotFound(String source) implements StreamOutcome {}
+
+  /** A new epoch does not begin with 0, or the fork's position or body does not fit its source. */
+  record Invalid(String why) implements StreamOutcome {}
+
+  /** The table of streams has reached {@code replog.streams.memory}. */
+  record TableFull(long limitBytes) implements StreamOutcome {}
+
+  /** {@code replog.streams.enabled} is false on the master. */
+  record Disabled() implements StreamOutcome {}
+
+  /**
+   * The request failed as an append of messages would.
+   *
+   * @param cause {@code Refused}, {@code Unknown} (also after a timeout) or {@code Injected}
+   */
+  record Failed(AppendOutcome cause) implements StreamOutcome {}
+
+  static StreamOutcome refused(Refusal why) {
+    return new Failed(new AppendOutcome.Refused(why));
+  }
+}

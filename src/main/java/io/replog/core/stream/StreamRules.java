@@ -1,0 +1,291 @@
+package io.replog.core.stream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import io.replog.core.stream.StreamOutcome.Appended;
+import io.replog.core.stream.StreamOutcome.Conflict;
+import io.replog.core.stream.StreamOutcome.Created;
+import io.replog.core.stream.StreamRequest.Append;
+import io.replog.core.stream.StreamRequest.Create;
+import io.replog.core.stream.StreamRequest.Delete;
+import io.replog.core.stream.StreamRequest.ForkOf;
+import io.replog.core.stream.StreamSettings.Fork;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides one {@link StreamRequest} for the master, by the Durable Streams protocol. It changes
+ * nothing itself.
+ *
+ * @param rows returns the row of a name, with the effects of all entries that have a sequence
+ * @param nextSequence the sequence of the first entry that the request would write
+ * @param clockMillis the stream clock, on which TTLs count
+ * @param ids returns a random number for a new stream
+ */
+public record StreamRules(
+    Function<String, @Nullable StreamRow> rows,
+    long nextSequence,
+    long clockMillis,
+    IntSupplier ids) {
+
+  private static final String DEFAULT_TYPE = "application/octet-stream";
+
+  /** Bytes of a remembered producer in a row, apart from its id. */
+  private static final int PRODUCER_BYTES = 20;
+
+  /** What the master has to do. */
+  public sealed interface Decision {}
+
+  /** Write nothing, and answer once the rows that the decision used are certain. */
+  public record Answer(StreamOutcome outcome) implements Decision {}
+
+  /**
+   * Append the frame, and answer once it is committed.
+   *
+   * @param addedBytes memory of the stream or producer that the frame adds to the table, or 0
+   */
+  public record Write(StreamFrame frame, StreamOutcome outcome, long addedBytes)
+      implements Decision {}
+
+  /** Read the {@link ForkStart} from this row's entries, and ask again with it. */
+  public record ReadSource(StreamRow source) implements Decision {}
+
+  /**
+   * Decides a request.
+   *
+   * @param start what an earlier {@link ReadSource} asked for, or null
+   */
+  public Decision decide(StreamRequest request, @Nullable ForkStart start) {
+    StreamRow row = rows.apply(request.name());
+    return switch (request.action()) {
+      case Create create when row != null -> new Answer(compare(row, create));
+      case Create create -> create(request.name(), create, start);
+      case Append append when row != null && !row.gone() -> append(row, append);
+      case Delete _ when row != null && !row.gone() -> delete(row);
+      case Append _, Delete _ ->
+          new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
+    };
+  }
+
+  /**
+   * Returns the time until a stream expires, or {@link Long#MAX_VALUE}. A TTL gets a tenth more: a
+   * read may go unrecorded for a twentieth on its own node, and for another on the master.
+   */
+  public long millisUntilExpiry(StreamRow row, long wallMillis) {
+    Long ttl = row.settings().ttlSeconds();
+    Long expiresAt = row.settings().expiresAtMillis();
+    if (row.gone()) {
+      return Long.MAX_VALUE;
+    }
+    if (ttl != null) {
+      return row.usedMillis() + ttl * 1100 - clockMillis;
+    }
+    return expiresAt == null ? Long.MAX_VALUE : expiresAt - wallMillis;
+  }
+
+  /** Returns the write that records a read, or null if the stream needs none now. */
+  public @Nullable StreamFrame renew(StreamRow row) {
+    Long ttl = row.settings().ttlSeconds();
+    if (ttl == null || row.gone() || clockMillis - row.usedMillis() <= ttl * 50) {
+      return null;
+    }
+    StreamFrame frame = new StreamFrame(nextSequence);
+    frame.update(row, new RowChange(false, null, null, clockMillis, null));
+    return frame;
+  }
+
+  /**
+   * Deletes a stream. One with forks stays as gone. The last fork of a gone source takes the source
+   * with it, and so on.
+   */
+  public Write delete(StreamRow row) {
+    StreamFrame frame = new StreamFrame(nextSequence);
+    StreamRow next = row.asGone();
+    while (next != null && next.gone() && next.forks() == 0) {
+      frame.delete(next.name());
+      Fork fork = next.settings().fork();
+      StreamRow source = fork == null ? null : rows.apply(fork.source());
+      next = source == null || frame.rows().containsKey(source.name()) ? null : release(source);
+    }
+    if (next != null) {
+      frame.state(next);
+    }
+    return new Write(frame, new StreamOutcome.Deleted(), 0);
+  }
+
+  private static StreamRow release(StreamRow source) {
+    return source.withForks(Math.max(0, source.forks() - 1));
+  }
+
+  /** Answers the creation of a stream whose name is taken. */
+  private StreamOutcome compare(StreamRow row, Create create) {
+    if (row.gone()) {
+      return new Conflict("the stream was deleted, but keeps its name while it has forks");
+    }
+    StreamSettings has = row.settings();
+    if (!isSameFork(has.fork(), create.fork())) {
+      return new Conflict("the stream exists with another source, or another position in it");
+    }
+    StreamRow source = create.fork() == null ? null : rows.apply(create.fork().source());
+    StreamSettings wants = settings(create, source, has.fork());
+    if (!isSameType(has.contentType(), wants.contentType())) {
+      return new Conflict("the stream exists with the content type " + has.contentType());
+    }
+    if (!Objects.equals(has.ttlSeconds(), wants.ttlSeconds())
+        || !Objects.equals(has.expiresAtMillis(), wants.expiresAtMillis())) {
+      return new Conflict("the stream exists with another Stream-TTL or Stream-Expires-At");
+    }
+    return row.closed() == create.closed()
+        ? new Created(false, has.contentType(), row.end(), row.closed())
+        : new Conflict("the stream exists, and is " + (row.closed() ? "closed" : "open"));
+  }
+
+  /** A repeated request without an offset matches, although the source may have grown since. */
+  private static boolean isSameFork(@Nullable Fork has, @Nullable ForkOf wants) {
+    if (has == null || wants == null) {
+      return has == null && wants == null;
+    }
+    Offset offset = requireNonNullElse(wants.offset(), has.offset());
+    return has.source().equals(wants.source())
+        && has.subOffset() == wants.subOffset()
+        && (offset.equals(has.offset()) || (offset.n() == 0 && has.offset().n() == 0));
+  }
+
+  private Decision create(String name, Create create, @Nullable ForkStart start) {
+    ForkOf of = create.fork();
+    if (of == null) {
+      StreamRow row = newRow(name, settings(create, null, null), null);
+      return fill(new StreamFrame(nextSequence), row, StreamBody.EMPTY, create.body(), create);
+    }
+    StreamRow source = rows.apply(of.source());
+    if (source == null) {
+      return new Answer(new StreamOutcome.SourceNotFound(of.source()));
+    }
+    if (source.gone()) {
+      return new Answer(new Conflict("the source of the fork was deleted"));
+    }
+    String type = source.settings().contentType();
+    if (create.contentType() != null && !isSameType(create.contentType(), type)) {
+      return new Answer(new StreamOutcome.WrongContentType(type));
+    }
+    if (start == null || start.source().id() != source.id()) {
+      return new ReadSource(source);
+    }
+    return switch (start) {
+      case ForkStart.Refused refused -> new Answer(refused.outcome());
+      case ForkStart.Found(_, Links.ForkPoint point, StreamBody body) -> {
+        Fork fork = new Fork(of.source(), point.tail().end(), of.subOffset());
+        StreamRow row = newRow(name, settings(create, source, fork), point.tail());
+        StreamFrame frame = new StreamFrame(nextSequence);
+        frame.state(source.withForks(source.forks() + 1));
+        yield fill(frame, row, point.partial(), body, create);
+      }
+    };
+  }
+
+  /** A fork inherits the content type and the expiry that its request leaves open. */
+  private static StreamSettings settings(
+      Create create, @Nullable StreamRow source, @Nullable Fork fork) {
+    StreamSettings base = source == null ? StreamSettings.of(DEFAULT_TYPE) : source.settings();
+    boolean hasExpiry = create.ttlSeconds() != null || create.expiresAtMillis() != null;
+    return new StreamSettings(
+        requireNonNullElse(create.contentType(), base.contentType()),
+        hasExpiry ? create.ttlSeconds() : base.ttlSeconds(),
+        hasExpiry ? create.expiresAtMillis() : base.expiresAtMillis(),
+        base.trimmedWithLog(),
+        fork);
+  }
+
+  private StreamRow newRow(String name, StreamSettings settings, @Nullable Tail inherited) {
+    return StreamRow.of(name, ids.getAsInt(), settings, inherited, used(settings));
+  }
+
+  private static Write fill(
+      StreamFrame frame, StreamRow empty, StreamBody partial, StreamBody body, Create create) {
+    StreamRow row = frame.create(empty);
+    if (!partial.isEmpty()) {
+      row = frame.append(row, partial, RowChange.NONE);
+    }
+    if (!body.isEmpty() || create.closed()) {
+      row = change(frame, row, body, new RowChange(create.closed(), null, null, 0, null));
+    }
+    Created created = new Created(true, row.settings().contentType(), row.end(), row.closed());
+    return new Write(frame, created, row.memoryBytes());
+  }
+
+  /** Checks closure, content type, producer and {@code Stream-Seq}, in this order. */
+  private Decision append(StreamRow row, Append append) {
+    Producer producer = append.producer();
+    Producer known = producer == null ? null : row.producer(producer.id());
+    if (row.closed()) {
+      boolean isRepeated = producer == null ? append.body().isEmpty() : producer.equals(known);
+      return new Answer(
+          isRepeated
+              ? new Appended(true, row.end(), true, known)
+              : new StreamOutcome.Closed(row.end()));
+    }
+    String type = row.settings().contentType();
+    if (!append.body().isEmpty() && !isSameType(requireNonNull(append.contentType()), type)) {
+      return new Answer(new StreamOutcome.WrongContentType(type));
+    }
+    StreamOutcome answer = producer == null ? null : checkProducer(row, producer, known);
+    if (answer != null) {
+      return new Answer(answer);
+    }
+    String seq = append.seq();
+    if (seq != null && row.seq() != null && !isAbove(seq, row.seq())) {
+      return new Answer(new StreamOutcome.StaleSeq(row.seq()));
+    }
+    StreamFrame frame = new StreamFrame(nextSequence);
+    RowChange change = new RowChange(append.close(), producer, seq, used(row.settings()), null);
+    StreamRow after = change(frame, row, append.body(), change);
+    boolean addsProducer = producer != null && after.producers().size() > row.producers().size();
+    return new Write(
+        frame,
+        new Appended(false, after.end(), after.closed(), producer),
+        addsProducer ? PRODUCER_BYTES + requireNonNull(producer).id().getBytes(UTF_8).length : 0);
+  }
+
+  /** Returns null if the request is the producer's next one. */
+  private static @Nullable StreamOutcome checkProducer(
+      StreamRow row, Producer producer, @Nullable Producer known) {
+    if (known != null && producer.epoch() < known.epoch()) {
+      return new StreamOutcome.StaleEpoch(known.epoch());
+    }
+    if (known != null && producer.epoch() > known.epoch()) {
+      return producer.seq() == 0
+          ? null
+          : new StreamOutcome.Invalid("a new Producer-Epoch must begin with Producer-Seq 0");
+    }
+    long expected = known == null ? 0 : known.seq() + 1;
+    if (producer.seq() < expected) {
+      return new Appended(true, row.end(), false, known);
+    }
+    return producer.seq() == expected
+        ? null
+        : new StreamOutcome.ProducerGap(expected, producer.seq());
+  }
+
+  private static StreamRow change(
+      StreamFrame frame, StreamRow row, StreamBody body, RowChange change) {
+    return body.isEmpty() ? frame.update(row, change) : frame.append(row, body, change);
+  }
+
+  private long used(StreamSettings settings) {
+    return settings.ttlSeconds() == null ? 0 : clockMillis;
+  }
+
+  private static boolean isSameType(String one, String other) {
+    return one.equals(other)
+        || StreamSettings.mediaType(one).equals(StreamSettings.mediaType(other));
+  }
+
+  private static boolean isAbove(String seq, String last) {
+    return Arrays.compareUnsigned(seq.getBytes(UTF_8), last.getBytes(UTF_8)) > 0;
+  }
+}

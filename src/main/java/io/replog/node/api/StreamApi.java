@@ -1,0 +1,77 @@
+package io.replog.node.api;
+
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamTable;
+import io.replog.node.api.Node.Cancellable;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The named streams of a {@link Node}, whose rules for threads and callbacks apply. Every node
+ * derives a table of streams from its committed log. The applied sequence is the last entry that
+ * the table reflects.
+ */
+public interface StreamApi {
+  /**
+   * Changes a stream, like {@link Node#append} with {@code w=majority} and {@code j=true}. Requests
+   * keep their order, but later ones may overtake the creation of a fork.
+   *
+   * @param readers executor that may block; it reads the log for a fork
+   */
+  Cancellable write(
+      StreamRequest request,
+      Consumer<StreamOutcome> onResult,
+      Executor via,
+      Runnable onTaken,
+      Executor readers);
+
+  /**
+   * Looks a stream up once this node has applied {@code atLeast}. The result is only as new as that
+   * sequence: a reader that needs the newest state passes the sequence of a read index.
+   *
+   * @param atLeast 0 for the table as it is now
+   * @return a handle that ends the wait, which has no limit of its own; after it is closed, {@code
+   *     onResult} may never be called
+   */
+  Cancellable lookUp(String name, long atLeast, Consumer<Lookup> onResult);
+
+  /** Returns the applied sequence. It grows with the committed sequence, also without streams. */
+  long appliedSequence();
+
+  /**
+   * Tells the listener of every change of the table, in the order of the log, until closed. A
+   * {@link Lookup} includes exactly the changes that were told before it.
+   */
+  Cancellable onChange(Listener listener);
+
+  /**
+   * Restarts the TTL of a stream because of a read. Cheap if it was restarted a moment ago. Only
+   * the active master does this; other nodes ignore the call.
+   */
+  void renew(String name);
+
+  /**
+   * Makes a standby copy the log every few milliseconds, until all handles are closed. Other nodes
+   * get new entries at once anyway. A standby also does so while a {@link #lookUp} waits.
+   */
+  Cancellable followClosely();
+
+  /**
+   * The result of {@link #lookUp}.
+   *
+   * @param row null if the table has no such stream
+   */
+  record Lookup(@Nullable StreamRow row, long appliedSequence) {}
+
+  /** Runs on the node's thread. */
+  interface Listener {
+    /** An entry has changed a stream. The entries of one frame are told without a break. */
+    void changed(StreamTable.Applied change);
+
+    /** The node has discarded its log and its table, and builds both anew. */
+    void reset();
+  }
+}

@@ -1,0 +1,45 @@
+package io.replog.node.master;
+
+import io.replog.core.Refusal;
+import io.replog.node.local.LocalLog;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps room on the master's disk for deletions of streams. A stream holds the log, and a full disk
+ * could not take the deletion that frees it. So while there are streams and little room, the master
+ * refuses all other appends. On the node's thread only.
+ */
+final class StreamHeadroom {
+  private final LocalLog localLog;
+  private @Nullable Refusal refusal;
+
+  StreamHeadroom(LocalLog localLog) {
+    this.localLog = localLog;
+  }
+
+  /** Returns the refusal for all appends but deletions, null if the disk has enough room. */
+  @Nullable Refusal refusal() {
+    return localLog.streams().isEmpty() ? null : refusal;
+  }
+
+  /** Returns the refusal for a first stream, which would stop all appends on a nearly full disk. */
+  @Nullable Refusal refusalOfFirstStream() {
+    return localLog.streams().isEmpty() ? measure() : null;
+  }
+
+  /** Called at every heartbeat. */
+  void tick() {
+    refusal = localLog.streams().isEmpty() ? null : measure();
+  }
+
+  private @Nullable Refusal measure() {
+    long needed = 2L * localLog.log().segmentBytes() + 4 * localLog.streams().memoryBytes();
+    long free = localLog.usableBytes();
+    return free >= needed
+        ? null
+        : new Refusal.DiskFull(
+            ("the master's disk has %d bytes free, and keeps %d for deletions of streams; enlarge"
+                    + " it, or delete the oldest streams and trim the log")
+                .formatted(free, needed));
+  }
+}

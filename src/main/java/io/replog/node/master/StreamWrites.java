@@ -1,0 +1,321 @@
+package io.replog.node.master;
+
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
+import io.replog.core.Entry;
+import io.replog.core.Refusal;
+import io.replog.core.WriteConcern;
+import io.replog.core.stream.ForkStart;
+import io.replog.core.stream.StreamEntry;
+import io.replog.core.stream.StreamFrame;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRequest.Create;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamRules;
+import io.replog.node.api.MasterApi.NotMaster;
+import io.replog.node.api.MasterApi.ReadPermit;
+import io.replog.node.api.Node.Cancellable;
+import io.replog.node.local.DeferredCancellation;
+import io.replog.node.local.NodeLoop;
+import io.replog.node.membership.MasterContext;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.SegmentedLog;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stream requests of an {@link ActiveMaster}, from the request to the answer. {@link
+ * StreamRules} decides each on the {@link StreamOverlay}. A write becomes one frame of {@link
+ * Appends}. An answer that writes nothing waits until the entries that it relies on are committed,
+ * and a quorum has confirmed that this master still leads; otherwise it could report a state that
+ * later vanishes.
+ *
+ * <p>On the node's thread only.
+ */
+final class StreamWrites {
+  private static final WriteConcern MAJORITY = new WriteConcern.Majority();
+
+  private final MasterContext context;
+  private final Availability availability;
+  private final StreamHeadroom headroom;
+  private final Appends appends;
+  private final AppendFaults faults;
+  private final StreamOverlay overlay;
+  private final LinearizableReads reads;
+  private final StreamUpkeep upkeep;
+  private final Set<Wait> waits = new LinkedHashSet<>();
+
+  /** A request that waits without having written anything, so that its client may repeat it. */
+  private final class Wait {
+    private final Consumer<StreamOutcome> onResult;
+    private final DeferredCancellation handle = new DeferredCancellation();
+    private final NodeLoop.@Nullable Timer timer;
+    private Cancellable forCommit = () -> {};
+
+    Wait(@Nullable Duration timeout, Consumer<StreamOutcome> onResult) {
+      this.onResult = onResult;
+      this.timer = timeout == null ? null : context.loop().schedule(timeout, this::giveUp);
+      waits.add(this);
+    }
+
+    /** Returns the handle with which the client ends this wait, or the step that follows it. */
+    Cancellable handle() {
+      return () -> {
+        handle.close();
+        context.loop().execute(this::giveUp);
+      };
+    }
+
+    void afterCommitOf(long sequence, Runnable next) {
+      if (waits.contains(this)) {
+        forCommit = context.localLog().streams().await(sequence, next);
+      }
+    }
+
+    void giveUp() {
+      refuse(new Refusal.NotActive("no majority has confirmed the state of the stream in time"));
+    }
+
+    void refuse(Refusal why) {
+      answer(StreamOutcome.refused(why));
+    }
+
+    void answer(StreamOutcome outcome) {
+      if (end()) {
+        onResult.accept(outcome);
+      }
+    }
+
+    /** Returns false if the wait had ended before. */
+    boolean end() {
+      if (!waits.remove(this)) {
+        return false;
+      }
+      if (timer != null) {
+        timer.cancel();
+      }
+      forCommit.close();
+      return true;
+    }
+  }
+
+  StreamWrites(
+      MasterContext context,
+      Availability availability,
+      StreamHeadroom headroom,
+      Appends appends,
+      StreamOverlay overlay,
+      LinearizableReads reads) {
+    this.context = context;
+    this.availability = availability;
+    this.headroom = headroom;
+    this.appends = appends;
+    this.faults = new AppendFaults(context.faults(), appends);
+    this.overlay = overlay;
+    this.reads = reads;
+    this.upkeep = new StreamUpkeep(context, availability, appends, overlay, this::appendOwn);
+  }
+
+  StreamUpkeep upkeep() {
+    return upkeep;
+  }
+
+  /** Called when the master becomes active. */
+  void begin() {
+    if (context.config().streams().enabled()) {
+      upkeep.begin();
+    }
+  }
+
+  /** Called at every heartbeat. */
+  void tick() {
+    overlay.dropApplied();
+    upkeep.tick();
+  }
+
+  /** Called when the master loses its role. */
+  void end() {
+    upkeep.end();
+    for (Wait wait : List.copyOf(waits)) {
+      wait.refuse(new Refusal.NotActive("this master has lost its role"));
+    }
+  }
+
+  /** Returns the number of requests that wait here, and not in {@link Appends}. */
+  int waiting() {
+    return waits.size();
+  }
+
+  Cancellable write(StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+    int limit = context.config().appends().maxWaiting();
+    if (!context.config().streams().enabled()) {
+      return answerNow(new StreamOutcome.Disabled(), onResult);
+    }
+    if (waiting() + appends.waiting() >= limit) {
+      return refuseNow(new Refusal.Overloaded(limit), onResult);
+    }
+    if (!upkeep.isReady()) {
+      return refuseNow(
+          new Refusal.NotActive("this master still reads its log to find the streams in it"),
+          onResult);
+    }
+    if (availability.refusalOfAll() instanceof Refusal.NotActive founding) {
+      return refuseNow(founding, onResult);
+    }
+    return decide(request, null, onResult, readers);
+  }
+
+  private Cancellable decide(
+      StreamRequest request,
+      @Nullable ForkStart start,
+      Consumer<StreamOutcome> onResult,
+      Executor readers) {
+    StreamRules.Decision decision = upkeep.rules().decide(request, start);
+    if (!(decision instanceof StreamRules.Write)
+        && reliedOn(request) > context.localLog().lastSequence()) {
+      appends.flush(); // if the disk refuses these entries, others get their sequences
+      decision = upkeep.rules().decide(request, start);
+    }
+    return switch (decision) {
+      case StreamRules.Write write -> append(request, write, onResult);
+      case StreamRules.Answer(StreamOutcome outcome) -> confirm(request, outcome, onResult);
+      case StreamRules.ReadSource(StreamRow source) -> {
+        Wait wait = new Wait(request.timeout(), onResult);
+        wait.afterCommitOf(reliedOn(request), () -> readSource(request, source, wait, readers));
+        yield wait.handle();
+      }
+    };
+  }
+
+  /** Returns the last entry that has changed the request's stream or its source, or 0. */
+  private long reliedOn(StreamRequest request) {
+    long sequence = overlay.sequenceOf(request.name());
+    return request.action() instanceof Create create && create.fork() != null
+        ? Math.max(sequence, overlay.sequenceOf(create.fork().source()))
+        : sequence;
+  }
+
+  private Cancellable append(
+      StreamRequest request, StreamRules.Write write, Consumer<StreamOutcome> onResult) {
+    Refusal refusal =
+        request.action() instanceof StreamRequest.Delete
+            ? availability.refusalOfAll()
+            : availability.refusal();
+    if (refusal == null && request.action() instanceof Create) {
+      refusal = headroom.refusalOfFirstStream();
+    }
+    if (refusal != null) {
+      return refuseNow(refusal, onResult);
+    }
+    long limit = context.config().streams().memoryBytes();
+    if (write.addedBytes() > 0 && overlay.memoryBytes() + write.addedBytes() > limit) {
+      return answerNow(new StreamOutcome.TableFull(limit), onResult);
+    }
+    StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
+    long first = appends.nextSequence();
+    Cancellable handle =
+        faults.append(
+            toAppend(write.frame(), request.timeout(), request.token()),
+            outcome -> onResult.accept(outcomeOf(outcome, success)));
+    if (record(write.frame(), first, write.addedBytes()) && request.action() instanceof Create) {
+      upkeep.watch(request.name());
+    }
+    return handle;
+  }
+
+  /** Appends a frame that no client waits for. If that fails, the upkeep finds the stream again. */
+  private void appendOwn(StreamFrame frame) {
+    long first = appends.nextSequence();
+    var _ = appends.assignSequence(toAppend(frame, null, null), _ -> {});
+    record(frame, first, 0);
+  }
+
+  /** Adds the frame's rows to the overlay, unless a fault or the disk has refused it already. */
+  private boolean record(StreamFrame frame, long firstSequence, long addedBytes) {
+    boolean hasSequence = appends.nextSequence() > firstSequence;
+    if (hasSequence) {
+      overlay.put(frame.rows(), appends.nextSequence() - 1, addedBytes);
+    }
+    return hasSequence;
+  }
+
+  /** The protocol cannot withdraw an offset, so a majority must have each write on disk. */
+  private static AppendRequest toAppend(
+      StreamFrame frame, @Nullable Duration timeout, @Nullable String token) {
+    return new AppendRequest(
+        frame.payloads(), MAJORITY, true, timeout, null, StreamEntry.KEY, token);
+  }
+
+  private static StreamOutcome outcomeOf(AppendOutcome outcome, StreamOutcome success) {
+    if (outcome instanceof AppendOutcome.Appended appended) {
+      return appended.satisfied()
+          ? success
+          : new StreamOutcome.Failed(
+              new AppendOutcome.Unknown(appended.firstSequence(), appended.epoch()));
+    }
+    return new StreamOutcome.Failed(outcome);
+  }
+
+  private Cancellable confirm(
+      StreamRequest request, StreamOutcome outcome, Consumer<StreamOutcome> onResult) {
+    Wait wait = new Wait(request.timeout(), onResult);
+    long relied = reliedOn(request);
+    reads.requestReadIndex(
+        permit -> {
+          switch (permit) {
+            case ReadPermit.Granted _ -> wait.afterCommitOf(relied, () -> wait.answer(outcome));
+            case ReadPermit.NoQuorum(int needed, int available) ->
+                wait.refuse(new Refusal.NoQuorum(needed, available));
+            case ReadPermit.Overloaded _ ->
+                wait.refuse(new Refusal.Overloaded(context.config().appends().maxWaiting()));
+            case NotMaster(var active) -> wait.refuse(new Refusal.NotMaster(active));
+          }
+        });
+    return wait.handle();
+  }
+
+  private void readSource(StreamRequest request, StreamRow source, Wait wait, Executor readers) {
+    SegmentedLog log = context.localLog().log();
+    NodeLoop loop = context.loop();
+    Runnable read =
+        () -> {
+          try {
+            ForkStart start =
+                ForkStart.read(
+                    source,
+                    (Create) request.action(),
+                    sequence -> log.entryAt(sequence).map(Entry::payload).orElse(null));
+            loop.execute(() -> fork(request, start, wait, readers));
+          } catch (StorageException e) {
+            loop.execute(() -> wait.refuse(new Refusal.DiskFailed(String.valueOf(e.getMessage()))));
+          }
+        };
+    try {
+      readers.execute(read);
+    } catch (RejectedExecutionException busy) {
+      wait.refuse(new Refusal.Overloaded(context.config().appends().maxWaiting()));
+    }
+  }
+
+  private void fork(StreamRequest request, ForkStart start, Wait wait, Executor readers) {
+    if (wait.end()) {
+      wait.handle.attach(decide(request, start, wait.onResult, readers));
+    }
+  }
+
+  private static Cancellable refuseNow(Refusal why, Consumer<StreamOutcome> onResult) {
+    return answerNow(StreamOutcome.refused(why), onResult);
+  }
+
+  private static Cancellable answerNow(StreamOutcome outcome, Consumer<StreamOutcome> onResult) {
+    onResult.accept(outcome);
+    return () -> {};
+  }
+}

@@ -36,7 +36,7 @@ public final class Settings {
       Set.of("REPLOG_JAVA_HOME", "REPLOG_HEAP", "REPLOG_JAVA_OPTS", "REPLOG_COLLECT_CLASSES");
 
   /** Id of the master that may start a new log without Kubernetes. */
-  private static final String FIRST_MASTER = "master-0";
+  public static final String FIRST_MASTER = "master-0";
 
   private static final Pattern NUMBERED = Pattern.compile(".*-(\\d{1,4})");
 

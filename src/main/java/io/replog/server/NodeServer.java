@@ -1,16 +1,8 @@
 package io.replog.server;
 
-import static java.util.Objects.requireNonNull;
 
 import io.micronaut.context.ApplicationContext;
-import io.micronaut.context.ApplicationContextBuilder;
-import io.micronaut.context.RuntimeBeanDefinition;
-import io.micronaut.context.env.PropertySource;
-import io.micronaut.context.env.yaml.YamlPropertySourceLoader;
-import io.micronaut.runtime.Micronaut;
 import io.micronaut.runtime.server.EmbeddedServer;
-import io.replog.cluster.SelfRegistration;
-import io.replog.cluster.kubernetes.KubernetesCluster;
 import io.replog.config.InvalidSettingException;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
@@ -19,13 +11,6 @@ import io.replog.config.Settings;
 import io.replog.core.NodeRole;
 import io.replog.evidence.BadKeyException;
 import io.replog.http.access.TokenRevocation;
-import io.replog.http.admin.ServiceReadiness;
-import io.replog.http.connection.ConnectionDrain;
-import io.replog.http.connection.ConnectionRelay;
-import io.replog.http.response.OpenResponses;
-import io.replog.http.settings.AllowedHosts;
-import io.replog.http.settings.HttpSettings;
-import io.replog.http.settings.ProxyTimeouts;
 import io.replog.node.MasterNode;
 import io.replog.node.SecondaryNode;
 import io.replog.node.api.ClusterView;
@@ -35,7 +20,6 @@ import io.replog.node.evidence.EvidenceKeys;
 import io.replog.node.local.BootstrapMode;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeThread;
-import io.replog.node.membership.ClusterEnvironment;
 import io.replog.repair.LogScrubber;
 import io.replog.repair.OtherReplicas;
 import io.replog.repair.StartupRepair;
@@ -49,9 +33,6 @@ import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
 import io.replog.trust.BadTrustFileException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -60,9 +41,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.Security;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -78,7 +57,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs one node as a process. It opens the data directory, creates the node, its transport and the
- * HTTP server, and stops them in the right order.
+ * HTTP server, and stops them in the right order. A {@link ProcessLifecycle} adds the steps that
+ * depend on where the process runs.
  */
 public final class NodeServer {
   private static final Logger LOG = LoggerFactory.getLogger(NodeServer.class);
@@ -93,14 +73,9 @@ public final class NodeServer {
   private final Disk disk;
   private final CountDownLatch ended = new CountDownLatch(1);
   private final AtomicBoolean stopping = new AtomicBoolean();
-  private final @Nullable KubernetesCluster kubernetes;
   private final NodeTrust trust;
-  private final DirectoryHandover handover;
+  private final ProcessLifecycle lifecycle;
   private @Nullable String notedMaster;
-
-  // Both are null unless this node is a master behind a Kubernetes Service
-  private final @Nullable ServiceReadiness readiness;
-  private volatile @Nullable KubernetesReporter reporter;
 
   /** Null until the data directory is open. */
   private volatile @Nullable Node created;
@@ -111,19 +86,11 @@ public final class NodeServer {
     this.settings = settings;
     this.trust = trust;
     this.disk = disk;
-    NodeSettings.Kubernetes where = settings.kubernetes();
-    this.kubernetes =
-        where != null && settings.kind() == NodeKind.MASTER ? new KubernetesCluster(where) : null;
-    this.handover =
-        new DirectoryHandover(
-            settings.data(),
-            where == null ? Duration.ZERO : where.replacedWithin(),
-            settings.advertise());
-    this.readiness =
-        where == null || where.clientService() == null
-            ? null
-            : new ServiceReadiness(
-                System::nanoTime, () -> reporter != null && reporter.doOthersServe());
+    NodeSettings.Kubernetes kubernetes = settings.kubernetes();
+    this.lifecycle =
+        kubernetes == null
+            ? new StandaloneLifecycle()
+            : new KubernetesLifecycle(settings, kubernetes);
   }
 
   /**
@@ -177,11 +144,12 @@ public final class NodeServer {
     ReplicationEndpoint endpoint =
         new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES);
     // most of the start comes before the data directory, which an earlier process may still use
-    ApplicationContext context = context(endpoint, loops);
+    ApplicationContext context =
+        new HttpSetup(settings, () -> created).start(trust, lifecycle, endpoint, loops);
     EmbeddedServer server = context.getBean(EmbeddedServer.class);
     DataDirectory directory;
     try {
-      directory = handover.open(this::openDirectory);
+      directory = lifecycle.open(this::openDirectory);
     } catch (StorageException | DirectoryLockLostException e) {
       System.err.println(e.getMessage());
       return FAILED;
@@ -200,7 +168,7 @@ public final class NodeServer {
     Node node = node(directory, thread, syncThread, transport, keys);
     ArchiveSetup.apply(settings.archive(), directory, node);
     created = node;
-    joinService(context, node, knowsMembers);
+    lifecycle.onCreated(context, node, knowsMembers);
     try {
       server.start();
     } catch (RuntimeException e) {
@@ -214,9 +182,7 @@ public final class NodeServer {
     // start the node only now: a node that cannot listen must not create a cluster or take over
     thread.start();
     scrubber.start();
-    if (kubernetes != null && node instanceof MasterNode master) {
-      kubernetes.start(context, master, knowsMembers);
-    }
+    lifecycle.onStarted(context, node, knowsMembers);
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(
@@ -243,21 +209,6 @@ public final class NodeServer {
     await();
     masterSubscription.close();
     return 0;
-  }
-
-  private void joinService(ApplicationContext context, Node node, boolean hasLog) {
-    if (readiness == null || !(node instanceof MasterNode master)) {
-      return;
-    }
-    if (hasLog) {
-      readiness.onStartedWithLog();
-    }
-    InetSocketAddress predecessor = handover.predecessor();
-    if (predecessor != null) {
-      context.getBean(ConnectionDrain.class).expectRelay(predecessor.getAddress());
-    }
-    reporter = new KubernetesReporter(master, settings);
-    reporter.start();
   }
 
   /**
@@ -322,15 +273,9 @@ public final class NodeServer {
             transport,
             random,
             faults,
-            clusterEnvironment(),
+            lifecycle.clusterEnvironment(),
             keys)
         : new SecondaryNode(config, directory, thread, syncThread, transport, random, faults, keys);
-  }
-
-  private ClusterEnvironment clusterEnvironment() {
-    return kubernetes == null
-        ? ClusterEnvironment.NONE
-        : new ClusterEnvironment(kubernetes.records(), kubernetes.members());
   }
 
   private NodeConfig config(String id) {
@@ -349,88 +294,10 @@ public final class NodeServer {
   }
 
   private BootstrapMode bootstrap(String id) {
-    // in Kubernetes, the cluster record decides which master begins the log
-    boolean founder = kubernetes != null || id.equals("master-0");
-    if (settings.join() || !founder) {
+    if (settings.join() || !lifecycle.mayBeginLog(id)) {
       return BootstrapMode.JOIN;
     }
     return settings.newCluster() ? BootstrapMode.FORCED : BootstrapMode.QUORUM;
-  }
-
-  /** Starts the context. Its beans that need the node must not be created before the node. */
-  private ApplicationContext context(ReplicationEndpoint endpoint, EventLoops loops) {
-    ApplicationContextBuilder builder =
-        Micronaut.build(new String[0])
-            .banner(false)
-            .deduceEnvironment(false)
-            .enableDefaultPropertySources(false)
-            .propertySources(frameworkSettings())
-            .beanDefinitions(RuntimeBeanDefinition.of(Node.class, () -> requireNonNull(created)))
-            .singletons(
-                new HttpSettings(
-                    settings.appends(),
-                    settings.faultsEnabled(),
-                    settings.diagnostics().tracingEndpoint(),
-                    ProcessLimits.check(settings.limits()),
-                    allowedHosts(),
-                    readiness == null ? ProxyTimeouts.DEFAULT : ProxyTimeouts.BEHIND_SERVICE,
-                    settings.streams()),
-                endpoint);
-    Optional.ofNullable(readiness).ifPresent(builder::singletons);
-    registration().ifPresent(builder::singletons);
-    trust.singletons().forEach(builder::singletons);
-    Map<String, Object> properties = new LinkedHashMap<>();
-    properties.put("micronaut.server.host", settings.host());
-    properties.put("micronaut.server.port", settings.port());
-    properties.putAll(trust.properties());
-    properties.putAll(loops.properties());
-    if (kubernetes != null) {
-      builder.environments(KubernetesCluster.ENVIRONMENT);
-      properties.putAll(kubernetes.properties());
-    }
-    ApplicationContext context = builder.properties(properties).build();
-    loops.registerIn(context);
-    return context.start();
-  }
-
-  /**
-   * Reads the framework's settings from the jar. By default Micronaut would also read {@code
-   * config/application.yml} in the working directory, where another user of the machine could have
-   * put settings that write files.
-   */
-  private static PropertySource frameworkSettings() {
-    try (InputStream in = NodeServer.class.getResourceAsStream("/application.yml")) {
-      return PropertySource.of(
-          "application", new YamlPropertySourceLoader().read("application.yml", in));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /**
-   * Restricts the {@code Host} header. On a loopback address this protects against DNS rebinding: a
-   * web page from any site could otherwise reach the node through a local browser.
-   */
-  private AllowedHosts allowedHosts() {
-    InetAddress bound = new InetSocketAddress(settings.host(), settings.port()).getAddress();
-    return new AllowedHosts(
-        !settings.hosts().isEmpty() || (bound != null && bound.isLoopbackAddress()),
-        settings.hosts(),
-        settings.host(),
-        settings.advertise(),
-        settings.origins());
-  }
-
-  private Optional<SelfRegistration.Target> registration() {
-    URI master = settings.master();
-    return master == null || settings.kind() != NodeKind.SECONDARY
-        ? Optional.empty()
-        : Optional.of(
-            new SelfRegistration.Target(
-                master,
-                () -> requireNonNull(created).id(),
-                settings.advertise(),
-                () -> created instanceof SecondaryNode secondary && secondary.wantsRegistration()));
   }
 
   private void stop(
@@ -444,11 +311,15 @@ public final class NodeServer {
       return;
     }
     LOG.info("stopping node={}", node.id());
-    NodeSettings.Kubernetes where = settings.kubernetes();
-    if (where != null && node instanceof SecondaryNode secondary && !damaged) {
-      secondary.leave(where.leaveWithin());
+    if (!damaged) {
+      lifecycle.leave(node);
     }
-    boolean hasStopped = !damaged && handOverClients(context, node);
+    Runnable stopNode =
+        () -> {
+          node.handOver(GRACE);
+          node.stop(GRACE);
+        };
+    boolean hasStopped = !damaged && lifecycle.handOverClients(context, node, stopNode);
     if (!hasStopped) {
       node.handOver(GRACE);
     }
@@ -458,44 +329,13 @@ public final class NodeServer {
     if (!hasStopped) {
       node.stop(GRACE);
     }
-    if (reporter != null) {
-      reporter.close();
-    }
+    lifecycle.onNodeStopped();
     transport.close();
     loops.close();
-    if (kubernetes != null) {
-      kubernetes.close();
-    }
+    lifecycle.close();
     syncThread.shutdown();
     Optional.ofNullable(node.archive()).ifPresent(archive -> archive.awaitUploads(GRACE));
     ended.countDown();
-  }
-
-  /** Serves until a successor can. Returns whether the node had to stop for that. */
-  private boolean handOverClients(ApplicationContext context, Node node) {
-    if (reporter == null || !(node instanceof MasterNode master)) {
-      handover.awaitRequest();
-      return false;
-    }
-    var clients = new ClientHandover(master, context.getBean(ConnectionDrain.class));
-    if (clients.hasOtherMaster()) {
-      clients.toOtherMaster();
-      return false;
-    }
-    handover.awaitRequest();
-    InetSocketAddress successor = handover.answerRequest();
-    if (successor == null) {
-      return false;
-    }
-    clients.toNewPod(
-        new ConnectionRelay(successor, settings.limits().connections()),
-        context.getBean(OpenResponses.class),
-        () -> {
-          node.handOver(GRACE);
-          node.stop(GRACE);
-        },
-        reporter::hasOtherReadyMaster);
-    return true;
   }
 
   /**

@@ -6,7 +6,7 @@ import java.net.URI;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of the HTTP server. {@code NodeServer} creates them from the settings of the node.
+ * Settings of the HTTP server. {@code HttpSetup} creates them from the settings of the node.
  *
  * @param faultsEnabled whether the fault injection API {@code /faults} is enabled
  * @param tracing URL of the OpenTelemetry collector, null without tracing

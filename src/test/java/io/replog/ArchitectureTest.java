@@ -109,6 +109,22 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule jsonKnowsNoPart = mayUse("json");
 
+  /** Every other package takes its factory from {@code JsonFactories}. */
+  @ArchTest
+  static final ArchRule onlyJsonConfiguresJson =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(ROOT + ".json")
+          .should()
+          .callCodeUnitWhere(
+              describe(
+                  "creates or configures a factory, parser or generator of Jackson",
+                  call ->
+                      call.getTargetOwner().getPackageName().startsWith("com.fasterxml.jackson")
+                          && (call.getName()
+                                  .matches("builder|rebuild|configure|enable|disable|set.*")
+                              || call.getTarget().getFullName().contains("Factory.<init>"))));
+
   @ArchTest static final ArchRule tlsKnowsNoPart = mayUse("tls");
 
   /** These classes give their clients a {@code StrictSslContext}. */

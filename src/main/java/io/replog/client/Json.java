@@ -1,8 +1,8 @@
 package io.replog.client;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.replog.json.JsonFactories;
 import io.replog.json.JsonValues;
 import java.io.IOException;
 import java.net.URI;
@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * another type, so the client also works with newer and older nodes.
  */
 record Json(Map<?, ?> members) {
-  private static final JsonFactory FACTORY =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
   /**
    * Reads an object.
@@ -26,7 +24,7 @@ record Json(Map<?, ?> members) {
    * @throws IOException if the text is not one JSON object
    */
   static Json read(String text) throws IOException {
-    try (JsonParser parser = FACTORY.createParser(text)) {
+    try (JsonParser parser = JsonFactories.REMOTE.createParser(text)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw new IOException("not a JSON object");
       }

@@ -5,9 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamReadFeature;
 import io.replog.core.Hash;
+import io.replog.json.JsonFactories;
 import io.replog.json.JsonValues;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -27,16 +26,7 @@ final class UntrustedJson {
   private static final int MAX_CHARS = 8 << 20;
 
   private static final int MAX_DEPTH = 8;
-  private static final JsonFactory FACTORY =
-      JsonFactory.builder()
-          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-          .streamReadConstraints(
-              StreamReadConstraints.builder()
-                  .maxNestingDepth(MAX_DEPTH)
-                  .maxStringLength(MAX_CHARS)
-                  .build())
-          .build();
+  private static final JsonFactory FACTORY = JsonFactories.forEvidence(MAX_DEPTH, MAX_CHARS);
 
   private final Map<?, ?> members;
   private final String at;

@@ -1,6 +1,5 @@
 package io.replog.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads a JSON object into a map, and writes a JSON value into a string. */
 public final class JsonValues {
-  private static final JsonFactory FACTORY = new JsonFactory();
 
   private JsonValues() {}
 
@@ -28,7 +26,7 @@ public final class JsonValues {
   /** Returns one value on one line. */
   public static String write(Content value) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator json = FACTORY.createGenerator(text)) {
+    try (JsonGenerator json = JsonFactories.LOCAL.createGenerator(text)) {
       value.write(json);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write JSON to memory", e);

@@ -1,8 +1,8 @@
 package io.replog.cli.client;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.replog.client.ClusterView;
+import io.replog.json.JsonFactories;
 import io.replog.json.JsonValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -49,7 +49,7 @@ final class MachineWarning {
   }
 
   private static Map<?, ?> machines(ClusterView view) {
-    try (JsonParser json = new JsonFactory().createParser(view.json())) {
+    try (JsonParser json = JsonFactories.LOCAL.createParser(view.json())) {
       json.nextToken();
       return JsonValues.readObject(json).get("discovery") instanceof Map<?, ?> discovery
               && discovery.get("machines") instanceof Map<?, ?> machines

@@ -2,9 +2,8 @@ package io.replog.http.problem;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamWriteFeature;
 import io.replog.core.FrameCodec;
+import io.replog.json.JsonFactories;
 import io.replog.json.LineSeparators;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,15 +14,7 @@ import java.io.UncheckedIOException;
  * Utf8JsonWriter} writes the entries of the log.
  */
 public final class Json {
-  private static final JsonFactory FACTORY =
-      JsonFactory.builder()
-          // the factory would keep the member names of all requests, also of rejected ones
-          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-          .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
-          .disable(StreamWriteFeature.FLUSH_PASSED_TO_STREAM)
-          .streamReadConstraints(
-              StreamReadConstraints.builder().maxStringLength(FrameCodec.MAX_PAYLOAD).build())
-          .build();
+  private static final JsonFactory FACTORY = JsonFactories.forServer(FrameCodec.MAX_PAYLOAD);
 
   private Json() {}
 

@@ -1,9 +1,9 @@
 package io.replog.replication.http;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.replog.json.JsonFactories;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,9 +12,6 @@ import java.util.Map;
 /** Writes and reads the problem document (RFC 9457) of a rejected stream. */
 final class StreamProblem {
   static final String MEDIA_TYPE = "application/problem+json";
-
-  private static final JsonFactory JSON =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
   private StreamProblem() {}
 
@@ -27,7 +24,7 @@ final class StreamProblem {
   static byte[] write(
       String name, String title, int status, String detail, Map<String, String> facts) {
     ByteArrayOutputStream out = new ByteArrayOutputStream(256);
-    try (JsonGenerator json = JSON.createGenerator(out)) {
+    try (JsonGenerator json = JsonFactories.REMOTE.createGenerator(out)) {
       json.writeStartObject();
       json.writeStringField("type", "urn:replog:problem:" + name);
       json.writeStringField("title", title);
@@ -50,7 +47,7 @@ final class StreamProblem {
   static String describe(byte[] body) {
     String title = "";
     String detail = "";
-    try (JsonParser json = JSON.createParser(body)) {
+    try (JsonParser json = JsonFactories.REMOTE.createParser(body)) {
       if (json.nextToken() == JsonToken.START_OBJECT) {
         while (json.nextToken() == JsonToken.FIELD_NAME) {
           String name = json.currentName();

@@ -1,6 +1,5 @@
 package io.replog.storage.log;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -8,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.replog.config.Spelling;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
+import io.replog.json.JsonFactories;
 import io.replog.json.LineSeparators;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,12 +29,10 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
   /** Maximum length of a line: a message of 1 MiB with every byte escaped, and the other fields. */
   public static final int MAX_BYTES = 7 << 20;
 
-  private static final JsonFactory JSON = new JsonFactory();
-
   /** Writes the line and its newline. */
   public void write(ByteArrayOutputStream out) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream(256);
-    try (JsonGenerator json = JSON.createGenerator(line)) {
+    try (JsonGenerator json = JsonFactories.LOCAL.createGenerator(line)) {
       json.writeStartObject();
       json.writeNumberField("sequence", entry.sequence());
       json.writeNumberField("epoch", entry.epoch());
@@ -61,7 +59,7 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
    */
   public static EntryJsonLine parse(byte[] line) throws IOException {
     Parsed parsed = new Parsed();
-    try (JsonParser json = JSON.createParser(line)) {
+    try (JsonParser json = JsonFactories.LOCAL.createParser(line)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
         throw new IOException("not a JSON object");
       }

@@ -27,7 +27,7 @@ micronaut:
   metrics:
     binders:
       # Looking up a meter by its tags costs more than all other HTTP work of an append. Appends have
-      # their own meter (docs/operations.md), and long-lived streams would distort the latencies.
+      # their own meter (docs/monitoring.md), and long-lived streams would distort the latencies.
       web:
         enabled: false
       # The binder would wrap every executor.

@@ -2,7 +2,7 @@ package io.replog.observability;
 
 /**
  * Names of the meters and their tags. {@code GET /prometheus} shows them with underscores, counters
- * with {@code _total}, and times in seconds with {@code _seconds}. docs/operations.md describes
+ * with {@code _total}, and times in seconds with {@code _seconds}. docs/monitoring.md describes
  * them.
  */
 public final class Meters {

@@ -59,7 +59,7 @@ public final class AccessProperty {
           .setting("tls.ca-file", file())
           .flag("--ca-file FILE", Scope.CLIENTS)
           .describedAs(
-              "Trusted certificate authorities (PEM), also by `REPLOG_TLS_CA_FILE`. Client commands"
+              "Trusted certificate authorities (PEM). Client commands"
                   + " accept nodes of these authorities; their default is the JDK's trust store.");
   public static final Property<Boolean> TLS_REQUIRED =
       TRUST
@@ -118,13 +118,13 @@ public final class AccessProperty {
           .flag("--token TOKEN", Scope.CLIENTS)
           .describedAs(
               "The token that client commands send. Other users of the machine can see a command"
-                  + " line, so prefer `REPLOG_TOKEN` or `token-file`.");
+                  + " line, so prefer the variable or a token file.");
   public static final Property<Path> TOKEN_FILE =
       CLIENTS
           .setting("token-file", file())
           .flag("--token-file FILE", Scope.CLIENTS)
           .describedAs(
-              "A file that contains only the token, also by `REPLOG_TOKEN_FILE`. Ignored if `token`"
+              "A file that contains only the token. Ignored if `token`"
                   + " is set, except that the option overrides `REPLOG_TOKEN`.");
   // Limits
   public static final Property<Integer> CONNECTIONS =

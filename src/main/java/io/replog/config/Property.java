@@ -169,7 +169,7 @@ public record Property<T>(
           .describedAs(
               "The node to which client commands connect; of several, the first that answers. Any"
                   + " node answers reads; a standby forwards appends to the active master, a"
-                  + " secondary rejects them. The flag overrides `REPLOG_URL`.");
+                  + " secondary rejects them.");
   public static final Property<Integer> CLUSTER_SECONDARIES =
       CLUSTER
           .setting("cluster.secondaries", SECONDARY_COUNT, "2")

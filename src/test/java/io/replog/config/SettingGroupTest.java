@@ -57,7 +57,8 @@ class SettingGroupTest {
   @Test
   void theHelpShowsTheDescriptionAndTheDefault() {
     assertThat(command().getUsageMessage())
-        .containsIgnoringWhitespaces("--nap=TIME The nap, 100% of it. Default: 2s.");
+        .containsIgnoringWhitespaces(
+            "--nap=TIME The nap, 100% of it. Default: 2s. Variable: REPLOG_NAP_TIME.");
   }
 
   @Test

@@ -27,6 +27,9 @@ public final class SettingFlags {
       } else {
         option.type(String.class).paramLabel(label);
       }
+      if (flag.scope() == Flag.Scope.CLUSTER) {
+        option.order(-2); // before the command's own options, whose order is -1
+      }
       OptionSpec built = option.description(help(setting)).build();
       options.put(setting, built);
       command.addOption(built);
@@ -47,7 +50,11 @@ public final class SettingFlags {
   private static String help(Property<?> setting) {
     String byDefault = setting.defaultText();
     boolean showsDefault = byDefault != null && !byDefault.equals("false");
-    return (setting.description() + (showsDefault ? " Default: " + byDefault + "." : ""))
+    return (setting.description()
+            + (showsDefault ? " Default: " + byDefault + "." : "")
+            + " Variable: "
+            + setting.variables().getFirst()
+            + ".")
         .replace("`", "")
         .replace("%", "%%");
   }

@@ -36,7 +36,12 @@ import org.jspecify.annotations.Nullable;
 public record Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash) {
   private static final List<String> HARMLESS = List.of("lost+found", LogFiles.LOCK);
   private static final List<String> LEFT_BY_A_RESTORE =
-      List.of(LogFiles.RESTORING, LogFiles.LOG, LogFiles.MARK, LogFiles.STATE_TEMPORARY);
+      List.of(
+          LogFiles.RESTORING,
+          LogFiles.LOG,
+          LogFiles.MARK,
+          LogFiles.STATE_TEMPORARY,
+          ArchiveNote.FILE);
 
   /** The disk writes this much while the download goes on. */
   private static final int SYNC_BYTES = 32 << 20;
@@ -63,6 +68,11 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
     }
   }
 
+  /** Returns the place after the last entry that a restore writes. Fetches one block. */
+  public LogStart end() {
+    return source.verify(last, last, _ -> {});
+  }
+
   /** Returns the state of a master that leads alone, in an era above all archived ones. */
   public NodeState masterState(String node, long highestEra, RandomGenerator random) {
     UUID store = new UUID(random.nextLong(), random.nextLong());
@@ -77,9 +87,11 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
   /**
    * Restores the log, and returns where it begins and ends.
    *
+   * @param url the archive's; the restored master takes an empty store there for an error
    * @param progress receives the last written sequence
    */
-  public Mark into(Disk disk, LogOptions options, NodeState state, LongConsumer progress)
+  public Mark into(
+      Disk disk, LogOptions options, NodeState state, String url, LongConsumer progress)
       throws IOException {
     disk.createDirectory("");
     try (var _ = disk.lock(LogFiles.LOCK, false)) {
@@ -109,6 +121,7 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
         log.durableMark()
             .write(log.mark().endingAt(end.before(), hash).withCommitted(end.before(), hash));
       }
+      ArchiveNote.write(disk, source.cluster(), url);
       new StateFile(disk).write(state);
       disk.delete(LogFiles.RESTORING);
       disk.syncDirectory("");

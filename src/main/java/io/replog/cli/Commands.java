@@ -143,7 +143,7 @@ public final class Commands {
             new Listed("export", "Write or continue a backup", ExportCommand::new),
             new Listed("import", "Append an export to an empty cluster", ImportCommand::new),
             new Listed("restore", "Restore a log from its archive", RestoreCommand::new),
-            new Listed("archive", "Check or prune an archive", ArchiveCommand::new),
+            new Listed("archive", "List, check or prune an archive", ArchiveCommand::new),
             new Listed("trim", "Delete old entries on all nodes", TrimCommand::new),
             new Listed(
                 "remove-secondary",

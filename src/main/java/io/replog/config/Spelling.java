@@ -29,6 +29,12 @@ public final class Spelling {
           "(?i)(\\d{4}-\\d\\d-\\d\\d)[T ](\\d\\d:\\d\\d)(:\\d\\d(?:[.,]\\d{1,9})?)?"
               + " ?(?:Z|UTC|([-+ ]\\d\\d)(?::?(\\d\\d))?)");
 
+  /** A date and time without separators and zone. As milliseconds, it lies decades away. */
+  private static final Pattern COMPACT_DATE =
+      Pattern.compile(
+          "\\+?((19|20)\\d\\d|[23]\\d)(0[1-9]|1[0-2])(0[1-9]|[12]\\d|3[01])"
+              + "(([01]\\d|2[0-3])([0-5]\\d){1,2})?(\\.\\d*)?");
+
   private Spelling() {}
 
   /** Reads a decimal number, such as {@code 0.5}, {@code .5} or {@code 5e-1}. */
@@ -53,6 +59,7 @@ public final class Spelling {
     if (!time.matches()) {
       // a present time in seconds or microseconds, or a date such as 20261122, is a mistake
       return number(text)
+          .filter(_ -> !COMPACT_DATE.matcher(text.strip()).matches())
           .map(millis -> Math.ceil(millis.doubleValue()))
           .filter(millis -> (millis >= 0 && millis < 1e7) || (millis >= 1e11 && millis < 1e14))
           .map(millis -> Instant.ofEpochMilli(millis.longValue()));

@@ -171,7 +171,7 @@ class InspectorTest {
     Disk disk = new SimDisk("again");
     NodeState state =
         restore.masterState("master-0", cluster.highestEra(), new SplittableRandom(1));
-    restore.into(disk, SourceLog.SMALL, state, _ -> {});
+    restore.into(disk, SourceLog.SMALL, state, "memory:", _ -> {});
 
     SourceLog again = new SourceLog(store, disk).append(1000, "new");
     again.upload();

@@ -111,6 +111,7 @@ final class SourceLog {
         disk,
         SMALL,
         restore.masterState("master-0", cluster.highestEra(), new SplittableRandom(1)),
+        "memory:",
         _ -> {});
     return new SourceLog(store, disk);
   }

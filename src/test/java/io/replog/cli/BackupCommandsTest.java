@@ -36,6 +36,7 @@ import picocli.CommandLine.Command;
 class BackupCommandsTest {
   private static final Hash BEFORE_ALL = Hash.of(new byte[32]);
   private static final String JSON = "application/json";
+  private static final String PROBLEM = "application/problem+json";
   private static final String NDJSON = "application/x-ndjson";
   private static final Map<String, String> REPLAYED = Map.of("Idempotent-Replayed", "true");
 
@@ -152,6 +153,42 @@ class BackupCommandsTest {
     assertThat(err.toString())
         .contains("not 64 hexadecimal digits")
         .doesNotContain("unexpected error");
+  }
+
+  @Test
+  void anExportBeginsWithTheArchiveOrSaysWhatItLeavesOut() throws IOException {
+    exported("a", null);
+    exported("b", null);
+    exported("c", null);
+    List<String> all = lines().lines().map(line -> line + "\n").toList();
+    String view =
+        "{\"node\":\"s\",\"role\":\"SECONDARY\",\"firstSequence\":3,\"committedSequence\":3";
+    for (int first = 1; first <= 3; first++) {
+      node.answers(200, JSON, view + (first == 3 ? "}" : ",\"archive\":{\"url\":\"s3://b\"}}"));
+      if (first == 1) {
+        node.answers(200, NDJSON, all.getFirst());
+      } else if (first == 2) {
+        node.answers(410, PROBLEM, "{\"type\":\"urn:replog:problem:trimmed\",\"firstSequence\":2}");
+      }
+      node.answers(
+          200,
+          JSON,
+          "{\"hash\":\"%s\"}".formatted(first == 1 ? BEFORE_ALL : log.get(first - 2).hash()));
+      node.answers(200, NDJSON, String.join("", all.subList(first - 1, 3)));
+      Path export = directory.resolve("from-" + first);
+      assertThat(replog("export", "--file", export.toString())).as(err.toString()).isZero();
+      assertThat(Files.readAllLines(export)).hasSize(4 - first);
+    }
+    assertThat(err.toString())
+        .containsSubsequence("begins with entry 2", "also in the archive")
+        .containsSubsequence("begins with entry 3", "reads no archive")
+        .doesNotContain("begins with entry 1");
+
+    node.answers(200, JSON, view + ",\"archive\":{\"url\":\"s3://b\"}}");
+    node.answers(503, PROBLEM, "{\"type\":\"urn:replog:problem:archive-unavailable\"}");
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("archive-unavailable", "--from 3");
+    assertThat(file).doesNotExist();
   }
 
   /** After a loss of the log, a scheduled export must not report that it has everything. */

@@ -49,6 +49,11 @@ class SpellingTest {
         "2026-02-30T10:00:00Z",
         "-1",
         "1795341600.5",
+        "20261229043638",
+        "20261229043638.5",
+        "202612290436",
+        "261229043638",
+        "261229",
         "yesterday"
       })
   void anAmbiguousOrImpossibleTimeIsRefused(String text) {

@@ -1,5 +1,6 @@
 package io.replog.cli.archive;
 
+import io.replog.archive.ArchivedCluster;
 import io.replog.archive.ArchivedLog;
 import io.replog.archive.Restore;
 import io.replog.cli.terminal.ExitCodes;
@@ -15,12 +16,18 @@ import picocli.CommandLine.Option;
 /** {@code replog archive}. */
 @Command(
     name = "archive",
-    description = "Checks or prunes an archive. Needs no node.",
-    subcommands = {ArchiveCommand.Verify.class, ArchiveCommand.Prune.class})
+    description = "Lists, checks or prunes an archive. Needs no node.",
+    subcommands = {
+      ListCommand.class,
+      ArchiveCommand.Verify.class,
+      ArchiveCommand.Prune.class,
+      GapCommands.Accept.class,
+      GapCommands.Begin.class
+    })
 public final class ArchiveCommand extends ReplogCommand {
   @Override
   public Integer call() {
-    throw usageError("say what to do: verify or prune");
+    throw usageError("say what to do: list, verify, prune, accept-gaps or begin");
   }
 
   @Command(
@@ -77,14 +84,21 @@ public final class ArchiveCommand extends ReplogCommand {
     @Override
     public Integer call() {
       AtomicLong count = new AtomicLong();
-      source
-          .open()
-          .prune(
-              dryRun,
-              key -> {
-                count.incrementAndGet();
-                out().println(key);
-              });
+      ArchivedCluster cluster = source.open();
+      cluster.prune(
+          dryRun,
+          key -> {
+            count.incrementAndGet();
+            out().println(key);
+          });
+      cluster.warnings().forEach(warning -> escapingErr().println("Warning: " + warning));
+      long firstPruned = cluster.firstPrunedEra();
+      if (firstPruned > cluster.eras().getFirst().number()) {
+        err()
+            .printf(
+                "Warning: the eras below %d keep all objects until its origin is back%n",
+                firstPruned);
+      }
       out().printf("Objects %s: %d%n", dryRun ? "to delete" : "deleted", count.get());
       return ExitCodes.DONE;
     }

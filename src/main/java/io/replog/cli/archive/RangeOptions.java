@@ -1,7 +1,10 @@
 package io.replog.cli.archive;
 
+import io.replog.archive.ArchiveException;
 import io.replog.archive.ArchivedCluster;
+import io.replog.archive.ArchivedEra;
 import io.replog.archive.ArchivedLog;
+import io.replog.archive.Gap;
 import io.replog.archive.Restore;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ReplogCommand;
@@ -9,7 +12,10 @@ import io.replog.config.SettingType;
 import io.replog.config.Spelling;
 import io.replog.core.Hash;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -61,6 +67,7 @@ final class RangeOptions {
       description = "Fail unless the last entry has this hash.")
   private @Nullable String expectedHash;
 
+  /** Chooses the entries, and fails if the listing lacks some. Prints warnings. */
   Restore select(ArchivedCluster cluster, ReplogCommand command) {
     if (toSequence != null && toTime != null) {
       throw command.usageError("give either --to-sequence or --to-time, not both");
@@ -68,37 +75,87 @@ final class RangeOptions {
     if (from != null && newest != null) {
       throw command.usageError("give either --from or --newest, not both");
     }
-    ArchivedLog log = cluster.log(era);
-    long last = last(log);
-    return new Restore(
-        log,
-        first(log, last),
-        last,
-        expectedHash == null ? null : HASH.require("--expect-hash", expectedHash));
+    Hash hash = expectedHash == null ? null : HASH.require("--expect-hash", expectedHash);
+    ArchivedEra chosen = cluster.era(era);
+    ArchivedLog log = chosen.log();
+    long last = last(cluster, chosen);
+    List<Gap> gaps = log.gaps(log.first(), last);
+    long first = first(log, last, gaps);
+    requireNone(gaps.stream().filter(gap -> gap.last() >= first).toList(), first, last);
+    List<String> warnings = new ArrayList<>(cluster.warnings());
+    if (!gaps.isEmpty()) {
+      warnings.add("the archive lacks %s, so no node can serve them".formatted(text(gaps)));
+    }
+    warnings.forEach(warning -> command.escapingErr().println("Warning: " + warning));
+    return new Restore(log, first, last, hash);
   }
 
-  private long last(ArchivedLog log) {
-    long last = log.last();
-    if (last == 0) {
+  static String text(List<Gap> gaps) {
+    return gaps.stream()
+        .map(gap -> gap + (gap.isAccepted() ? " (accepted)" : ""))
+        .collect(Collectors.joining(", "));
+  }
+
+  private long last(ArchivedCluster cluster, ArchivedEra chosen) {
+    long first = chosen.log().first();
+    if (toTime != null) {
+      Instant time = TIME.require("--to-time", toTime);
+      long last = chosen.lastBy(time);
+      if (era == null) {
+        cluster.requireCompleteAt(time, chosen, last);
+      }
+      if (last < first) {
+        throw new CommandFailedException("the archive has no entry of " + time + " or earlier");
+      }
+      return last;
+    }
+    if (toSequence != null && (toSequence < first || toSequence > chosen.last())) {
+      long wanted = toSequence;
+      for (ArchivedEra other : cluster.eras().reversed()) {
+        if (other.isReadable() && other.log().first() <= wanted && wanted <= other.last()) {
+          throw new CommandFailedException(
+              "era %d has the entries from %d to %d; entry %d is in another history: give --era %d"
+                  .formatted(chosen.number(), first, chosen.last(), wanted, other.number()));
+        }
+      }
+    }
+    if (chosen.last() == 0) {
       throw new CommandFailedException("the archive has no entry yet");
     }
-    if (toTime == null) {
-      return toSequence == null ? last : within("--to-sequence", toSequence, log.first(), last);
-    }
-    Instant time = TIME.require("--to-time", toTime);
-    long later = log.firstSince(time.toEpochMilli() + 1, last);
-    if (later == log.first()) {
-      throw new CommandFailedException("the archive has no entry of " + time + " or earlier");
-    }
-    return later - 1;
+    return toSequence == null
+        ? chosen.last()
+        : within("--to-sequence", toSequence, first, chosen.last());
   }
 
-  private long first(ArchivedLog log, long last) {
-    if (newest != null) {
-      return log.startKeeping(
-          SettingType.size("1MiB", "1024TiB").require("--newest", newest), last);
+  private long first(ArchivedLog log, long last, List<Gap> gaps) {
+    if (newest == null) {
+      return from == null ? log.first() : within("--from", from, log.first(), last);
     }
-    return from == null ? log.first() : within("--from", from, log.first(), last);
+    long bytes = SettingType.size("1MiB", "1024TiB").require("--newest", newest);
+    try {
+      return log.startKeeping(bytes, last);
+    } catch (ArchiveException e) {
+      if (gaps.isEmpty()) {
+        throw e;
+      }
+      throw new CommandFailedException(e.getMessage() + "; " + advice(gaps, log.first(), last));
+    }
+  }
+
+  private static void requireNone(List<Gap> gaps, long first, long last) {
+    if (!gaps.isEmpty()) {
+      throw new CommandFailedException(advice(gaps, first, last));
+    }
+  }
+
+  private static String advice(List<Gap> gaps, long first, long last) {
+    long before = gaps.getFirst().first() - 1;
+    long after = gaps.getLast().last() + 1;
+    return "the archive lacks %s. Put their objects back%s%s"
+        .formatted(
+            text(gaps),
+            before < first ? "" : ", or take the part before them with --to-sequence " + before,
+            after > last ? "" : ", or take the part after them with --from " + after);
   }
 
   private static long within(String option, long sequence, long first, long last) {

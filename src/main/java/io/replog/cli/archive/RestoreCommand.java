@@ -10,6 +10,7 @@ import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.Progress;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.config.Property;
+import io.replog.core.LogStart;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.LogFiles;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -87,12 +89,19 @@ public final class RestoreCommand extends ReplogCommand {
     Restore.requireEmpty(disk);
     ArchivedCluster cluster = source.open();
     Restore restore = range.select(cluster, this);
+    LogStart end = restore.end();
+    Restore.requireHash(end, restore.expectedHash());
     out()
         .printf(
             "Cluster %s, era %d: entries %d to %d. Later entries will be lost, and the restored"
-                + " master deposes any master of this cluster.%n",
-            restore.source().cluster(), restore.source().era(), restore.from(), restore.last());
+                + " master deposes any master of this cluster.%nThe last entry is of %s.%n",
+            restore.source().cluster(),
+            restore.source().era(),
+            restore.from(),
+            end.before(),
+            Instant.ofEpochMilli(end.timestampBefore()));
     if (!accepted) {
+      out().println("The listing has all these entries; 'replog archive verify' checks each.");
       throw new CommandFailedException(
           "nothing was changed; repeat the command with --accept-data-loss to restore");
     }
@@ -101,6 +110,7 @@ public final class RestoreCommand extends ReplogCommand {
             disk,
             LogOptions.DEFAULT.withoutPreallocation(),
             restore.masterState(node, cluster.highestEra(), new SecureRandom()),
+            source.url().toString(),
             sequence ->
                 progress.show(
                     () -> "restored up to entry %d of %d".formatted(sequence, restore.last())));

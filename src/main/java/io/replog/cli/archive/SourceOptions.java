@@ -2,14 +2,25 @@ package io.replog.cli.archive;
 
 import io.replog.archive.ArchivedCluster;
 import io.replog.archive.ObjectStore;
+import io.replog.cli.terminal.CommandFailedException;
+import io.replog.cli.terminal.TerminalWriter;
 import io.replog.config.SettingType;
+import java.net.URI;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The parameter and option that name a cluster in an archive. */
 final class SourceOptions {
+  private static final Pattern INSIDE_A_CLUSTER =
+      Pattern.compile("(.*[^/])/+(" + ArchivedCluster.ID + ")(/+\\d{20}(/.*)?|/*)");
+
   @Parameters(
       index = "0",
       paramLabel = "URL",
@@ -22,8 +33,57 @@ final class SourceOptions {
       description = "The cluster, if the archive has several.")
   private @Nullable UUID cluster;
 
+  URI url() {
+    return SettingType.archiveUrl().require("URL", url);
+  }
+
+  @Nullable UUID cluster() {
+    return cluster;
+  }
+
+  ObjectStore store() {
+    return ObjectStore.of(url());
+  }
+
   ArchivedCluster open() {
-    return new ArchivedCluster(
-        ObjectStore.of(SettingType.archiveUrl().require("URL", url)), cluster);
+    return new ArchivedCluster(archive(), cluster);
+  }
+
+  /** Returns the cluster of the option, or else all clusters that have an era. */
+  Map<UUID, ArchivedCluster> openAll() {
+    ObjectStore store = archive();
+    Map<UUID, ArchivedCluster> all = new LinkedHashMap<>();
+    for (UUID id : cluster == null ? ArchivedCluster.idsIn(store) : List.of(cluster)) {
+      if (cluster != null || ArchivedCluster.exists(store, id)) {
+        all.put(id, new ArchivedCluster(store, id));
+      }
+    }
+    if (all.isEmpty()) {
+      throw new CommandFailedException("there is no archive at this URL: its clusters have no era");
+    }
+    return all;
+  }
+
+  private ObjectStore archive() {
+    ObjectStore store = store();
+    if (ArchivedCluster.idsIn(store).isEmpty()) {
+      throw new CommandFailedException("there is no archive at this URL; " + suggestion(store));
+    }
+    return store;
+  }
+
+  private String suggestion(ObjectStore store) {
+    Matcher inside = INSIDE_A_CLUSTER.matcher(url);
+    List<String> directories =
+        store.list("", "", 10).stream().filter(name -> name.endsWith("/")).toList();
+    if (inside.matches()) {
+      return "it lies inside the directory of a cluster, so give %s with --cluster %s"
+          .formatted(inside.group(1), inside.group(2));
+    }
+    return "give the value of replog.archive.url"
+        + (directories.isEmpty()
+            ? ""
+            : ". Below this URL lie "
+                + TerminalWriter.escapeLineFeeds(String.join(", ", directories)));
   }
 }

@@ -9,11 +9,13 @@ import io.replog.cli.access.KeyFiles;
 import io.replog.cli.terminal.CheckedOutput;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.Progress;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.LogRecord;
+import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import io.replog.core.Entry;
@@ -33,6 +35,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -58,8 +61,8 @@ public final class ExportCommand extends ReplogCommand {
       names = "--from",
       paramLabel = "N",
       description =
-          "Sequence of the first entry. Default: the beginning of the log, or the entry after the"
-              + " last one in the file.")
+          "Sequence of the first entry. Default: the beginning of the log, also if only the archive"
+              + " has it, or the entry after the last one in the file.")
   private @Nullable Long from;
 
   @Option(
@@ -123,6 +126,9 @@ public final class ExportCommand extends ReplogCommand {
       }
       channel.position(existing.completeBytes());
       Entry before = existing.last();
+      if (existing.firstSequence() > 1) {
+        err.printf("%s begins with entry %d%n", output, existing.firstSequence());
+      }
       Sink sink =
           lines -> {
             // remove the incomplete line of an interrupted export
@@ -194,11 +200,55 @@ public final class ExportCommand extends ReplogCommand {
   private long export(ReplogClient client, @Nullable Entry last, Sink sink, PrintWriter err)
       throws ClientException, IOException {
     ClusterView view = client.cluster();
+    try {
+      long first = last != null ? last.sequence() + 1 : from != null ? from : start(client, view);
+      return export(client, view, first, last, sink, err);
+    } catch (ProblemException e) {
+      if (!e.problem().name().equals("archive-unavailable")) {
+        throw e;
+      }
+      throw new CommandFailedException(
+          "%s%nRepeat the command, or export only the node's own log to a new file with --from %d"
+              .formatted(Failure.text(e), view.firstSequence()));
+    }
+  }
+
+  /** Returns the first sequence that the node serves, from its disk or from the archive. */
+  private long start(ReplogClient client, ClusterView view) throws ClientException {
+    long first = Objects.requireNonNullElse(view.firstSequence(), 1L);
+    if (first > 1 && view.archive() != null) {
+      try {
+        client.read(new Read(1, 1L, null), _ -> {});
+        return 1;
+      } catch (ProblemException e) {
+        String served = e.problem().facts().getOrDefault("firstSequence", "");
+        if (e.problem().status() != 410 || !served.matches("\\d{1,18}")) {
+          throw e;
+        }
+        first = Long.parseLong(served);
+      }
+    }
+    if (first > 1) {
+      escapingErr()
+          .printf(
+              "The export begins with entry %d: %s%n",
+              first,
+              view.archive() == null
+                  ? "this node has trimmed the earlier ones, and reads no archive"
+                  : "the earlier ones are trimmed, also in the archive");
+    }
+    return first;
+  }
+
+  private long export(
+      ReplogClient client,
+      ClusterView view,
+      long first,
+      @Nullable Entry last,
+      Sink sink,
+      PrintWriter err)
+      throws ClientException, IOException {
     long end = view.committedSequence() == null ? 0 : view.committedSequence();
-    long first =
-        last != null
-            ? last.sequence() + 1
-            : from != null ? from : view.firstSequence() == null ? 1 : view.firstSequence();
     if (last != null && from != null && from != first) {
       throw new CommandFailedException(
           "%s ends with entry %d, so the export continues with entry %d, not with --from %d"

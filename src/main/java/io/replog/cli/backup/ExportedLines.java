@@ -38,6 +38,7 @@ final class ExportedLines {
   private byte[] incompleteLine = {};
   private long completeBytes;
   private long lines;
+  private long firstSequence;
 
   /**
    * @param name name of the file for error messages
@@ -160,6 +161,14 @@ final class ExportedLines {
               + entry.sequence()
               + " does not match its content and the previous entry");
     }
+    if (before == null) {
+      firstSequence = entry.sequence();
+    }
+  }
+
+  /** Returns the sequence of the first entry, 0 if none was read. */
+  long firstSequence() {
+    return firstSequence;
   }
 
   /** Returns the last entry that was read, null if none was. */

@@ -5,7 +5,9 @@ import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
+import io.replog.config.NodeKind;
 import io.replog.config.Property;
+import io.replog.config.Settings;
 import io.replog.core.Era;
 import io.replog.core.ForcedConfiguration;
 import io.replog.core.NodeRole;
@@ -24,6 +26,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
@@ -62,9 +65,16 @@ public final class RecoverCommand extends ReplogCommand {
   private List<String> urls = List.of();
 
   @Option(
+      names = "--archive",
+      paramLabel = "URL|none",
+      description = "The archive to compare with this log. Default: replog.archive.url.")
+  private @Nullable String archive;
+
+  @Option(
       names = "--even-if-behind",
       description =
-          "Recover even if another node may have more entries, or a node of --url did not respond.")
+          "Recover even if another node or the archive may have more entries, or a node of --url"
+              + " did not respond.")
   private boolean evenIfBehind;
 
   @Option(
@@ -90,10 +100,19 @@ public final class RecoverCommand extends ReplogCommand {
     if (id != null) {
       var _ = Property.ID.type().require("--id", id);
     }
+    URI archiveUrl =
+        archive == null
+            ? Settings.of(NodeKind.MASTER, Map.of()).find(Property.ARCHIVE_URL).orElse(null)
+            : Property.ARCHIVE_URL.type().require("--archive", archive);
     OfflineLog offlineLog = read(data);
     RecoverReport report =
         new RecoverReport(
-            data, offlineLog, others(offlineLog, urlsFromOption), urlsFromOption, evenIfBehind);
+            data,
+            offlineLog,
+            others(offlineLog, urlsFromOption),
+            ArchivedCopy.compare(archiveUrl, new FileDisk(data), offlineLog),
+            urlsFromOption,
+            evenIfBehind);
     PrintWriter out = escapingOut();
     PrintWriter err = escapingErr();
     if (output == OutputFormat.text) {

@@ -28,13 +28,19 @@ import org.jspecify.annotations.Nullable;
  * the comparison with other nodes, possible losses, and reasons to refuse the recovery.
  *
  * @param copy the log to recover
+ * @param archive null if the cluster has none
  * @param named nodes of {@code --url}; the recovery is refused if a request to one of them failed
  *     or one belongs to another cluster, unless {@code evenIfBehind} is set
  * @param evenIfBehind whether to recover even if another node may have a better log or a request to
  *     a node failed
  */
 record RecoverReport(
-    Path directory, OfflineLog copy, List<OtherNode> others, Set<URI> named, boolean evenIfBehind) {
+    Path directory,
+    OfflineLog copy,
+    List<OtherNode> others,
+    @Nullable ArchivedCopy archive,
+    Set<URI> named,
+    boolean evenIfBehind) {
 
   /** Returns the reasons to refuse the recovery; empty if it is allowed. */
   List<String> refusals() {
@@ -61,15 +67,24 @@ record RecoverReport(
                         : "; recover the node with the newest log, or use --even-if-behind"));
       }
     }
+    if (archive != null && archive.verdict() != Verdict.NOT_BETTER && !evenIfBehind) {
+      refusals.add(
+          "the archive %s; %s, or use --even-if-behind"
+              .formatted(
+                  archive.finding(),
+                  archive.verdict() == Verdict.MAYBE_BETTER
+                      ? "use 'replog restore' instead"
+                      : "name it with --archive URL"));
+    }
     return refusals;
   }
 
   /**
-   * Returns the highest epoch that this log contains or that a responding node of the cluster
-   * knows.
+   * Returns the highest epoch that this log contains, or that a responding node of the cluster or
+   * the archive knows.
    */
   long knownEpoch() {
-    long known = copy.lastEpoch();
+    long known = Math.max(copy.lastEpoch(), archive == null ? 0 : archive.epoch());
     for (OtherNode other : others) {
       Long epoch = other.epoch();
       if (epoch != null && other.verdict() != Verdict.FOREIGN) {
@@ -98,6 +113,10 @@ record RecoverReport(
     lost.add(
         "every entry above %d that another node has, even if the client got a success response"
             .formatted(last));
+    if (archive != null && archive.verdict() == Verdict.MAYBE_BETTER) {
+      lost.add(
+          "committed entries that the archive has; only 'replog restore --era' reaches them then");
+    }
     if (!copy.state().everReconciled()) {
       lost.add(
           "this log was never completely reconciled with a master's, so it may also contain entries"
@@ -151,6 +170,9 @@ record RecoverReport(
     if (others.isEmpty()) {
       out.println("  none: the cluster configuration contains no other node, and --url is not set");
     }
+    if (archive != null) {
+      out.println("The archive " + archive.finding());
+    }
     out.println("May be lost:");
     mayBeLost().forEach(loss -> out.println("  " + loss));
     out.printf("Seats to be removed from the configuration: %s%n", names(seats()));
@@ -199,6 +221,9 @@ record RecoverReport(
     json.put("recovered", forced != null);
     json.put("copy", log);
     json.put("others", others.stream().map(OtherNode::json).toList());
+    if (archive != null) {
+      json.put("archive", Map.of("verdict", archive.verdict().name(), "says", archive.finding()));
+    }
     json.put("mayBeLost", mayBeLost());
     json.put("droppedSeats", seats().stream().map(Seat::node).distinct().toList());
     json.put("refusals", refusals());

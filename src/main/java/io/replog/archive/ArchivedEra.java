@@ -1,0 +1,161 @@
+package io.replog.archive;
+
+import io.replog.core.Hash;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One era as a command found it. An {@link ArchivedCluster} compares its eras with each other, so
+ * damage in one must not hide the others: this class collects it in {@link #damage}. Not
+ * thread-safe.
+ */
+public final class ArchivedEra {
+  /** This many of the newest objects are tried for the time of the era's end. */
+  private static final int NEWEST = 100;
+
+  private final EraDirectory directory;
+  private final Set<String> damage = new LinkedHashSet<>();
+  private final @Nullable ArchivedLog log;
+  private final List<ObjectName> newest;
+
+  ArchivedEra(EraDirectory directory) {
+    this.directory = directory;
+    log = unlessDamaged(() -> new ArchivedLog(directory)).orElse(null);
+    newest =
+        directory
+            .objects(0)
+            .sorted(Comparator.comparingLong(ObjectName::last).reversed())
+            .limit(NEWEST)
+            .toList();
+  }
+
+  public long number() {
+    return directory.era();
+  }
+
+  /** Returns whether the era's origin is intact. Without it, the era has no {@link #log}. */
+  public boolean isReadable() {
+    return log != null;
+  }
+
+  public ArchivedLog log() {
+    if (log == null) {
+      throw new ArchiveException.Damaged(String.join("; ", damage));
+    }
+    return log;
+  }
+
+  /** Returns the missing and damaged objects that the calls so far have met. */
+  public List<String> damage() {
+    return List.copyOf(damage);
+  }
+
+  /** Returns the era that has the entries before {@link #ownFirst}; null if there is none. */
+  public @Nullable Long parent() {
+    long parent = log().origin().parent();
+    return parent == Origin.NO_PARENT ? null : parent;
+  }
+
+  /** Returns the first sequence in the era's own objects. */
+  public long ownFirst() {
+    return log().origin().ownFirst();
+  }
+
+  /** Returns when the era's first master began to upload, by that master's clock. */
+  public Instant created() {
+    return Instant.ofEpochMilli(log().origin().createdMillis());
+  }
+
+  public long last() {
+    return newest.isEmpty() ? ownFirst() - 1 : newest.getFirst().last();
+  }
+
+  public Hash lastHash() {
+    return newest.isEmpty() ? log().origin().hashBefore() : newest.getFirst().lastHash();
+  }
+
+  /** Returns the entries that no trim has given up and the listing lacks. */
+  public List<Gap> gaps() {
+    return log().gaps(log().first(), last());
+  }
+
+  /** Returns the timestamp of an entry; empty if its object is missing or damaged. */
+  public Optional<Instant> timeOf(long sequence) {
+    return unlessDamaged(() -> Instant.ofEpochMilli(log().startAt(sequence + 1).timestampBefore()));
+  }
+
+  /** Returns the sequence before the first entry after a time. A gap counts as older. */
+  public long lastBy(Instant time) {
+    long later = time.toEpochMilli() + 1;
+    long from = log().first();
+    try {
+      for (Gap gap : gaps()) {
+        long found = log().firstSince(later, from, gap.first() - 1);
+        if (found < gap.first()) {
+          return found - 1;
+        }
+        from = gap.last() + 1;
+      }
+      return log().firstSince(later, from, last()) - 1;
+    } catch (ArchiveException.Damaged e) {
+      throw new ArchiveException(
+          "cannot find the time in era %d: %s; give --to-sequence instead"
+              .formatted(number(), e.getMessage()),
+          e);
+    }
+  }
+
+  /** Returns the time of the newest own entry with an intact header, or else {@link #created}. */
+  Instant lastUsed() {
+    for (ObjectName name : newest) {
+      Optional<Long> millis =
+          unlessDamaged(() -> log().blockOf(name.last()).end().timestampBefore());
+      if (millis.isPresent()) {
+        return Instant.ofEpochMilli(millis.get());
+      }
+    }
+    return created();
+  }
+
+  /** Returns whether this era is known to have an entry, and so all entries before it. */
+  boolean has(long sequence, Hash hash) {
+    if (sequence == ownFirst() - 1) {
+      return hash.equals(log().origin().hashBefore());
+    }
+    return sequence >= log().first()
+        && sequence <= last()
+        && hashAt(sequence).equals(Optional.of(hash));
+  }
+
+  Optional<Hash> hashAt(long sequence) {
+    return unlessDamaged(() -> log().startAt(sequence + 1).hashBefore());
+  }
+
+  /** Returns the sequence up to which both eras read the same objects. */
+  long lastSharedWith(ArchivedEra other) {
+    long shared = 0;
+    for (ArchivedLog.Part mine : log().parts()) {
+      for (ArchivedLog.Part theirs : other.log().parts()) {
+        if (mine.directory().era() == theirs.directory().era()) {
+          shared = Math.max(shared, Math.min(mine.last(), theirs.last()));
+        }
+      }
+    }
+    return shared;
+  }
+
+  private <T> Optional<T> unlessDamaged(Supplier<T> reader) {
+    try {
+      return Optional.of(reader.get());
+    } catch (ArchiveException.Damaged e) {
+      damage.add(String.valueOf(e.getMessage()));
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package io.replog.cli.archive;
+
+import io.replog.archive.Archive;
+import io.replog.archive.ArchivedCluster;
+import io.replog.archive.ArchivedEra;
+import io.replog.archive.Gap;
+import io.replog.archive.ObjectStore;
+import io.replog.cli.terminal.CommandFailedException;
+import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.ReplogCommand;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The commands by which an operator gives up what an archive has lost. */
+final class GapCommands {
+  private GapCommands() {}
+
+  @Command(
+      name = "accept-gaps",
+      mixinStandardHelpOptions = true,
+      sortOptions = false,
+      description = {
+        "Gives up the entries that the archive lacks, so that the master stops reporting them and"
+            + " resumes retention. Deletes nothing.",
+        "Changes nothing without --accept-data-loss."
+      })
+  static final class Accept extends ReplogCommand {
+    @Mixin private final SourceOptions source = new SourceOptions();
+
+    @Option(names = "--era", paramLabel = "N", description = "The era. Default: the newest.")
+    private @Nullable Long era;
+
+    @Option(names = "--accept-data-loss", description = "Accept the gaps.")
+    private boolean accepted;
+
+    @Override
+    public Integer call() {
+      ArchivedEra chosen = source.open().era(era);
+      List<Gap> open = chosen.gaps().stream().filter(gap -> !gap.isAccepted()).toList();
+      if (open.isEmpty()) {
+        out().printf("Era %d has no open gap.%n", chosen.number());
+        return ExitCodes.DONE;
+      }
+      out().printf("Era %d lacks %s.%n", chosen.number(), RangeOptions.text(open));
+      if (!accepted) {
+        throw new CommandFailedException(
+            "nothing was changed; put the objects back, or repeat the command with"
+                + " --accept-data-loss to give these entries up");
+      }
+      open.forEach(chosen.log()::accept);
+      out().println("Accepted. A restore can take the entries before a gap, or those after it.");
+      return ExitCodes.DONE;
+    }
+  }
+
+  @Command(
+      name = "begin",
+      mixinStandardHelpOptions = true,
+      sortOptions = false,
+      description =
+          "Lets the cluster of --cluster begin a new archive in place of one that has vanished.")
+  static final class Begin extends ReplogCommand {
+    @Mixin private final SourceOptions source = new SourceOptions();
+
+    @Override
+    public Integer call() {
+      UUID cluster = source.cluster();
+      if (cluster == null) {
+        throw usageError("give --cluster; 'replog status' and the master's error name its id");
+      }
+      ObjectStore store = source.store();
+      if (ArchivedCluster.exists(store, cluster)) {
+        err().println("Warning: the store has objects of this cluster; see 'replog archive list'");
+      }
+      Archive.allowNewArchive(store, cluster);
+      out()
+          .println(
+              "Within seconds, the active master begins a new archive with its local log. The new"
+                  + " archive lacks all older entries.");
+      return ExitCodes.DONE;
+    }
+  }
+}

@@ -1,0 +1,135 @@
+package io.replog.cli.archive;
+
+import io.replog.archive.ArchivedCluster;
+import io.replog.archive.ArchivedEra;
+import io.replog.archive.Gap;
+import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.JsonText;
+import io.replog.cli.terminal.OutputFormat;
+import io.replog.cli.terminal.ReplogCommand;
+import java.io.PrintWriter;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code replog archive list}. */
+@Command(
+    name = "list",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = "Shows the clusters and their eras, with entries, times and gaps.")
+final class ListCommand extends ReplogCommand {
+  @Mixin private final SourceOptions source = new SourceOptions();
+
+  @Option(
+      names = "--output",
+      paramLabel = "text|json",
+      description = "text (default); json: one JSON document.")
+  private OutputFormat output = OutputFormat.text;
+
+  @Override
+  public Integer call() {
+    PrintWriter out = escapingOut();
+    List<Object> clusters = new ArrayList<>();
+    for (Map.Entry<UUID, ArchivedCluster> cluster : source.openAll().entrySet()) {
+      List<ArchivedEra> current = cluster.getValue().current();
+      List<Row> rows = cluster.getValue().eras().stream().map(era -> Row.of(era, current)).toList();
+      if (output == OutputFormat.text) {
+        out.println("Cluster " + cluster.getKey());
+        rows.forEach(row -> row.print(out));
+      }
+      clusters.add(
+          Map.of(
+              "clusterId",
+              cluster.getKey().toString(),
+              "eras",
+              rows.stream().map(Row::json).toList()));
+    }
+    if (output == OutputFormat.json) {
+      out.println(JsonText.of(Map.of("clusters", clusters)));
+    }
+    return ExitCodes.DONE;
+  }
+
+  /** An era and what was fetched about it. A time is null if its entry cannot be read. */
+  private record Row(
+      ArchivedEra era,
+      String state,
+      @Nullable Instant firstTime,
+      @Nullable Instant lastTime,
+      List<Gap> gaps) {
+
+    static Row of(ArchivedEra era, List<ArchivedEra> current) {
+      if (!era.isReadable()) {
+        return new Row(era, "unreadable", null, null, List.of());
+      }
+      String state =
+          !current.contains(era) ? "replaced" : current.size() > 1 ? "competing" : "current";
+      List<Gap> gaps = era.gaps();
+      return new Row(
+          era, state, timeOf(era, era.log().first(), gaps), timeOf(era, era.last(), gaps), gaps);
+    }
+
+    private static @Nullable Instant timeOf(ArchivedEra era, long sequence, List<Gap> gaps) {
+      boolean isListed =
+          era.log().first() <= era.last()
+              && gaps.stream().noneMatch(gap -> gap.first() <= sequence && sequence <= gap.last());
+      return isListed ? era.timeOf(sequence).orElse(null) : null;
+    }
+
+    void print(PrintWriter out) {
+      out.printf("  era %d: %s%n", era.number(), state);
+      if (era.isReadable()) {
+        out.printf(
+            "    began    %s%s%n",
+            era.created(),
+            era.parent() == null
+                ? ""
+                : ", after entry %d of era %d".formatted(era.ownFirst() - 1, era.parent()));
+        if (era.log().first() > era.last()) {
+          out.printf("    entries  none; the next is %d%n", era.last() + 1);
+        } else {
+          out.printf("    entries  %d to %d%n", era.log().first(), era.last());
+          out.printf(
+              "    times    %s to %s%n",
+              Objects.toString(firstTime, "unknown"), Objects.toString(lastTime, "unknown"));
+        }
+        out.printf("    gaps     %s%n", gaps.isEmpty() ? "none" : RangeOptions.text(gaps));
+      }
+      era.damage().forEach(what -> out.printf("    damage   %s%n", what));
+    }
+
+    Map<String, @Nullable Object> json() {
+      Map<String, @Nullable Object> json = new LinkedHashMap<>();
+      json.put("era", era.number());
+      json.put("state", state);
+      if (era.isReadable()) {
+        json.put("began", era.created().toString());
+        json.put("parent", era.parent());
+        json.put("ownFirstSequence", era.ownFirst());
+        json.put("firstSequence", era.log().first());
+        json.put("lastSequence", era.last());
+        json.put("firstTime", firstTime == null ? null : firstTime.toString());
+        json.put("lastTime", lastTime == null ? null : lastTime.toString());
+        json.put(
+            "gaps",
+            gaps.stream()
+                .map(
+                    gap ->
+                        Map.of(
+                            "first", gap.first(), "last", gap.last(), "accepted", gap.isAccepted()))
+                .toList());
+      }
+      json.put("damage", era.damage());
+      return json;
+    }
+  }
+}

@@ -1,5 +1,7 @@
 package io.replog.archive;
 
+import static java.util.stream.Collectors.toMap;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -7,9 +9,11 @@ import java.io.SequenceInputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -27,9 +31,7 @@ import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
 import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
-import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
-import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /** An {@link ObjectStore} below a prefix of an S3 bucket. */
@@ -140,8 +142,13 @@ final class S3Store implements ObjectStore {
 
   @Override
   public List<String> list(String directory, String after, int limit) {
+    return List.copyOf(listWithMd5(directory, after, limit).keySet());
+  }
+
+  @Override
+  public SequencedMap<String, String> listWithMd5(String directory, String after, int limit) {
     refuseOptions();
-    return names(directory, after, limit);
+    return listEtags(directory, after, limit);
   }
 
   @Override
@@ -153,7 +160,7 @@ final class S3Store implements ObjectStore {
     }
   }
 
-  private List<String> names(String directory, String after, int limit) {
+  private SequencedMap<String, String> listEtags(String directory, String after, int limit) {
     String path = prefix + directory;
     try {
       return client()
@@ -168,21 +175,31 @@ final class S3Store implements ObjectStore {
           .flatMap(
               page ->
                   Stream.concat(
-                          page.contents().stream().map(S3Object::key),
-                          page.commonPrefixes().stream().map(CommonPrefix::prefix))
-                      .sorted())
-          .map(key -> key.substring(path.length()))
-          .filter(name -> name.compareTo(after) > 0)
+                          page.contents().stream()
+                              .map(object -> Map.entry(object.key(), plain(object.eTag()))),
+                          page.commonPrefixes().stream()
+                              .map(below -> Map.entry(below.prefix(), "")))
+                      .sorted(Map.Entry.comparingByKey()))
+          .filter(entry -> entry.getKey().compareTo(path + after) > 0)
           .limit(limit)
-          .toList();
+          .collect(
+              toMap(
+                  entry -> entry.getKey().substring(path.length()),
+                  Map.Entry::getValue,
+                  (_, later) -> later,
+                  LinkedHashMap::new));
     } catch (RuntimeException e) {
       throw failure("list", directory, e);
     }
   }
 
+  private static String plain(@Nullable String etag) {
+    return etag == null ? "" : etag.replace("\"", "").toLowerCase(Locale.ROOT);
+  }
+
   /** Other tools take options in the URL. An archive that has them in its prefix still opens. */
   private void refuseOptions() {
-    if (!isPrefixAccepted && names("", "", 1).isEmpty()) {
+    if (!isPrefixAccepted && listEtags("", "", 1).isEmpty()) {
       throw new ArchiveException(
           "the archive's URL takes no options: remove the part from \"?\", and set AWS_REGION,"
               + " AWS_ENDPOINT_URL or AWS_S3_ADDRESSING_STYLE instead");

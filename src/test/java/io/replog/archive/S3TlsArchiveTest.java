@@ -1,7 +1,9 @@
 package io.replog.archive;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -16,6 +18,14 @@ class S3TlsArchiveTest extends ArchiveContract {
   @Override
   ObjectStore store() {
     return store;
+  }
+
+  @Test
+  void theListingHasTheMd5OfEachObject() {
+    assertThat(store.create("a", ByteBuffer.wrap(new byte[] {'a'}))).isTrue();
+    assertThat(store.create("b/c", ByteBuffer.allocate(1))).isTrue();
+    assertThat(store.listWithMd5("", "", 9))
+        .containsExactly(Map.entry("a", "0cc175b9c0f1b6a831c399e269772661"), Map.entry("b/", ""));
   }
 
   @Test

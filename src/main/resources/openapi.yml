@@ -19,6 +19,8 @@ security:
   - {}
 tags:
   - name: log
+  - name: streams
+    description: Named streams, by the Durable Streams protocol. These routes ignore unknown parameters.
   - name: cluster
   - name: nodes
     description: >-
@@ -100,6 +102,12 @@ paths:
           in: query
           description: 200 answers 200 in place of 201, for clients that take no other status
           schema: {type: integer, enum: [200, 201], default: 201}
+        - name: import
+          in: query
+          description: >-
+            For replog import. The messages are the entries of whole stream frames, in a body of at most
+            64 MiB. Needs the role operate, expectedSequence, and replog.streams.enabled=false
+          schema: {type: boolean}
         - name: Idempotency-Key
           in: header
           description: The same key again answers the first append's sequence
@@ -416,6 +424,110 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "410": {$ref: "#/components/responses/Trimmed"}
         "503": {$ref: "#/components/responses/NotNow"}
+  /v1/stream/{name}:
+    put:
+      tags: [streams]
+      operationId: createStream
+      summary: Create a stream or a fork
+      description: >-
+        The Content-Type, by default application/octet-stream, becomes that of the stream. Any media type
+        is allowed. A body is the first append.
+      parameters:
+        - {$ref: "#/components/parameters/StreamName"}
+        - name: Stream-TTL
+          in: header
+          description: The stream expires after this many seconds without a read or a write
+          schema: {type: integer, format: int64, minimum: 0, maximum: 3153600000}
+        - {name: Stream-Expires-At, in: header, description: Excludes Stream-TTL, schema: {type: string, format: date-time}}
+        - &streamClosed {name: Stream-Closed, in: header, description: true closes the stream after this body, schema: {type: boolean}}
+        - {name: Stream-Forked-From, in: header, description: "The path of the fork's source, such as /v1/stream/chat/42", schema: {type: string}}
+        - {name: Stream-Fork-Offset, in: header, description: "Where the fork leaves its source, by default at the end", schema: {type: string}}
+        - name: Stream-Fork-Sub-Offset
+          in: header
+          description: The bytes, or JSON messages, that the fork takes from the append after that offset
+          schema: {type: integer, format: int64, minimum: 0}
+      requestBody: &streamBody
+        content:
+          application/json:
+            schema: {description: "One message, or an array of messages"}
+            example: {text: Hi}
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        "200":
+          description: The stream exists with these settings. The body was not appended
+          headers: &streamEnd
+            Stream-Next-Offset: {description: The end of the stream, schema: {type: string}}
+            Stream-Closed: {schema: {type: string, const: "true"}}
+        "201":
+          description: A majority has the new stream on disk. Location is its URL
+          headers: *streamEnd
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "403": {$ref: "#/components/responses/StreamForbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/StreamConflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "500": {$ref: "#/components/responses/Failed"}
+        "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
+        "507": {$ref: "#/components/responses/DiskFull"}
+    post:
+      tags: [streams]
+      operationId: appendToStream
+      summary: Append to a stream, or close it
+      description: >-
+        The Content-Type must be that of the stream. Only a request that closes the stream may be empty.
+        A producer sends all three of its headers.
+      parameters:
+        - {$ref: "#/components/parameters/StreamName"}
+        - *streamClosed
+        - name: Stream-Seq
+          in: header
+          description: Must sort after the last Stream-Seq of this stream, byte by byte
+          schema: {type: string, minLength: 1, maxLength: 1024}
+        - {name: Producer-Id, in: header, schema: {type: string, minLength: 1, maxLength: 200}}
+        - {name: Producer-Epoch, in: header, description: A higher epoch fences the lower ones, schema: &producerNumber {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}}
+        - {name: Producer-Seq, in: header, description: Counts the requests of an epoch from 0, schema: *producerNumber}
+      requestBody: *streamBody
+      responses:
+        "200":
+          description: A majority has the producer's new data on disk. Producer-Epoch and Producer-Seq name its last request
+          headers: *streamEnd
+        "204":
+          description: A majority has the append or the closure on disk. For a producer's data, it was a duplicate
+          headers: *streamEnd
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "403": {$ref: "#/components/responses/StreamForbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/StreamConflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "500": {$ref: "#/components/responses/Failed"}
+        "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
+        "507": {$ref: "#/components/responses/DiskFull"}
+    delete:
+      tags: [streams]
+      operationId: deleteStream
+      summary: Delete a stream
+      description: Its data stays in the log until the log is trimmed.
+      parameters:
+        - {$ref: "#/components/parameters/StreamName"}
+      responses:
+        "204": {description: A majority has the deletion on disk}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "403": {$ref: "#/components/responses/StreamForbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "500": {$ref: "#/components/responses/Failed"}
+        "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
+        "507": {$ref: "#/components/responses/DiskFull"}
   /trim:
     post:
       tags: [operating]
@@ -907,7 +1019,53 @@ components:
       in: path
       required: true
       schema: {type: integer, format: int64, minimum: 1}
+    StreamName:
+      name: name
+      in: path
+      required: true
+      description: At most 512 bytes of UTF-8. It may have slashes, but no segment that is empty, "." or ".."
+      schema: {type: string}
+      example: chat
   responses:
+    Gone:
+      description: The stream is deleted and has forks, or it does not have the data at this offset
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          examples:
+            deleted:
+              value:
+                type: urn:replog:problem:gone
+                title: The stream or its data is gone
+                status: 410
+                detail: the stream is deleted, and keeps its name while it has forks
+    StreamConflict:
+      description: >-
+        The stream is closed (Stream-Closed, Stream-Next-Offset), or has other settings, another
+        Content-Type or a later Stream-Seq, or the producer has left out a request (Producer-Expected-Seq,
+        Producer-Received-Seq)
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          examples:
+            closed:
+              value:
+                type: urn:replog:problem:conflict
+                title: The request conflicts with the current state
+                status: 409
+                detail: the stream is closed
+    StreamForbidden:
+      description: The producer has a newer epoch (Producer-Epoch), or replog.streams.enabled is false
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          examples:
+            fenced:
+              value:
+                type: urn:replog:problem:producer-fenced
+                title: The producer has a newer epoch
+                status: 403
+                detail: this producer has written with the epoch 2
     NotFound:
       description: There is none
       content:

@@ -15,6 +15,7 @@ import io.replog.http.connection.FrameworkExchange;
 import io.replog.http.connection.RequestCheck;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.BodyCollector;
 import io.replog.http.request.RequestBody;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.AllowedHosts;
@@ -81,7 +82,9 @@ final class RequestRouter implements Exchange.Router {
           : new FrameworkExchange(
               request,
               connection,
-              needsBody(request, caller) ? bodies.collector(request, false) : null);
+              needsBody(request, caller)
+                  ? bodies.collector(request, BodyCollector.MAX_BYTES, false)
+                  : null);
     } catch (ProblemException rejection) {
       return Exchange.answered(request, rejection.problem().response());
     }

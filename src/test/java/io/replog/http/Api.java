@@ -171,7 +171,12 @@ final class Api implements AutoCloseable {
    */
   Set<String> routes() {
     return Stream.concat(
-            Stream.of("POST /messages", "POST /"), // served in front of the framework
+            Stream.of(
+                "POST /messages",
+                "POST /",
+                "PUT /v1/stream/{name}",
+                "POST /v1/stream/{name}",
+                "DELETE /v1/stream/{name}"), // served in front of the framework
             bean(Router.class)
                 .uriRoutes()
                 .map(

@@ -19,6 +19,7 @@ import io.replog.node.api.Faults;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.Node;
 import io.replog.node.api.NodeStats;
+import io.replog.node.api.StreamApi;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.storage.DataDirectory;
@@ -68,6 +69,7 @@ final class FakeNode implements Node, AutoCloseable {
   final List<AppendRequest> appends = new CopyOnWriteArrayList<>();
   volatile Refusal.@Nullable Overloaded overloaded;
   volatile Function<AppendRequest, AppendOutcome> outcome = this::append;
+  volatile StreamApi streams = new RecordedStreams();
   volatile boolean answers = true;
   volatile boolean ready = true;
   volatile boolean alive = true;
@@ -428,6 +430,11 @@ final class FakeNode implements Node, AutoCloseable {
   @Override
   public List<String> manualEntries() {
     return manualEntries;
+  }
+
+  @Override
+  public StreamApi streams() {
+    return streams;
   }
 
   @Override

@@ -46,9 +46,12 @@ public final class AppendBodyReader {
   /** Query parameter that names the {@link AppendFormat}, whatever the media type is. */
   static final String BODY = "body";
 
+  /** Query parameter with which {@code replog import} sends the entries of stream frames. */
+  static final String IMPORT = "import";
+
   /** Allowed query parameters. */
   static final List<String> PARAMETERS =
-      Stream.concat(OPTIONS.stream(), Stream.of(STATUS, BODY)).toList();
+      Stream.concat(OPTIONS.stream(), Stream.of(STATUS, BODY, IMPORT)).toList();
 
   private static final List<String> MEMBERS =
       Stream.concat(Stream.of("message", "msg", "messages", "key"), OPTIONS.stream()).toList();
@@ -164,7 +167,7 @@ public final class AppendBodyReader {
       case "timeoutMs" ->
           timeout = Duration.ofMillis(options.wholeNumber(name, 0, MAX_TIMEOUT.toMillis(), 0));
       case "expectedSequence" -> expectedSequence = options.wholeNumber(name, 1, Long.MAX_VALUE, 1);
-      case STATUS, BODY -> {} // no options of the append
+      case STATUS, BODY, IMPORT -> {} // no options of the append
       default -> {
         rejectRepeated(concern, name);
         concern = concern("parameter ", name, String.valueOf(options.text(name)));

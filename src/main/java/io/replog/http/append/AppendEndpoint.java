@@ -21,25 +21,32 @@ import io.replog.http.read.EntryListSource;
 import io.replog.http.read.EntryReader;
 import io.replog.http.read.ListResponses;
 import io.replog.http.request.AppendHeaders;
+import io.replog.http.request.BodyCollector;
 import io.replog.http.request.RequestBody;
+import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryBudget.Share;
 import io.replog.http.response.ProblemResponses;
+import io.replog.http.response.ReaderThreads;
 import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
 import io.replog.trust.Caller;
+import jakarta.inject.Named;
 import jakarta.inject.Singleton;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves {@code POST /messages} and {@code POST /} in every form, in front of the framework, whose
- * routing costs as much as the append itself. Authorizes, admits and measures each append; an
- * {@link AppendExchange} takes it from its head to its response. Thread-safe.
+ * Serves the requests that write to the log, those of messages and of streams, in front of the
+ * framework, whose routing costs as much as the append itself. Authorizes, admits and measures each
+ * write; an {@link AppendExchange} takes it from its head to its response. Thread-safe.
  */
 @Singleton
 public final class AppendEndpoint {
@@ -47,6 +54,12 @@ public final class AppendEndpoint {
 
   /** The rate limit adds this for each message, so that a batch of empty messages is not free. */
   private static final long RATE_BYTES_PER_MESSAGE = 160;
+
+  /** An import sends a frame whole. As JSON, each byte of a stream's body may take six. */
+  private static final int MAX_IMPORT_BYTES = 8 * BodyCollector.MAX_BYTES;
+
+  private static final Set<HttpMethod> STREAM_METHODS =
+      Set.of(HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE);
 
   final Node node;
   final BeanProvider<Forwarder> forwarder;
@@ -57,6 +70,7 @@ public final class AppendEndpoint {
   private final RequestAuthenticator authenticator;
   private final RequestBody bodies;
   private final ListResponses lists;
+  private final Executor readers;
   private final long maxBytesPerSecond;
   private final TokenRateLimit rate;
 
@@ -69,7 +83,8 @@ public final class AppendEndpoint {
       RequestHold hold,
       RequestAuthenticator authenticator,
       RequestBody bodies,
-      ListResponses lists) {
+      ListResponses lists,
+      @Named(ReaderThreads.READERS) ExecutorService readers) {
     this.node = node;
     this.defaults = settings.appendDefaults();
     this.metrics = metrics;
@@ -79,21 +94,29 @@ public final class AppendEndpoint {
     this.authenticator = authenticator;
     this.bodies = bodies;
     this.lists = lists;
+    this.readers = readers;
     this.maxBytesPerSecond = settings.appends().maxTokenBytesPerSecond();
     this.rate = new TokenRateLimit(maxBytesPerSecond);
   }
 
-  /** Returns whether a request is an append. */
+  /** Returns whether a request writes to the log. */
   public static boolean serves(HttpRequest request) {
-    if (!request.method().equals(HttpMethod.POST)) {
+    if (!STREAM_METHODS.contains(request.method())) {
       return false;
     }
+    String path = path(request);
+    return path.startsWith(StreamPath.PREFIX)
+        || (request.method().equals(HttpMethod.POST)
+            && ProblemResponses.APPEND_PATHS.contains(path));
+  }
+
+  private static String path(HttpRequest request) {
     String target = request.uri();
     if (!target.startsWith("/")) { // a whole URL, as for a proxy (RFC 9112, 3.2.2)
       target = target.replaceFirst("(?i)^https?://[^/?]*/?", "/");
     }
     int query = target.indexOf('?');
-    return ProblemResponses.APPEND_PATHS.contains(query < 0 ? target : target.substring(0, query));
+    return query < 0 ? target : target.substring(0, query);
   }
 
   /**
@@ -112,11 +135,21 @@ public final class AppendEndpoint {
       throw new ProblemException(Problem.overloaded(full.limit()));
     }
     var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
+    Forwarder.rejectIfPartitioned(headers, node.faults());
+    String path = path(request);
+    if (path.startsWith(StreamPath.PREFIX)) { // the role append may also read a fork's source
+      var write = new StreamWrite(request.method(), path, headers, connection, readers);
+      var body = bodies.collector(request, BodyCollector.MAX_BYTES, true);
+      return new AppendExchange<>(this, write, request, headers, caller, connection, body);
+    }
     var write =
         new MessageWrite(
             request.uri(), headers, defaults, appended -> responseWithList(appended, connection));
-    Forwarder.rejectIfPartitioned(headers, node.faults());
-    var body = bodies.collector(request, write.isBinary());
+    if (write.isImport() && !authenticator.allows(caller, Permission.OPERATE)) {
+      return Exchange.rejected(request, RequestAuthenticator.denial(caller, Permission.OPERATE));
+    }
+    int limit = write.isImport() ? MAX_IMPORT_BYTES : BodyCollector.MAX_BYTES;
+    var body = bodies.collector(request, limit, write.isBinary());
     return new AppendExchange<>(this, write, request, headers, caller, connection, body);
   }
 
@@ -127,7 +160,7 @@ public final class AppendEndpoint {
   /** Charges a write to the rate of the client's token. Returns the refusal, or null. */
   AppendOutcome.@Nullable Refused charge(Caller caller, Write.Parsed<?> write) {
     String token = caller.token();
-    long bytes = write.size() + RATE_BYTES_PER_MESSAGE * write.count();
+    long bytes = write.size() + RATE_BYTES_PER_MESSAGE * Math.max(1, write.count());
     return token == null || rate.tryAcquire(token, bytes, System.nanoTime())
         ? null
         : new AppendOutcome.Refused(new Refusal.RateExceeded(maxBytesPerSecond));

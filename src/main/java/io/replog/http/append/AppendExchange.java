@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
@@ -91,7 +92,7 @@ final class AppendExchange<O> extends Exchange {
   /** The next append would overtake one that a reader thread parses, or that the node forwards. */
   @Override
   protected boolean blocksNext() {
-    return headers != null || mayForward || write.mayRead();
+    return headers != null || mayForward || write.mayBeOvertaken() || write.mayRead();
   }
 
   @Override
@@ -106,7 +107,7 @@ final class AppendExchange<O> extends Exchange {
           new Problem(
                   Kind.UNKNOWN_OUTCOME,
                   "the client has closed its output, and the append still waits at the active"
-                      + " master; retry with the same key")
+                      + " master; retry with the same key or producer headers")
               .response()
               .header("Connection", "close")); // a later append could overtake this one
     } else if (waiting != null) {
@@ -214,7 +215,9 @@ final class AppendExchange<O> extends Exchange {
         later.whenCompleteAsync(
             (_, _) -> {
               try {
-                respond(later.join().toMutableResponse());
+                MutableHttpResponse<?> response = later.join().toMutableResponse();
+                write.adapt(response);
+                respond(response);
               } catch (RuntimeException cause) {
                 fail(cause);
               }

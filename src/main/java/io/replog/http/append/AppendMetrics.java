@@ -41,7 +41,7 @@ public final class AppendMetrics {
           .toArray(Duration[]::new);
 
   /** Values of the tag {@code outcome}, there in lower case. */
-  private enum Outcome {
+  enum Outcome {
     SATISFIED,
     NOT_IN_TIME,
     REPLAYED,
@@ -130,6 +130,15 @@ public final class AppendMetrics {
       }
       case Unknown unknown -> record(Outcome.UNKNOWN, nanos);
       case Injected injected -> record(Outcome.INJECTED, nanos);
+    }
+  }
+
+  /** Records the response to a write to a stream, like {@link #recordResponse}. */
+  void recordDecision(int count, long size, Outcome outcome, long nanos) {
+    record(outcome, nanos);
+    if (outcome == Outcome.SATISFIED) {
+      messages.increment(count);
+      bytes.increment((double) size);
     }
   }
 

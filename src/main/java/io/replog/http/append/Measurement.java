@@ -32,4 +32,9 @@ final class Measurement {
     metrics.recordResponse(count, size, outcome, isAbandoned, System.nanoTime() - beganNanos);
     traces.finish(trace, outcome);
   }
+
+  /** Counts what the rules of streams have decided. It has no sequence, and so no trace. */
+  void finish(AppendMetrics.Outcome outcome) {
+    metrics.recordDecision(count, size, outcome, System.nanoTime() - beganNanos);
+  }
 }

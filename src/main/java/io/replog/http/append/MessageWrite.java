@@ -9,6 +9,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
+import io.replog.core.stream.StreamEntry;
 import io.replog.http.forward.ForwardedRequest;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.AppendHeaders;
@@ -59,8 +60,11 @@ final class MessageWrite implements Write<AppendOutcome> {
         format == AppendFormat.CLOUD_EVENT
             ? CloudEvent.structured(headers, type, body)
             : type.toUtf8(body);
-    AppendRequest request =
-        AppendBodyReader.read(text, format, options).request(defaults, key, token);
+    AppendBody read = AppendBodyReader.read(text, format, options);
+    if (isImport() && (key != null || read.key() != null)) {
+      throw ProblemException.invalid("import=true takes no idempotency key, but expectedSequence");
+    }
+    AppendRequest request = read.request(defaults, isImport() ? StreamEntry.KEY : key, token);
     return new Parsed<>(
         request.payloads().size(),
         request.size(),
@@ -85,20 +89,14 @@ final class MessageWrite implements Write<AppendOutcome> {
       AppendOutcome outcome, Measurement measurement) {
     measurement.finish(outcome);
     if (mayRead() && outcome instanceof Appended appended) {
-      return withList.apply(appended).thenApply(this::withWantedStatus);
+      return withList.apply(appended);
     }
     return CompletableFuture.completedFuture(
-        withWantedStatus(
-            preferred.equals(AppendHeaders.MINIMAL)
-                    && outcome instanceof Appended appended
-                    && appended.satisfied()
-                ? OutcomeMapper.minimal(appended)
-                : OutcomeMapper.response(outcome)));
-  }
-
-  /** Returns whether the body is stored as bytes, even if they look like gzip. */
-  boolean isBinary() {
-    return format == AppendFormat.CLOUD_EVENT && !CloudEvent.hasText(type);
+        preferred.equals(AppendHeaders.MINIMAL)
+                && outcome instanceof Appended appended
+                && appended.satisfied()
+            ? OutcomeMapper.minimal(appended)
+            : OutcomeMapper.response(outcome));
   }
 
   @Override
@@ -106,7 +104,20 @@ final class MessageWrite implements Write<AppendOutcome> {
     return preferred.equals(AppendHeaders.REPRESENTATION);
   }
 
-  private MutableHttpResponse<?> withWantedStatus(MutableHttpResponse<?> response) {
-    return wantsStatus200 && response.code() == 201 ? response.status(HttpStatus.OK) : response;
+  @Override
+  public void adapt(MutableHttpResponse<?> response) {
+    if (wantsStatus200 && response.code() == 201) {
+      response.status(HttpStatus.OK);
+    }
+  }
+
+  /** Returns whether the messages are the entries of stream frames, from an export. */
+  boolean isImport() {
+    return options.has(AppendBodyReader.IMPORT) && options.bool(AppendBodyReader.IMPORT);
+  }
+
+  /** Returns whether the body is stored as bytes, even if they look like gzip. */
+  boolean isBinary() {
+    return format == AppendFormat.CLOUD_EVENT && !CloudEvent.hasText(type);
   }
 }

@@ -48,6 +48,14 @@ interface Write<O> {
   /** Counts this node's outcome, and returns the response to it. */
   CompletableFuture<MutableHttpResponse<?>> finish(O outcome, Measurement measurement);
 
+  /** Completes a response for the client, also one that the active master has made. */
+  void adapt(MutableHttpResponse<?> response);
+
+  /** Returns whether the node may take a later write before this one. */
+  default boolean mayBeOvertaken() {
+    return false;
+  }
+
   /** Returns whether the response may show the log. */
   default boolean mayRead() {
     return false;

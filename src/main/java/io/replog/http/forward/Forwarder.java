@@ -235,7 +235,8 @@ public final class Forwarder {
   private HttpResponse<?> unknownOutcome(String active) {
     return problem(
         Kind.UNKNOWN_OUTCOME,
-        "the active master has not answered the append, but may have it; retry with the same key",
+        "the active master has not answered the append, but may have it; retry with the same key"
+            + " or producer headers",
         active);
   }
 

@@ -35,18 +35,32 @@ public final class BodyCollector {
   private final Share memory;
   private final Executor readers;
   private final boolean isGzip;
-  private boolean isText = true;
+  private final int limitBytes;
+  private final boolean isBinary;
   private int maxBytes;
   private byte[] buffer = EMPTY;
   private int received;
   private CompletableFuture<?> parsing = CompletableFuture.completedFuture(null);
+
+  /** Creates the collector of a text of at most {@link #MAX_BYTES}. */
+  public BodyCollector(Share memory, Executor readers, long contentLength, String encoding) {
+    this(memory, readers, contentLength, encoding, MAX_BYTES, false);
+  }
 
   /**
    * @param contentLength announced length in bytes, negative if the request has none
    * @param encoding the {@code Content-Encoding}, empty for none
    * @throws ProblemException 413 or 415, if these headers already show that the body is rejected
    */
-  public BodyCollector(Share memory, Executor readers, long contentLength, String encoding) {
+  BodyCollector(
+      Share memory,
+      Executor readers,
+      long contentLength,
+      String encoding,
+      int limitBytes,
+      boolean isBinary) {
+    this.limitBytes = limitBytes;
+    this.isBinary = isBinary;
     this.memory = memory;
     this.readers = readers;
     this.isGzip =
@@ -60,16 +74,10 @@ public final class BodyCollector {
                       Kind.UNSUPPORTED_MEDIA_TYPE,
                       "the Content-Encoding must be gzip or none, not " + encoding));
         };
-    if (contentLength > MAX_BYTES) {
-      throw tooLarge();
+    if (contentLength > limitBytes) {
+      throw tooLarge(limitBytes);
     }
-    this.maxBytes = contentLength < 0 ? MAX_BYTES : (int) contentLength;
-  }
-
-  /** Makes the collector unpack the body only if its {@code Content-Encoding} says so. */
-  BodyCollector ofBytes() {
-    isText = false;
-    return this;
+    this.maxBytes = contentLength < 0 ? limitBytes : (int) contentLength;
   }
 
   /** Returns the memory of the body. The caller closes it when it has no copy of the body left. */
@@ -107,7 +115,7 @@ public final class BodyCollector {
       Consumer<Throwable> onFailure) {
     // no text begins with gzip's first two bytes, so a sender may forget the header
     boolean unpacks =
-        isGzip || (isText && received > 1 && buffer[0] == 0x1f && buffer[1] == (byte) 0x8b);
+        isGzip || (!isBinary && received > 1 && buffer[0] == 0x1f && buffer[1] == (byte) 0x8b);
     if (!unpacks && received < MIN_BYTES_FOR_READER_THREAD) {
       onParsed.accept(parser.apply(take()));
       return;
@@ -135,7 +143,7 @@ public final class BodyCollector {
 
   private void ensureCapacity(int count) {
     if (count > maxBytes - received) {
-      throw tooLarge();
+      throw tooLarge(limitBytes);
     }
     if (received + count > buffer.length) {
       int capacity = Math.min(maxBytes, Math.max(2 * buffer.length, received + count));
@@ -153,7 +161,7 @@ public final class BodyCollector {
 
   /** Stops at the first byte beyond the limit. */
   private byte[] unpack(byte[] packed) {
-    maxBytes = MAX_BYTES;
+    maxBytes = limitBytes;
     byte[] part = new byte[MemoryBudget.MIN_CHUNK_BYTES];
     try (InputStream in =
         new StrictGzipInputStream(new ByteArrayInputStream(packed), part.length)) {
@@ -170,11 +178,11 @@ public final class BodyCollector {
     }
   }
 
-  static ProblemException tooLarge() {
+  static ProblemException tooLarge(int limitBytes) {
     return new ProblemException(
         new Problem(
                 Kind.TOO_LARGE,
-                "a body may have at most " + MAX_BYTES + " bytes, also unpacked and as UTF-8")
-            .with("allowed", MAX_BYTES));
+                "a body may have at most " + limitBytes + " bytes, also unpacked and as UTF-8")
+            .with("allowed", limitBytes));
   }
 }

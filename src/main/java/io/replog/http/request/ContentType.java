@@ -104,7 +104,7 @@ public record ContentType(String name, Charset charset) {
       throw ProblemException.invalid("the body is not " + actual.name());
     }
     if (utf8.size() > BodyCollector.MAX_BYTES) {
-      throw BodyCollector.tooLarge();
+      throw BodyCollector.tooLarge(BodyCollector.MAX_BYTES);
     }
     return utf8.toByteArray();
   }

@@ -37,11 +37,14 @@ public final class RequestBody {
    * @param isBinary whether the body may begin like gzip without being packed
    * @throws ProblemException 413 or 415, if the headers already show that the body is rejected
    */
-  public BodyCollector collector(HttpRequest head, boolean isBinary) {
-    var body =
-        new BodyCollector(
-            memory.newShare(), readers, HttpUtil.getContentLength(head, -1L), encoding(head));
-    return isBinary ? body.ofBytes() : body;
+  public BodyCollector collector(HttpRequest head, int limitBytes, boolean isBinary) {
+    return new BodyCollector(
+        memory.newShare(),
+        readers,
+        HttpUtil.getContentLength(head, -1L),
+        encoding(head),
+        limitBytes,
+        isBinary);
   }
 
   /** Several headers are one list. A sender that packs twice must not get one layer stored. */

@@ -1,0 +1,211 @@
+package io.replog.http.append;
+
+import io.micronaut.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.Producer;
+import io.replog.core.stream.RowChange;
+import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRequest.Action;
+import io.replog.core.stream.StreamRequest.ForkOf;
+import io.replog.core.stream.StreamSettings;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.StreamPath;
+import java.time.DateTimeException;
+import java.time.OffsetDateTime;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses the headers and the body of a request that changes a stream, by the Durable Streams
+ * protocol. Its errors name the invalid header.
+ */
+final class StreamRequestReader {
+  static final String CLOSED = "Stream-Closed";
+  static final String PRODUCER_EPOCH = "Producer-Epoch";
+  static final String PRODUCER_SEQ = "Producer-Seq";
+  private static final String PRODUCER_ID = "Producer-Id";
+  private static final String SEQ = "Stream-Seq";
+  private static final String TTL = "Stream-TTL";
+  private static final String EXPIRES_AT = "Stream-Expires-At";
+  private static final String FORKED_FROM = "Stream-Forked-From";
+  private static final String FORK_OFFSET = "Stream-Fork-Offset";
+  private static final String FORK_SUB_OFFSET = "Stream-Fork-Sub-Offset";
+
+  /** All headers that this class reads. */
+  static final List<String> HEADERS =
+      List.of(
+          HttpHeaders.CONTENT_TYPE,
+          CLOSED,
+          PRODUCER_ID,
+          PRODUCER_EPOCH,
+          PRODUCER_SEQ,
+          SEQ,
+          TTL,
+          EXPIRES_AT,
+          FORKED_FROM,
+          FORK_OFFSET,
+          FORK_SUB_OFFSET);
+
+  /** The largest whole number that JavaScript keeps exactly. */
+  private static final long MAX_NUMBER = (1L << 53) - 1;
+
+  private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,15}");
+  private static final Pattern MEDIA_TYPE =
+      Pattern.compile("[\\w!#$%&'*+.^`|~-]+/[\\w!#$%&'*+.^`|~-]+[ \\t]*(;[\\t -~]*)?");
+
+  private final HttpHeaders headers;
+
+  private StreamRequestReader(HttpHeaders headers) {
+    this.headers = headers;
+  }
+
+  /**
+   * Parses a request.
+   *
+   * @param method PUT, POST or DELETE
+   * @throws ProblemException 400, if the request is not valid
+   */
+  static Action read(HttpMethod method, HttpHeaders headers, byte[] body) {
+    if (headers.contains(HttpHeaders.IF_MATCH)) { // the client relies on its condition
+      throw ProblemException.invalid("streams do not support If-Match; use " + SEQ);
+    }
+    var reader = new StreamRequestReader(headers);
+    try {
+      return switch (method.name()) {
+        case "PUT" -> reader.create(body);
+        case "POST" -> reader.append(body);
+        default -> new StreamRequest.Delete();
+      };
+    } catch (IllegalArgumentException e) { // the format's checks have messages for clients
+      throw ProblemException.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  static boolean isFork(HttpHeaders headers) {
+    return headers.contains(FORKED_FROM);
+  }
+
+  private Action create(byte[] bytes) {
+    String type = contentType();
+    Long ttl = number(TTL, StreamRequest.MAX_TTL_SECONDS);
+    Long expiresAt = header(EXPIRES_AT, StreamRequestReader::millis);
+    if (ttl != null && expiresAt != null) {
+      throw ProblemException.invalid("give %s or %s, not both".formatted(TTL, EXPIRES_AT));
+    }
+    StreamBody body = StreamBody.of(bytes, type != null && StreamSettings.isJson(type));
+    return new StreamRequest.Create(type, body, closes(), ttl, expiresAt, fork());
+  }
+
+  private Action append(byte[] bytes) {
+    Producer producer = producer();
+    String seq = header(SEQ, RowChange::checkSeq);
+    boolean closes = closes();
+    if (bytes.length == 0) {
+      if (!closes) {
+        throw ProblemException.invalid(
+            "the body is empty; send data, or close the stream with " + CLOSED + ": true");
+      }
+      return new StreamRequest.Append(null, StreamBody.EMPTY, true, producer, seq);
+    }
+    String type = contentType();
+    if (type == null) {
+      throw ProblemException.invalid("an append needs the Content-Type of its stream");
+    }
+    StreamBody body = StreamBody.of(bytes, StreamSettings.isJson(type));
+    if (body.isEmpty()) {
+      throw ProblemException.invalid("the JSON array must have at least one element");
+    }
+    return new StreamRequest.Append(type, body, closes, producer, seq);
+  }
+
+  /** The protocol makes a server ignore every other value. */
+  private boolean closes() {
+    return "true".equalsIgnoreCase(header(CLOSED, Function.identity()));
+  }
+
+  private @Nullable String contentType() {
+    String type = header(HttpHeaders.CONTENT_TYPE, Function.identity());
+    if (type == null || type.isEmpty()) {
+      return null;
+    }
+    if (!MEDIA_TYPE.matcher(StreamSettings.checkContentType(type)).matches()) {
+      throw ProblemException.invalid("Content-Type must be a media type, such as text/plain");
+    }
+    return type;
+  }
+
+  private @Nullable Producer producer() {
+    String id = header(PRODUCER_ID, Producer::checkId);
+    Long epoch = number(PRODUCER_EPOCH, MAX_NUMBER);
+    Long seq = number(PRODUCER_SEQ, MAX_NUMBER);
+    if (id != null && epoch != null && seq != null) {
+      return new Producer(id, epoch, seq);
+    } else if (id != null || epoch != null || seq != null) {
+      throw ProblemException.invalid(
+          "give all of %s, %s and %s, or none"
+              .formatted(PRODUCER_ID, PRODUCER_EPOCH, PRODUCER_SEQ));
+    }
+    return null;
+  }
+
+  private @Nullable ForkOf fork() {
+    String source = header(FORKED_FROM, StreamPath::name);
+    Offset offset = header(FORK_OFFSET, Offset::parse);
+    Long subOffset = number(FORK_SUB_OFFSET, MAX_NUMBER);
+    if (source != null) {
+      return new ForkOf(source, offset, subOffset == null ? 0 : subOffset);
+    } else if (offset != null || subOffset != null) {
+      throw ProblemException.invalid(
+          "%s and %s need %s".formatted(FORK_OFFSET, FORK_SUB_OFFSET, FORKED_FROM));
+    }
+    return null;
+  }
+
+  private @Nullable Long number(String name, long max) {
+    return header(
+        name,
+        text -> {
+          long value = NUMBER.matcher(text).matches() ? Long.parseLong(text) : -1;
+          if (value < 0 || value > max) {
+            throw new IllegalArgumentException(
+                "%s must be a whole number from 0 to %d, without a sign or leading zeros"
+                    .formatted(name, max));
+          }
+          return value;
+        });
+  }
+
+  private static long millis(String time) {
+    try {
+      OffsetDateTime parsed = OffsetDateTime.parse(time.replace(' ', 'T'));
+      if (parsed.getYear() > 9999 || parsed.getYear() < 0) {
+        throw new DateTimeException("the year must have four digits");
+      }
+      return Math.max(0, parsed.toInstant().toEpochMilli());
+    } catch (DateTimeException e) {
+      throw new IllegalArgumentException(
+          EXPIRES_AT + " must be a time by RFC 3339, such as 2030-01-31T12:00:00Z", e);
+    }
+  }
+
+  /** Parses a header that may occur once. Returns null if the request does not have it. */
+  private <T> @Nullable T header(String name, Function<String, T> parser) {
+    if (!headers.contains(name)) {
+      return null;
+    }
+    List<String> values = headers.getAll(name);
+    if (values.size() > 1) {
+      throw ProblemException.invalid("the header " + name + " must not be repeated");
+    }
+    try {
+      return parser.apply(values.getFirst());
+    } catch (IllegalArgumentException | ProblemException e) {
+      String why = String.valueOf(e.getMessage());
+      throw ProblemException.invalid(why.startsWith(name) ? why : name + " is not valid: " + why);
+    }
+  }
+}

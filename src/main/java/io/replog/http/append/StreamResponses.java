@@ -1,0 +1,97 @@
+package io.replog.http.append;
+
+import static io.replog.http.append.StreamRequestReader.CLOSED;
+import static io.replog.http.append.StreamRequestReader.PRODUCER_EPOCH;
+import static io.replog.http.append.StreamRequestReader.PRODUCER_SEQ;
+
+import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
+import io.micronaut.http.MutableHttpResponse;
+import io.replog.core.AppendOutcome;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.Producer;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.Problem.Kind;
+import io.replog.http.request.StreamPath;
+
+/** Maps the outcome of a write to a stream to the response of the Durable Streams protocol. */
+final class StreamResponses {
+  private StreamResponses() {}
+
+  /**
+   * Returns the response. Its body is a byte array or null.
+   *
+   * @param hasData false for a request that only closes the stream
+   */
+  static MutableHttpResponse<?> of(String name, StreamOutcome outcome, boolean hasData) {
+    return switch (outcome) {
+      case StreamOutcome.Created(boolean isNew, String type, Offset next, boolean closed) ->
+          withEnd(HttpResponse.status(isNew ? HttpStatus.CREATED : HttpStatus.OK), next, closed)
+              .header(HttpHeaders.CONTENT_TYPE, type);
+      case StreamOutcome.Appended appended -> appended(appended, hasData);
+      case StreamOutcome.Deleted() -> HttpResponse.noContent();
+      case StreamOutcome.NotFound() ->
+          Problem.notFound("there is no stream " + StreamPath.of(name) + "; PUT creates it")
+              .response();
+      case StreamOutcome.Gone() ->
+          problem(Kind.GONE, "the stream is deleted, and keeps its name while it has forks");
+      case StreamOutcome.Closed(Offset next) ->
+          withEnd(problem(Kind.CONFLICT, "the stream is closed"), next, true);
+      case StreamOutcome.WrongContentType(String expected) ->
+          problem(Kind.CONFLICT, "the Content-Type must be that of the stream, " + expected);
+      case StreamOutcome.Conflict(String why) -> problem(Kind.CONFLICT, why);
+      case StreamOutcome.StaleSeq(String last) ->
+          problem(Kind.CONFLICT, "Stream-Seq must sort after the stream's last one, " + last);
+      case StreamOutcome.StaleEpoch(long current) ->
+          problem(Kind.PRODUCER_FENCED, "this producer has written with the epoch " + current)
+              .header(PRODUCER_EPOCH, Long.toString(current));
+      case StreamOutcome.ProducerGap(long expected, long received) ->
+          problem(Kind.CONFLICT, "the next Producer-Seq is " + expected + ", not " + received)
+              .header("Producer-Expected-Seq", Long.toString(expected))
+              .header("Producer-Received-Seq", Long.toString(received));
+      case StreamOutcome.SourceNotFound(String source) ->
+          problem(Kind.NOT_FOUND, "there is no stream " + StreamPath.of(source) + " to fork");
+      case StreamOutcome.Invalid(String why) -> problem(Kind.INVALID_REQUEST, why);
+      case StreamOutcome.TableFull(long limit) ->
+          new Problem(
+                  Kind.DISK_FULL,
+                  "the streams and their producers use all of replog.streams.memory; delete"
+                      + " streams, or raise it on every node")
+              .with("limit", limit)
+              .response();
+      case StreamOutcome.Disabled() ->
+          problem(Kind.FORBIDDEN, "replog.streams.enabled is false on the active master");
+      case StreamOutcome.Failed(AppendOutcome.Unknown _) ->
+          problem(
+              Kind.UNKNOWN_OUTCOME,
+              "the wait for a majority has ended, and the stream may have the write; only an append"
+                  + " with producer headers is safe to repeat");
+      case StreamOutcome.Failed(AppendOutcome cause) -> OutcomeMapper.response(cause);
+    };
+  }
+
+  /** A producer tells new data (200) from a duplicate (204). */
+  private static MutableHttpResponse<?> appended(StreamOutcome.Appended appended, boolean hasData) {
+    Producer producer = appended.producer();
+    boolean isNew = producer != null && hasData && !appended.isDuplicate();
+    MutableHttpResponse<?> response = isNew ? HttpResponse.ok() : HttpResponse.noContent();
+    if (producer != null) {
+      response
+          .header(PRODUCER_EPOCH, Long.toString(producer.epoch()))
+          .header(PRODUCER_SEQ, Long.toString(producer.seq()));
+    }
+    return withEnd(response, appended.next(), appended.closed());
+  }
+
+  private static MutableHttpResponse<?> withEnd(
+      MutableHttpResponse<?> response, Offset next, boolean isClosed) {
+    response.header("Stream-Next-Offset", next.toString());
+    return isClosed ? response.header(CLOSED, "true") : response;
+  }
+
+  private static MutableHttpResponse<?> problem(Kind kind, String detail) {
+    return new Problem(kind, detail).response();
+  }
+}

@@ -1,0 +1,116 @@
+package io.replog.http.append;
+
+import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.MutableHttpResponse;
+import io.netty.handler.codec.http.HttpMethod;
+import io.replog.core.AppendOutcome;
+import io.replog.core.Refusal;
+import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
+import io.replog.http.append.AppendMetrics.Outcome;
+import io.replog.http.forward.ForwardedRequest;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.StreamPath;
+import io.replog.http.response.ClientConnection;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code PUT}, {@code POST} and {@code DELETE} of a named stream. The protocol makes a server
+ * ignore unknown query parameters, and these requests have no others.
+ */
+final class StreamWrite implements Write<StreamOutcome> {
+  private final HttpMethod method;
+  private final String name;
+  private final Executor readers;
+  private final boolean isFork;
+
+  /** The URL by which the client reaches the stream; null unless the request may create it. */
+  private final @Nullable String location;
+
+  private boolean hasData;
+
+  /**
+   * @param readers reads the log for a fork
+   * @throws ProblemException 400, if the name is not valid
+   */
+  StreamWrite(
+      HttpMethod method,
+      String path,
+      HttpHeaders headers,
+      ClientConnection connection,
+      Executor readers) {
+    this.method = method;
+    this.name = StreamPath.name(path);
+    this.readers = readers;
+    boolean creates = method.equals(HttpMethod.PUT);
+    this.isFork = creates && StreamRequestReader.isFork(headers);
+    this.location = creates ? origin(headers, connection) + StreamPath.of(name) : null;
+  }
+
+  @Override
+  public Parsed<StreamOutcome> parse(HttpHeaders headers, byte[] body, @Nullable String token) {
+    var request =
+        new StreamRequest(name, StreamRequestReader.read(method, headers, body), null, token);
+    StreamBody data = request.action().body();
+    hasData = !data.isEmpty();
+    return new Parsed<>(
+        hasData ? 1 : 0,
+        data.storedBytes(),
+        (node, onResult, via, onTaken) ->
+            node.streams().write(request, onResult, via, onTaken, readers),
+        () ->
+            new ForwardedRequest(
+                method,
+                StreamPath.of(name),
+                ForwardedRequest.select(headers, StreamRequestReader.HEADERS),
+                body,
+                null));
+  }
+
+  @Override
+  public @Nullable Refusal refusal(StreamOutcome outcome) {
+    return outcome instanceof StreamOutcome.Failed(AppendOutcome.Refused(Refusal why)) ? why : null;
+  }
+
+  @Override
+  public CompletableFuture<MutableHttpResponse<?>> finish(
+      StreamOutcome outcome, Measurement measurement) {
+    switch (outcome) {
+      case StreamOutcome.Failed(AppendOutcome cause) -> measurement.finish(cause);
+      case StreamOutcome.Created created ->
+          measurement.finish(created.isNew() ? Outcome.SATISFIED : Outcome.REPLAYED);
+      case StreamOutcome.Appended appended ->
+          measurement.finish(appended.isDuplicate() ? Outcome.REPLAYED : Outcome.SATISFIED);
+      case StreamOutcome.Deleted _ -> measurement.finish(Outcome.SATISFIED);
+      default -> measurement.finish(Outcome.REFUSED);
+    }
+    return CompletableFuture.completedFuture(StreamResponses.of(name, outcome, hasData));
+  }
+
+  /** The active master does not know the host by which a standby's client reaches the cluster. */
+  @Override
+  public void adapt(MutableHttpResponse<?> response) {
+    if (location != null && response.code() == 201) {
+      response.getHeaders().set(HttpHeaders.LOCATION, location);
+    }
+  }
+
+  @Override
+  public boolean mayBeOvertaken() {
+    return isFork;
+  }
+
+  /** Returns the scheme and the host that the client has used; empty if it has named no host. */
+  private static String origin(HttpHeaders headers, ClientConnection connection) {
+    String host = headers.get(HttpHeaders.HOST);
+    String ofProxy = headers.get("X-Forwarded-Proto");
+    boolean isSecure =
+        ofProxy == null
+            ? ClientConnection.session(connection.channel()) != null
+            : ofProxy.regionMatches(true, 0, "https", 0, "https".length());
+    return host == null ? "" : (isSecure ? "https://" : "http://") + host;
+  }
+}

@@ -1,0 +1,62 @@
+package io.replog.http;
+
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
+import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.StreamApi;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * The empty table of a {@link FakeNode}. It keeps the writes, and gives each the outcome that the
+ * test has chosen.
+ */
+final class RecordedStreams implements StreamApi {
+  final List<StreamRequest> requests = new CopyOnWriteArrayList<>();
+  volatile CompletableFuture<StreamOutcome> outcome =
+      CompletableFuture.completedFuture(new StreamOutcome.NotFound());
+
+  void answer(StreamOutcome next) {
+    outcome = CompletableFuture.completedFuture(next);
+  }
+
+  @Override
+  public Cancellable write(
+      StreamRequest request,
+      Consumer<StreamOutcome> onResult,
+      Executor via,
+      Runnable onTaken,
+      Executor readers) {
+    var _ = outcome.thenAccept(onResult);
+    requests.add(request);
+    onTaken.run();
+    return () -> {};
+  }
+
+  @Override
+  public Cancellable lookUp(String name, long atLeast, Consumer<Lookup> onResult) {
+    onResult.accept(new Lookup(null, atLeast));
+    return () -> {};
+  }
+
+  @Override
+  public long appliedSequence() {
+    return 0;
+  }
+
+  @Override
+  public Cancellable onChange(Listener listener) {
+    return () -> {};
+  }
+
+  @Override
+  public void renew(String name) {}
+
+  @Override
+  public Cancellable followClosely() {
+    return () -> {};
+  }
+}

@@ -49,7 +49,7 @@ final class Inspector {
   private long nextSample;
 
   /**
-   * @param seed chooses the old object that the first survey downloads
+   * @param seed chooses the object that the first survey downloads
    */
   Inspector(EraDirectory directory, Origin origin, SegmentedLog log, int packBytes, long seed) {
     this.directory = directory;
@@ -57,7 +57,7 @@ final class Inspector {
     this.log = log;
     this.packBytes = packBytes;
     this.first = Math.max(origin.first(), directory.floor());
-    this.nextSample = first + Math.floorMod(seed, Math.max(1, log.firstSequence() - first));
+    this.nextSample = first + Math.floorMod(seed, Math.max(1, log.lastSequence() - first));
   }
 
   /** Returns the first sequence that the archive must have. */
@@ -93,10 +93,10 @@ final class Inspector {
 
   /**
    * Lists the whole archive up to a sequence, and fills its gaps as far as the local log can. Also
-   * downloads one object from before the local log, the next one each time.
+   * downloads and checks one object, the next one each time.
    */
   void survey(long archived) throws DamagedFrameException {
-    Optional<ObjectName> sample = list(archived).filter(name -> name.first() < log.firstSequence());
+    Optional<ObjectName> sample = list(archived);
     nextSample = sample.map(name -> name.last() + 1).orElse(first);
     if (sample.isPresent() && !isIntact(sample.get())) {
       var _ = list(archived);

@@ -84,6 +84,19 @@ class InspectorTest {
   }
 
   @Test
+  void surveysReplaceDamagedObjectsThatNoTrimNeeds() throws DamagedFrameException {
+    SourceLog source = new SourceLog(store).fill(10);
+    List<ObjectName> objects = source.directory.objects(0).toList();
+    objects.forEach(object -> store.damage(object.key(), -1));
+
+    for (int i = 0; i < 2 * objects.size() + 1; i++) {
+      source.upload().inspector().survey(20);
+    }
+
+    assertIntact(source, 1);
+  }
+
+  @Test
   void readsAnObjectWhoseNameIsTakenAlready() throws DamagedFrameException {
     MemoryStore other = new MemoryStore();
     new SourceLog(other).fill(2);
@@ -245,7 +258,7 @@ class InspectorTest {
     assertThat(archive.read(1, null, 6)).isInstanceOf(LogRead.Frames.class);
   }
 
-  /** An hour with the default settings, with KiB in place of MiB. */
+  /** An hour after the start, with the default settings, but KiB in place of MiB. */
   @ParameterizedTest(name = "{0} bytes a second")
   @ValueSource(ints = {50, 300, 1000, 4000})
   void theChecksAddAtMostATenthToTheRequests(int rate) throws IOException {
@@ -263,11 +276,17 @@ class InspectorTest {
                 source.log,
                 () -> NodeState.formatted("m", SourceLog.CLUSTER).withCluster(SourceLog.CLUSTER))
             .lead(1, new ArchiveNote(new SimDisk("note")));
+    int atStart = 0;
     for (int second = 0; second < 3600; second++) {
       for (int bytes = 0; bytes < rate; bytes += 250) {
         source.append(1, "x".repeat(Math.min(rate, 200)));
       }
       archiver.tick(source.log.lastSequence(), second * 1_000_000_000L, 0);
+      if (second == 0) {
+        requests.set(0);
+        changes.set(0);
+        atStart = store.objects.size();
+      }
       long before = source.log.startKeeping(64 << 10);
       if (second % 10 == 0 && before > source.log.firstSequence()) {
         source.sync();
@@ -276,7 +295,7 @@ class InspectorTest {
     }
 
     // without the checks, each upload reads the origin and writes, and each deletion is one request
-    long uploads = (changes.get() + store.objects.size()) / 2;
+    long uploads = (changes.get() + store.objects.size() - atStart) / 2;
     long plain = changes.get() + uploads;
     System.out.printf(
         "%d bytes/s: %d requests, %d without the checks%n", rate, requests.get(), plain);

@@ -42,7 +42,7 @@ class ArchiveMishapTest {
       ArchivingCluster run = new ArchivingCluster(seed).start();
       mishaps(run);
       assertThat(run.violations).as("seed %d", seed).isEmpty();
-      // each survey downloads one old object
+      // each survey downloads one object
       run.clock.run(Duration.ofSeconds(20L * (run.keys("pack").size() + 2)));
 
       ArchivedLog log = run.archived();

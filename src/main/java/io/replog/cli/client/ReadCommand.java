@@ -71,11 +71,12 @@ public final class ReadCommand extends ReplogCommand {
         out.println();
       } else {
         long[] printed = {0};
+        EntryLabels labels = new EntryLabels();
         client.read(
             read,
             since,
             record -> {
-              out.write(TerminalWriter.escapeLine(out, record.message()));
+              out.write(TerminalWriter.escapeLine(out, labels.textOf(record)));
               out.write('\n');
               if (++printed[0] % CHECK_INTERVAL == 0) {
                 CheckedOutput.check(out);

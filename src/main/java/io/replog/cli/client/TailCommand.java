@@ -52,7 +52,7 @@ public final class TailCommand extends ReplogCommand {
   public Integer call() throws ClientException {
     long from = start.from(this);
     Instant since = start.since(this);
-    Printer printer = new Printer(out(), escapingErr(), output);
+    Printer printer = new Printer(out(), escapingErr(), output, new EntryLabels());
     try (ReplogClient client = node.client()) {
       if (since == null) {
         client.tail(from, concern.name(), printer);
@@ -67,13 +67,13 @@ public final class TailCommand extends ReplogCommand {
    * Prints messages on the standard output, and rollbacks and lost connections on the standard
    * error.
    */
-  private record Printer(PrintWriter out, PrintWriter err, OutputFormat output)
+  private record Printer(PrintWriter out, PrintWriter err, OutputFormat output, EntryLabels labels)
       implements TailListener {
     @Override
     public boolean onEntry(LogRecord entry) {
       out.println(
           TerminalWriter.escapeLine(
-              out, output == OutputFormat.json ? entry.json() : entry.message()));
+              out, output == OutputFormat.json ? entry.json() : labels.textOf(entry)));
       return !out.checkError(); // stop if the reader of the pipe has closed it
     }
 

@@ -204,8 +204,10 @@ final class Retention {
                   : trim(limit(limit.keepFrom()).keepFrom());
           answer.accept(done(before, Math.min(first, firstArchived), limit, firstArchived));
         };
+    long floor = Math.max(context.localLog().log().firstSequence(), limit.keepFrom());
+    long forStreams = context.localLog().streams().hold().limit().keepFrom();
     archiver.trim(
-        Math.min(before, Math.max(context.localLog().log().firstSequence(), limit.keepFrom())),
+        Math.min(before, Math.min(floor, forStreams)),
         firstArchived -> context.loop().execute(() -> finish.accept(firstArchived)),
         why -> context.loop().execute(() -> fail.accept(why)));
   }

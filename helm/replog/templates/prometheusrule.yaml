@@ -149,6 +149,24 @@ spec:
             summary: The archive of {{ include "replog.fullname" $ }} is behind
             description: A restore would lack the newest entries, and retention cannot remove them from the disks.
             runbook: docs/operations.md#the-archive-is-behind
+        - alert: ReplogArchiveHasGap
+          expr: max(replog_archive_missing_entries{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0
+          for: 0m
+          labels:
+            severity: critical
+          annotations:
+            summary: The archive of {{ include "replog.fullname" $ }} lacks entries
+            description: No restore can cross the gap, and retention waits until somebody fills or accepts it.
+            runbook: docs/operations.md#the-archive-has-a-gap
+        - alert: ReplogArchiveFails
+          expr: max(replog_archive_error{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: The archive of {{ include "replog.fullname" $ }} has an error
+            description: The store fails, has vanished or has a gap, or a master lacks the URL. That master trims nothing.
+            runbook: docs/operations.md#the-archive-is-behind
         - alert: ReplogManyTakeovers
           expr: sum(increase(replog_takeovers_total{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1h])) > 3
           for: 0m

@@ -35,9 +35,6 @@ public record StreamRules(
 
   private static final String DEFAULT_TYPE = "application/octet-stream";
 
-  /** Bytes of a remembered producer in a row, apart from its id. */
-  private static final int PRODUCER_BYTES = 20;
-
   /** What the master has to do. */
   public sealed interface Decision {}
 
@@ -47,7 +44,8 @@ public record StreamRules(
   /**
    * Append the frame, and answer once it is committed.
    *
-   * @param addedBytes memory of the stream or producer that the frame adds to the table, or 0
+   * @param addedBytes memory that the frame adds to the table with a new stream, a new producer or
+   *     a longer {@code Stream-Seq}
    */
   public record Write(StreamFrame frame, StreamOutcome outcome, long addedBytes)
       implements Decision {}
@@ -244,11 +242,18 @@ public record StreamRules(
     StreamFrame frame = new StreamFrame(nextSequence);
     RowChange change = new RowChange(append.close(), producer, seq, used(row.settings()), null);
     StreamRow after = change(frame, row, append.body(), change);
-    boolean addsProducer = producer != null && after.producers().size() > row.producers().size();
     return new Write(
         frame,
         new Appended(false, after.end(), after.closed(), producer),
-        addsProducer ? PRODUCER_BYTES + requireNonNull(producer).id().getBytes(UTF_8).length : 0);
+        growth(row, after, producer != null && known == null));
+  }
+
+  /** Counts only what a client chooses. Most appends add nothing, and need no encoded row. */
+  private static long growth(StreamRow before, StreamRow after, boolean hasNewProducer) {
+    boolean hasLongerSeq = utf8(after.seq()).length > utf8(before.seq()).length;
+    return hasNewProducer || hasLongerSeq
+        ? Math.max(0, after.memoryBytes() - before.memoryBytes())
+        : 0;
   }
 
   /** Returns null if the request is the producer's next one. */
@@ -286,6 +291,10 @@ public record StreamRules(
   }
 
   private static boolean isAbove(String seq, String last) {
-    return Arrays.compareUnsigned(seq.getBytes(UTF_8), last.getBytes(UTF_8)) > 0;
+    return Arrays.compareUnsigned(utf8(seq), utf8(last)) > 0;
+  }
+
+  private static byte[] utf8(@Nullable String text) {
+    return requireNonNullElse(text, "").getBytes(UTF_8);
   }
 }

@@ -109,7 +109,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             localLog.lastSequence()); // a takeover commits the whole log
     this.timeline = new ReplicationTimeline(context, replicators.values());
     this.overlay = new StreamOverlay(localLog);
-    this.headroom = new StreamHeadroom(localLog);
+    this.headroom = new StreamHeadroom(context);
     this.appends =
         new Appends(
             context.config(),
@@ -253,7 +253,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   /** Restarts the TTL of a stream that a client has read. */
   public void renew(String name) {
-    streamWrites.upkeep().renew(name);
+    streamWrites.renew(name);
   }
 
   /** Replicates the frames that were just written, while the local fsync runs. */

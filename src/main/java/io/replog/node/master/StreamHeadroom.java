@@ -2,6 +2,8 @@ package io.replog.node.master;
 
 import io.replog.core.Refusal;
 import io.replog.node.local.LocalLog;
+import io.replog.node.membership.MasterContext;
+import io.replog.storage.disk.StorageException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,11 +12,13 @@ import org.jspecify.annotations.Nullable;
  * refuses all other appends. On the node's thread only.
  */
 final class StreamHeadroom {
+  private final MasterContext context;
   private final LocalLog localLog;
   private @Nullable Refusal refusal;
 
-  StreamHeadroom(LocalLog localLog) {
-    this.localLog = localLog;
+  StreamHeadroom(MasterContext context) {
+    this.context = context;
+    this.localLog = context.localLog();
   }
 
   /** Returns the refusal for all appends but deletions, null if the disk has enough room. */
@@ -34,7 +38,13 @@ final class StreamHeadroom {
 
   private @Nullable Refusal measure() {
     long needed = 2L * localLog.log().segmentBytes() + 4 * localLog.streams().memoryBytes();
-    long free = localLog.usableBytes();
+    long free;
+    try {
+      free = localLog.usableBytes();
+    } catch (StorageException e) {
+      context.warnOnce("cannot measure the free space for streams: " + e.getMessage());
+      return refusal;
+    }
     return free >= needed
         ? null
         : new Refusal.DiskFull(

@@ -123,10 +123,6 @@ final class StreamWrites {
     this.upkeep = new StreamUpkeep(context, availability, appends, overlay, this::appendOwn);
   }
 
-  StreamUpkeep upkeep() {
-    return upkeep;
-  }
-
   /** Called when the master becomes active. */
   void begin() {
     if (context.config().streams().enabled()) {
@@ -153,6 +149,13 @@ final class StreamWrites {
     return waits.size();
   }
 
+  /** Restarts the TTL of a stream that a client has read. */
+  void renew(String name) {
+    if (context.config().streams().enabled()) {
+      upkeep.renew(name);
+    }
+  }
+
   Cancellable write(StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
     int limit = context.config().appends().maxWaiting();
     if (!context.config().streams().enabled()) {
@@ -165,9 +168,6 @@ final class StreamWrites {
       return refuseNow(
           new Refusal.NotActive("this master still reads its log to find the streams in it"),
           onResult);
-    }
-    if (availability.refusalOfAll() instanceof Refusal.NotActive founding) {
-      return refuseNow(founding, onResult);
     }
     return decide(request, null, onResult, readers);
   }
@@ -265,6 +265,9 @@ final class StreamWrites {
 
   private Cancellable confirm(
       StreamRequest request, StreamOutcome outcome, Consumer<StreamOutcome> onResult) {
+    if (availability.refusalOfAll() instanceof Refusal.NotActive founding) {
+      return refuseNow(founding, onResult); // a founder has no quorum to ask yet
+    }
     Wait wait = new Wait(request.timeout(), onResult);
     long relied = reliedOn(request);
     reads.requestReadIndex(

@@ -1,0 +1,244 @@
+package io.replog.core.stream;
+
+import static io.replog.core.stream.StreamRequests.CLOSE;
+import static io.replog.core.stream.StreamRequests.DELETE;
+import static io.replog.core.stream.StreamRequests.TEXT;
+import static io.replog.core.stream.StreamRequests.append;
+import static io.replog.core.stream.StreamRequests.body;
+import static io.replog.core.stream.StreamRequests.expiring;
+import static io.replog.core.stream.StreamRequests.fork;
+import static io.replog.core.stream.StreamRequests.produce;
+import static io.replog.core.stream.StreamRequests.put;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.core.stream.StreamOutcome.Appended;
+import io.replog.core.stream.StreamOutcome.Conflict;
+import io.replog.core.stream.StreamOutcome.Created;
+import io.replog.core.stream.StreamOutcome.Invalid;
+import io.replog.core.stream.StreamRequest.Action;
+import io.replog.core.stream.StreamRequest.Append;
+import io.replog.core.stream.StreamRequest.Create;
+import io.replog.core.stream.StreamRequest.ForkOf;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class StreamRulesTest {
+  private static final String JSON = "application/json";
+
+  private final Map<String, StreamRow> rows = new HashMap<>();
+  private final List<byte[]> log = new ArrayList<>();
+  private long clockMillis = 1000;
+  private int nextId = 1;
+
+  @Test
+  void aRepeatedCreationSucceedsOnlyWithTheSameSettings() {
+    send("s", put("a"));
+
+    assertThat(send("s", new Create("Text/Plain; charset=x", body("b"), false, null, null, null)))
+        .isEqualTo(new Created(false, TEXT, end("s"), false));
+    assertThat(
+            List.of(
+                new Create(JSON, StreamBody.EMPTY, false, null, null, null),
+                new Create(TEXT, StreamBody.EMPTY, true, null, null, null),
+                expiring(5L, null),
+                expiring(null, 5L),
+                fork("other", null, 0)))
+        .allSatisfy(other -> assertThat(send("s", other)).isInstanceOf(Conflict.class));
+    assertThat(read("s")).isEqualTo("a");
+  }
+
+  @Test
+  void aProducerWritesEachNumberOnceAndIsFencedByItsNextEpoch() {
+    send("s", put(""));
+
+    assertThat(send("s", produce("p", 0, 1, "x"))).isEqualTo(new StreamOutcome.ProducerGap(0, 1));
+    send("s", produce("p", 0, 0, "a"));
+    send("s", produce("p", 0, 1, "b"));
+    assertThat(send("s", produce("p", 0, 0, "x")))
+        .isEqualTo(new Appended(true, end("s"), false, new Producer("p", 0, 1)));
+    assertThat(send("s", produce("p", 0, 3, "x"))).isEqualTo(new StreamOutcome.ProducerGap(2, 3));
+    assertThat(send("s", produce("p", 1, 1, "x"))).isInstanceOf(Invalid.class);
+    send("s", produce("p", 1, 0, "c"));
+    assertThat(send("s", produce("p", 0, 2, "x"))).isEqualTo(new StreamOutcome.StaleEpoch(1));
+    assertThat(read("s")).isEqualTo("abc");
+  }
+
+  @Test
+  void aRetryIsADuplicateBeforeItsSeqIsStale() {
+    send("s", put(""));
+    Append first = new Append(TEXT, body("a"), false, new Producer("p", 0, 0), "2");
+    send("s", first);
+
+    assertThat(((Appended) send("s", first)).isDuplicate()).isTrue();
+    assertThat(send("s", new Append(TEXT, body("x"), false, null, "10")))
+        .isEqualTo(new StreamOutcome.StaleSeq("2"));
+    assertThat(send("s", new Append(JSON, body("1"), false, null, "1")))
+        .isEqualTo(new StreamOutcome.WrongContentType(TEXT));
+  }
+
+  @Test
+  void aClosedStreamAcceptsOnlyTheRepetitionOfItsClosure() {
+    send("s", put(""));
+    send("s", produce("p", 0, 0, "a"));
+    Producer closer = new Producer("p", 0, 1);
+    Append last = new Append(TEXT, body("b"), true, closer, null);
+    send("s", last);
+
+    assertThat(send("s", last)).isEqualTo(new Appended(true, end("s"), true, closer));
+    assertThat(send("s", CLOSE)).isEqualTo(new Appended(true, end("s"), true, null));
+    assertThat(
+            List.of(
+                append("x"),
+                produce("p", 0, 2, "x"),
+                new Append(JSON, body("1"), true, null, null)))
+        .allSatisfy(
+            late -> assertThat(send("s", late)).isEqualTo(new StreamOutcome.Closed(end("s"))));
+    assertThat(read("s")).isEqualTo("ab");
+  }
+
+  @Test
+  void aForkHasItsSourcesDataUpToItsPositionAndNoneOfItsWriters() {
+    send("s", put("ab"));
+    Offset middle = end("s");
+    send("s", produce("p", 3, 0, "cde"));
+    send("s", CLOSE);
+
+    send("f", fork("s", middle, 2));
+    send("f", produce("p", 0, 0, "X"));
+
+    assertThat(read("f")).isEqualTo("abcdX");
+    assertThat(((Created) send("f", fork("s", middle, 2))).isNew()).isFalse();
+    assertThat(send("f", fork("s", middle, 1))).isInstanceOf(Conflict.class);
+    assertThat(send("g", fork("s", middle, 4))).isInstanceOf(Invalid.class);
+    assertThat(send("g", fork("s", new Offset(9, 0), 0))).isInstanceOf(Invalid.class);
+    assertThat(send("g", fork("t", null, 0))).isEqualTo(new StreamOutcome.SourceNotFound("t"));
+  }
+
+  @Test
+  void aForkWithoutAContentTypeParsesItsBodyLikeItsSource() {
+    send("s", new Create(JSON, body("1"), false, 60L, null, null));
+    ForkOf of = new ForkOf("s", null, 0);
+
+    assertThat(send("f", new Create(null, body("[2,"), false, null, null, of)))
+        .isInstanceOf(Invalid.class);
+    send("f", new Create(null, body("[2,3]"), false, null, null, of));
+
+    assertThat(read("f")).isEqualTo("[1,2,3]");
+    assertThat(rows.get("f").settings().ttlSeconds()).isEqualTo(60);
+  }
+
+  @Test
+  void aForkReadsAgainIfItsSourceWasRecreatedMeanwhile() {
+    send("s", put("old"));
+    Create fork = fork("s", null, 0);
+    ForkStart start = ForkStart.read(rows.get("s"), fork, this::payloadAt);
+    send("s", DELETE);
+    send("s", put("new"));
+
+    assertThat(rules().decide(new StreamRequest("f", fork, null, null), start))
+        .isEqualTo(new StreamRules.ReadSource(rows.get("s")));
+  }
+
+  @Test
+  void aDeletedSourceStaysUntilItsLastForkIsDeleted() {
+    send("a", put("1"));
+    send("b", fork("a", null, 0));
+    send("c", fork("b", null, 0));
+    send("a", DELETE);
+    send("b", DELETE);
+
+    assertThat(send("a", append("x"))).isEqualTo(new StreamOutcome.Gone());
+    assertThat(send("a", DELETE)).isEqualTo(new StreamOutcome.Gone());
+    assertThat(send("a", put(""))).isInstanceOf(Conflict.class);
+    assertThat(send("d", fork("a", null, 0))).isInstanceOf(Conflict.class);
+    assertThat(read("c")).isEqualTo("1");
+
+    send("c", DELETE);
+    assertThat(rows).isEmpty();
+    assertThat(send("a", DELETE)).isEqualTo(new StreamOutcome.NotFound());
+  }
+
+  @Test
+  void aTtlCountsFromTheLastRecordedUse() {
+    send("s", expiring(10L, null));
+    clockMillis += 500;
+    assertThat(rules().renew(rows.get("s"))).isNull();
+    assertThat(rules().millisUntilExpiry(rows.get("s"), Long.MAX_VALUE)).isEqualTo(10_500);
+
+    clockMillis += 1;
+    store(rules().renew(rows.get("s")));
+    assertThat(rules().millisUntilExpiry(rows.get("s"), 0)).isEqualTo(11_000);
+
+    clockMillis += 7;
+    send("s", append("a"));
+    assertThat(rules().millisUntilExpiry(rows.get("s"), 0)).isEqualTo(11_000);
+  }
+
+  @Test
+  void onlyANewProducerOrALongerSeqCountsTowardTheMemoryLimit() {
+    send("s", put(""));
+    send("s", produce("known", 0, 0, "a"));
+
+    assertThat(addedBytes(append("a"))).isZero();
+    assertThat(addedBytes(produce("known", 0, 1, "a"))).isZero();
+    assertThat(addedBytes(produce("n".repeat(100), 0, 0, "a"))).isGreaterThan(90);
+    assertThat(addedBytes(new Append(TEXT, body("a"), false, null, "9".repeat(500))))
+        .isGreaterThan(490);
+  }
+
+  private long addedBytes(Action action) {
+    var decision = rules().decide(new StreamRequest("s", action, null, null), null);
+    return ((StreamRules.Write) decision).addedBytes();
+  }
+
+  private StreamRules rules() {
+    return new StreamRules(rows::get, log.size() + 1L, clockMillis, () -> nextId++);
+  }
+
+  private StreamOutcome send(String name, Action action) {
+    return decide(new StreamRequest(name, action, null, null), null);
+  }
+
+  private StreamOutcome decide(StreamRequest request, ForkStart start) {
+    return switch (rules().decide(request, start)) {
+      case StreamRules.Answer answer -> answer.outcome();
+      case StreamRules.ReadSource(StreamRow source) ->
+          decide(request, ForkStart.read(source, (Create) request.action(), this::payloadAt));
+      case StreamRules.Write write -> {
+        store(write.frame());
+        yield write.outcome();
+      }
+    };
+  }
+
+  /** Applies the encoded entries, as another node would. */
+  private void store(StreamFrame frame) {
+    for (byte[] payload : frame.payloads()) {
+      log.add(payload);
+      StreamEntry entry = StreamEntry.decode(log.size(), payload);
+      rows.compute(entry.name(), (_, before) -> entry.applyTo(before, log.size()));
+    }
+  }
+
+  private byte[] payloadAt(long sequence) {
+    return log.get((int) sequence - 1);
+  }
+
+  private Offset end(String name) {
+    return rows.get(name).end();
+  }
+
+  private String read(String name) {
+    StreamRow row = rows.get(name);
+    try {
+      Links.Page page = Links.page(row, Offset.BEGINNING, 100, 1000, this::payloadAt);
+      return new String(StreamBody.join(page.appends(), row.isJson()), UTF_8);
+    } catch (UnreadableStreamException e) {
+      throw new AssertionError(e);
+    }
+  }
+}

@@ -1,0 +1,355 @@
+package io.replog.node;
+
+import static io.replog.core.stream.StreamRequests.DELETE;
+import static io.replog.core.stream.StreamRequests.append;
+import static io.replog.core.stream.StreamRequests.expiring;
+import static io.replog.core.stream.StreamRequests.fork;
+import static io.replog.core.stream.StreamRequests.produce;
+import static io.replog.core.stream.StreamRequests.put;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.Records;
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
+import io.replog.core.Entry;
+import io.replog.core.Refusal;
+import io.replog.core.WriteConcern;
+import io.replog.core.stream.Links;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamOutcome.Appended;
+import io.replog.core.stream.StreamOutcome.Created;
+import io.replog.core.stream.StreamOutcome.Failed;
+import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRequest.Action;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.UnreadableStreamException;
+import io.replog.node.api.ClusterView.ReadOnlyReason;
+import io.replog.node.api.Faults;
+import io.replog.node.api.MasterApi.TrimResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The streams of one master, at the moments that a random run of the simulator seldom hits. */
+class StreamNodeTest {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  private final LoneMaster master = new LoneMaster();
+
+  @BeforeEach
+  void start() {
+    master.start(true, null);
+  }
+
+  @Test
+  void neitherADuplicateNorAReadShowsAnUncommittedAppend() {
+    write("s", put(""));
+    master.holdSyncs(true);
+    var first = send("s", produce("p", 0, 0, "a"));
+    var retry = send("s", produce("p", 0, 0, "a"));
+    master.pass(SECOND);
+
+    assertThat(List.of(first, retry)).allSatisfy(outcome -> assertThat(outcome).hasNullValue());
+    assertThat(read("s")).isEmpty();
+
+    master.holdSyncs(false);
+    master.settle();
+    assertThat(((Appended) retry.get()).isDuplicate()).isTrue();
+    assertThat(read("s")).isEqualTo("a");
+  }
+
+  @Test
+  void aTimeoutIsUnknownForAWriteAndARefusalForItsDuplicate() {
+    write("s", put(""));
+    master.holdSyncs(true);
+    var first = send("s", produce("p", 0, 0, "a"));
+    var retry = send("s", produce("p", 0, 0, "a"));
+    master.pass(Duration.ofSeconds(11));
+
+    assertThat(((Failed) first.get()).cause()).isInstanceOf(AppendOutcome.Unknown.class);
+    assertThat(refusal(retry.get())).isInstanceOf(Refusal.NotActive.class);
+  }
+
+  @Test
+  void aFrameThatTheDiskRefusesLeavesTheRowOfTheUnappliedOneBeforeIt() {
+    write("s", put(""));
+    master.holdSyncs(true);
+    send("s", produce("p", 0, 0, "a"));
+    master.settle();
+
+    var refused = send("s", produce("p", 0, 1, "x"));
+    master.node.setFaults(Records.with(Faults.NONE, "diskFull", true));
+    var retry = send("s", produce("p", 0, 1, "x"));
+    master.settle();
+    assertThat(refusal(refused.get())).isInstanceOf(Refusal.DiskFull.class);
+    assertThat(refusal(retry.get())).isInstanceOf(Refusal.DiskFull.class);
+
+    master.node.setFaults(Faults.NONE);
+    master.holdSyncs(false);
+    write("s", produce("p", 0, 1, "b"));
+    assertThat(read("s")).isEqualTo("ab");
+  }
+
+  @Test
+  void aForkWaitsForTheCommitOfItsSource() {
+    master.holdSyncs(true);
+    send("s", put("abc"));
+    var forked = send("f", fork("s", Offset.BEGINNING, 2));
+    master.settle();
+    master.holdSyncs(false);
+    master.settle();
+
+    assertThat(forked.get()).isInstanceOf(Created.class);
+    assertThat(read("f")).isEqualTo("ab");
+  }
+
+  @Test
+  void theTableSurvivesAnOverflowOfTheQueueAndARestart() {
+    String large = "x".repeat(1_500_000);
+    write("s", put(""));
+    master.holdSyncs(true);
+    IntStream.range(0, 4).forEach(i -> send("s", append(i + large)));
+    master.settle();
+    master.holdSyncs(false);
+    master.settle();
+    StreamRow row = row("s");
+
+    master.start(true, null);
+
+    assertThat(row("s")).isEqualTo(row);
+    assertThat(read("s").replace(large, ",")).isEqualTo("0,1,2,3,");
+  }
+
+  @Test
+  void noMessageChangesAStream() {
+    write("s", put("a"));
+    write("t", put(""));
+    write("t", DELETE);
+    byte[] deletion = "\u001estream delete s".getBytes(UTF_8);
+
+    appendEntries(null, null, List.of(deletion));
+    appendEntries("key", null, List.of(deletion));
+    assertThat(read("s")).isEqualTo("a");
+    master.start(true, null);
+    assertThat(read("s")).isEqualTo("a");
+  }
+
+  @Test
+  void aForkHoldsTheEntriesOfItsDeletedSourceUntilItIsDeletedToo() {
+    fillSegments();
+    write("old source", put("a"));
+    long first = row("old source").oldestNeeded();
+    fillSegments();
+    write("fork", fork("old source", null, 0));
+    write("old source", DELETE);
+    fillSegments();
+
+    TrimResult.Done held = trim();
+    assertThat(held.firstSequence()).isBetween(2L, first + 1);
+    assertThat(held.heldBy()).containsAnyOf("stream fork ", "stream old%20source ");
+    master.start(true, null);
+    assertThat(read("fork")).isEqualTo("a");
+
+    write("fork", DELETE);
+    assertThat(trim().firstSequence()).isGreaterThan(first + 10);
+  }
+
+  @Test
+  void aLargeTableLetsGoOfTheLogAfterItsScan() {
+    write("oldest", put(""));
+    fillSegments();
+    for (int i = 0; i < 5000; i++) {
+      send("s" + i, expiring(i == 4999 ? null : 100L, null));
+      if (i % 500 == 499) {
+        master.settle();
+      }
+    }
+    write("oldest", DELETE);
+
+    trim();
+    assertThat(trim().heldBy()).contains("stream s0 ");
+    assertThat(master.node.log().firstSequence()).isGreaterThan(1);
+
+    master.pass(Duration.ofSeconds(111));
+    assertThat(trim().heldBy()).contains("stream s4999 ");
+  }
+
+  @Test
+  void aNearlyFullDiskTakesOnlyDeletions() {
+    write("s", put("a"));
+    fillSegments();
+    leaveFree(2 * LoneMaster.SEGMENT_BYTES - 1);
+    master.pass(SECOND);
+
+    assertThat(refusal(write("s", append("b")))).isInstanceOf(Refusal.DiskFull.class);
+    assertThat(appendEntries(null, null, List.of(new byte[1])))
+        .isInstanceOf(AppendOutcome.Refused.class);
+    assertThat(master.node.cluster().readOnlyReason()).isEqualTo(ReadOnlyReason.DISK_FULL);
+
+    assertThat(write("s", DELETE)).isEqualTo(new StreamOutcome.Deleted());
+    assertThat(appendEntries(null, null, List.of(new byte[1])))
+        .isInstanceOf(AppendOutcome.Appended.class);
+    assertThat(refusal(write("t", put("")))).isInstanceOf(Refusal.DiskFull.class);
+    trim();
+    assertThat(write("t", put(""))).isInstanceOf(Created.class);
+  }
+
+  @Test
+  void aFullTableRefusesStreamsAndProducersButNoOtherAppend() {
+    master.start(true, 1024L);
+    var outcomes = IntStream.range(0, 50).mapToObj(i -> send("s" + i, put(""))).toList();
+    master.settle();
+
+    StreamOutcome full = new StreamOutcome.TableFull(1024);
+    assertThat(outcomes.getLast()).hasValue(full);
+    assertThat(master.node.localLog.streams().memoryBytes()).isBetween(800L, 1024L);
+    assertThat(write("s0", produce("p".repeat(200), 0, 0, "x"))).isEqualTo(full);
+    assertThat(write("s0", append("a"))).isInstanceOf(Appended.class);
+    write("s1", DELETE);
+    write("s2", DELETE);
+    assertThat(write("t", put(""))).isInstanceOf(Created.class);
+  }
+
+  @Test
+  void aTtlFollowsUseAndIgnoresTheWallClock() {
+    write("s", expiring(10L, null));
+    master.pass(Duration.ofSeconds(9));
+    master.node.streams().renew("s");
+    master.wallOffsetMillis += Duration.ofDays(1).toMillis();
+
+    master.pass(Duration.ofMillis(10_999));
+    assertThat(row("s")).isNotNull();
+    master.pass(Duration.ofMillis(1));
+    assertThat(row("s")).isNull();
+  }
+
+  @Test
+  void aReadDuringAFullDiskStillPreventsTheExpiry() {
+    write("s", expiring(10L, null));
+    master.node.setFaults(Records.with(Faults.NONE, "diskFull", true));
+    master.pass(Duration.ofSeconds(20));
+    master.node.streams().renew("s");
+    master.node.setFaults(Faults.NONE);
+
+    master.pass(Duration.ofSeconds(10));
+    assertThat(row("s")).isNotNull();
+  }
+
+  @Test
+  void aNewMasterExpiresTheStreamsOfTheOldOne() {
+    master.pass(Duration.ofSeconds(100));
+    write("idle", expiring(60L, null));
+    write("dated", expiring(null, master.currentTimeMillis() + 5000));
+    master.start(true, null);
+
+    master.pass(Duration.ofSeconds(5));
+    assertThat(row("dated")).isNull();
+    master.pass(Duration.ofSeconds(54));
+    assertThat(row("idle")).isNotNull();
+    master.pass(Duration.ofSeconds(8));
+    assertThat(row("idle")).isNull();
+  }
+
+  @Test
+  void anImportRebuildsStreamsFrameByFrameWhileTheyAreDisabled() {
+    write("s", put("a"));
+    write("f", fork("s", null, 0));
+    write("f", append("b"));
+    write("due", expiring(1L, null));
+    List<byte[]> exported = LongStream.rangeClosed(1, 6).mapToObj(this::payloadAt).toList();
+    StreamNodeTest target = new StreamNodeTest();
+    target.start();
+
+    assertThat(whyNot(target.appendEntries("", 1L, exported))).contains("streams.enabled=false");
+    target.master.start(false, null);
+    assertThat(whyNot(target.appendEntries("", null, exported))).contains("expectedSequence");
+    assertThat(whyNot(target.appendEntries("", 1L, exported.subList(0, 3)))).contains("1 of its 2");
+    target.appendEntries(null, 1L, List.of(new byte[1]));
+    target.appendEntries("", 2L, exported);
+    target.master.pass(Duration.ofSeconds(60));
+
+    assertThat(target.read("f")).isEqualTo("ab");
+    assertThat(target.row("f").end()).isEqualTo(row("f").end());
+    assertThat(target.row("due")).isNotNull();
+    assertThat(target.master.node.log().frameAt(4).orElseThrow().entries())
+        .extracting(Entry::sequence)
+        .containsExactly(4L, 5L);
+    assertThat(target.write("f", DELETE)).isEqualTo(new StreamOutcome.Disabled());
+  }
+
+  private AtomicReference<StreamOutcome> send(String name, Action action) {
+    AtomicReference<StreamOutcome> outcome = new AtomicReference<>();
+    StreamRequest request = new StreamRequest(name, action, Duration.ofSeconds(10), null);
+    Consumer<StreamOutcome> once = result -> assertThat(outcome.getAndSet(result)).isNull();
+    var _ = master.node.streams().write(request, once, Runnable::run, () -> {}, Runnable::run);
+    return outcome;
+  }
+
+  private StreamOutcome write(String name, Action action) {
+    var outcome = send(name, action);
+    master.settle();
+    return outcome.get();
+  }
+
+  private <T> T resultOf(Consumer<Consumer<T>> call) {
+    AtomicReference<T> result = new AtomicReference<>();
+    call.accept(result::set);
+    master.settle();
+    return result.get();
+  }
+
+  private AppendOutcome appendEntries(String key, Long expected, List<byte[]> payloads) {
+    var request =
+        new AppendRequest(payloads, new WriteConcern.Majority(), true, null, expected, key);
+    return resultOf(onResult -> master.node.append(request, onResult));
+  }
+
+  private void fillSegments() {
+    for (int i = 0; i < 12; i++) {
+      appendEntries(null, null, List.of(new byte[LoneMaster.SEGMENT_BYTES / 4]));
+    }
+  }
+
+  private void leaveFree(long bytes) {
+    master.disk.setCapacity(Long.MAX_VALUE - master.disk.usableBytes() + bytes);
+  }
+
+  private TrimResult.Done trim() {
+    long end = master.node.watermarks().committedSequence() + 1;
+    return (TrimResult.Done) this.<TrimResult>resultOf(onResult -> master.node.trim(end, onResult));
+  }
+
+  private StreamRow row(String name) {
+    return resultOf(
+        onRow -> master.node.streams().lookUp(name, 0, found -> onRow.accept(found.row())));
+  }
+
+  private byte[] payloadAt(long sequence) {
+    return master.node.log().entryAt(sequence).map(Entry::payload).orElse(null);
+  }
+
+  private String read(String name) {
+    try {
+      Links.Page page = Links.page(row(name), Offset.BEGINNING, 100, 1 << 30, this::payloadAt);
+      return new String(StreamBody.join(page.appends(), false), UTF_8);
+    } catch (UnreadableStreamException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static Refusal refusal(StreamOutcome outcome) {
+    return ((AppendOutcome.Refused) ((Failed) outcome).cause()).why();
+  }
+
+  private static String whyNot(AppendOutcome outcome) {
+    return ((Refusal.BadImport) ((AppendOutcome.Refused) outcome).why()).why();
+  }
+}

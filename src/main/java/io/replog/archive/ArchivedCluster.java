@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** All eras of one cluster in an archive, for the commands that work without a node. */
@@ -174,9 +175,9 @@ public final class ArchivedCluster {
     keepFrom.keySet().removeIf(era -> era.era() < firstPruned);
     keepFrom.forEach(
         (era, keep) ->
-            era.objects(0)
-                .filter(name -> name.last() < keep)
-                .map(ObjectName::key)
+            Stream.concat(
+                    era.objects(0).filter(name -> name.last() < keep).map(ObjectName::key),
+                    StreamMarkers.superseded(era, keep))
                 .forEach(
                     key -> {
                       if (!dryRun) {

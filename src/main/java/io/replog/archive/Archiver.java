@@ -41,6 +41,7 @@ public final class Archiver {
   private long idleSinceNanos;
   private boolean isNoted;
 
+  private volatile StreamMarkers.@Nullable Marker marker;
   private volatile long committed;
   private volatile long wallMillis;
   private volatile long nowNanos;
@@ -92,6 +93,11 @@ public final class Archiver {
   /** Returns the sequence up to which the archive has the log; 0 while that is not known. */
   public long archived() {
     return Objects.requireNonNullElse(progress.archived, 0L);
+  }
+
+  /** Tells how far back the streams reach; see {@link StreamMarkers#update}. */
+  public void markStreams(long at, long from) {
+    marker = new StreamMarkers.Marker(at, from);
   }
 
   /** Starts a round of uploads unless one runs. Called at every heartbeat. */
@@ -230,6 +236,7 @@ public final class Archiver {
 
   private void survey(Uploader to) throws DamagedFrameException {
     to.inspector().survey(to.archived());
+    to.markers().refresh(); // the store may have lost them
     surveyedNanos = nowNanos;
   }
 
@@ -247,6 +254,7 @@ public final class Archiver {
       if (current == null) {
         current = newUploader(before);
       }
+      current.markers().update(marker);
       step.run(current);
       if (uploader == null) {
         LOG.info(

@@ -31,6 +31,7 @@ final class Uploader {
   private final EraDirectory directory;
   private final SegmentedLog log;
   private final Inspector inspector;
+  private final StreamMarkers markers;
   private final ByteBuffer pack;
   private final LogCursor cursor;
   private final Deque<ObjectName> tails = new ArrayDeque<>();
@@ -49,6 +50,7 @@ final class Uploader {
       throws DamagedFrameException {
     this.directory = directory;
     this.log = log;
+    markers = new StreamMarkers(directory, log);
     checkHash(origin.ownFirst() - 1, origin.hashBefore(), committed);
     inspector = new Inspector(directory, origin, log, packBytes, nowMillis);
     long needed = Math.max(inspector.first(), origin.ownFirst());
@@ -71,6 +73,10 @@ final class Uploader {
     packEnd = packStart;
     cursor = log.cursor(packStart.sequence());
     pack = ByteBuffer.allocate(packBytes);
+  }
+
+  StreamMarkers markers() {
+    return markers;
   }
 
   Inspector inspector() {
@@ -125,6 +131,7 @@ final class Uploader {
   void raiseFloor(long sequence) {
     if (sequence > inspector.first()) {
       inspector.checkOrigin();
+      markers.refresh();
       directory.raiseFloor(sequence);
       inspector.onFloorRaised(sequence);
     }
@@ -160,6 +167,7 @@ final class Uploader {
   private ObjectName put(String kind, FrameRun frames) throws DamagedFrameException {
     // nobody could restore an object that goes to an empty mount point
     inspector.checkOrigin();
+    markers.beforeUpload(kind, frames);
     ObjectName name = directory.put(kind, frames);
     archived = Math.max(archived, name.last());
     return name;

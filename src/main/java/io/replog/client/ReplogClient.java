@@ -111,7 +111,7 @@ public final class ReplogClient implements AutoCloseable {
     while (true) {
       attemptsLeft--;
       try {
-        return appendOnce(append);
+        return appendOnce("/messages", append);
       } catch (LostAnswerException e) {
         if (attemptsLeft == 0 || interrupted()) {
           throw e;
@@ -125,8 +125,16 @@ public final class ReplogClient implements AutoCloseable {
     }
   }
 
-  private Appended appendOnce(Append append) throws ClientException {
-    HttpRequest.Builder request = request("POST", "/messages", append.json());
+  /**
+   * Appends the entries of whole stream frames, as an export has them, for {@code replog import}.
+   * Needs the role {@code operate}, an expected sequence, and a master with streams turned off.
+   */
+  public Appended importStreamEntries(Append entries) throws ClientException {
+    return appendOnce("/messages?import=true", entries);
+  }
+
+  private Appended appendOnce(String path, Append append) throws ClientException {
+    HttpRequest.Builder request = request("POST", path, append.json());
     if (append.keyFitsHeader()) {
       request.header("Idempotency-Key", append.key());
     }

@@ -2,8 +2,11 @@ package io.replog.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.archive.StreamMarkers.Marker;
 import io.replog.cli.Commands;
 import io.replog.core.Era;
+import io.replog.core.FrameCodec;
+import io.replog.core.HashChain;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.recovery.OfflineLog;
 import java.io.IOException;
@@ -218,6 +221,50 @@ class RestoreCommandsTest {
     Files.createFile(directory.resolve("archive"));
     assertThat(replog(1, recover + " --archive URL")).contains("cannot be read");
     replog(0, recover + " --archive none");
+  }
+
+  @Test
+  void aPartialRestoreBeginsWhereTheStreamsOfItsEndBegin() throws IOException {
+    SourceLog source = new SourceLog(store).fill(8);
+    assertThat(store.list(source.directory.key("streams/"), "", 9)).isEmpty();
+    assertThat(replog(0, "archive verify URL --from 13")).contains("entries 13 to 16 ");
+    source.upload().markers().update(new Marker(16, 5));
+    source.fill(8).upload().markers().update(new Marker(32, 21));
+    source.fill(8);
+
+    assertThat(replog(0, "archive verify URL --from 45"))
+        .contains("entries 21 to 48 ", "Streams need the entries from 21 on");
+    assertThat(replog(0, "archive verify URL --from 11")).contains("entries 11 to 48 ");
+    assertThat(replog(0, "archive verify URL --from 29 --to-sequence 30")).contains("s 5 to 30 ");
+    assertThat(replog(0, "archive verify URL --from 13 --to-sequence 14")).contains("s 1 to 14 ");
+
+    // the second marker belongs to a history that the new era has left
+    SourceLog next = continued("--to-sequence 30", 1000).fill(4);
+    assertThat(replog(0, "archive verify URL --from 38")).contains("entries 5 to 39 ");
+    Files.delete(pack(source, 1));
+    assertThat(replog(0, "archive verify URL --from 38"))
+        .contains("entries 17 to 39 ", "Streams that began earlier are lost");
+    next.upload().raiseFloor(25);
+    assertThat(replog(0, "archive verify URL")).contains("Streams that began earlier are lost");
+
+    next.upload().markers().update(new Marker(31, 29));
+    next.upload().raiseFloor(27);
+    next.upload().markers().update(new Marker(33, 32));
+    next.upload().raiseFloor(36);
+    assertThat(replog(0, "archive prune URL"))
+        .contains("31-00000000000000000029")
+        .doesNotContain("33-00000000000000000032");
+  }
+
+  @Test
+  void aMasterThatHasNotAppliedAStreamYetMarksItAnyway() {
+    SourceLog source = new SourceLog(store).fill(8);
+    source.log.append(
+        FrameCodec.encode(
+            new HashChain(), source.log.lastHash(), 17, 1, 90, "", List.of(new byte[1])));
+    source.fill(1);
+
+    assertThat(replog(0, "archive verify URL --from 18")).contains("entries 1 to 19 ");
   }
 
   /** Restores, and begins the new era with one entry of a time. */

@@ -8,6 +8,11 @@ import io.replog.client.StubNode;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
+import io.replog.core.stream.RowChange;
+import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamFrame;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamSettings;
 import io.replog.storage.log.EntryJsonLine;
 import io.replog.trust.FileAccess;
 import java.io.ByteArrayOutputStream;
@@ -307,6 +312,8 @@ class BackupCommandsTest {
     List<byte[]> forms =
         List.of(
             gzip(lines()),
+            lines().getBytes(StandardCharsets.UTF_16),
+            ("\ufeff" + lines().replace("\n", "\r\n")).getBytes(StandardCharsets.UTF_16LE),
             gzip(lines().substring(0, 50), lines().substring(50)),
             ("\ufeff" + lines()).getBytes(UTF_8),
             ("\ufeff\n" + lines().replace("\n", "\r\n\r\n") + " ").getBytes(UTF_8),
@@ -326,6 +333,89 @@ class BackupCommandsTest {
         .allMatch(append -> append.contains("[\"a\",\"b\\u2028\"]"));
   }
 
+  @Test
+  void streamFramesGoWholeAndApartFromMessages() throws IOException {
+    exported("m", null);
+    StreamRow row = exportedStream("a", null);
+    exportedStream("a", row);
+    exported(log.get(1).message(), null); // a message may have any text
+    exportedStream("b", null);
+    String whole = lines();
+    Files.writeString(file, whole.substring(0, whole.lastIndexOf("{\"sequence\"")));
+    stubClusterLog("");
+    for (int first : new int[] {1, 2, 5}) {
+      node.answers(201, JSON, "{\"sequence\":%d}".formatted(first));
+    }
+    allIsCommitted();
+    assertThat(replog("import", file.toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("imported up to entry 5", "only a part of the next write");
+
+    Files.writeString(file, whole);
+    stubClusterLog(whole.substring(0, whole.indexOf("{\"sequence\":6")));
+    node.answers(201, JSON, "{\"sequence\":6}");
+    allIsCommitted();
+    assertThat(replog("import", file.toString())).as(err.toString()).isZero();
+    assertThat(node.requests())
+        .filteredOn(request -> request.line().startsWith("POST"))
+        .map(
+            request ->
+                request.line().contains("import=true")
+                    + " "
+                    + request.body().split("001E", -1).length)
+        .containsExactly("false 1", "true 4", "false 2", "true 3");
+
+    stubClusterLog(whole.replace("\"key\":\"\",", ""));
+    assertThat(replog("import", file.toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("its entry 2 differs");
+  }
+
+  @Test
+  void anImportNamesTheStreamsWhoseBeginningTheFileLacks() throws IOException {
+    StreamRow old = exportedStream("old", null);
+    StreamRow source = exportedStream("source", null);
+    StreamRow deleted = exportedStream("deleted", null);
+    exportedStream("halved", null);
+    exportedStream("old", old);
+    exportedStream("deleted", deleted);
+    exportedStream("new", exportedStream("new", null));
+    StreamFrame frame = new StreamFrame(log.size() + 1L);
+    frame.create(StreamRow.of("fork", 2, source.settings(), source.tail(), 0));
+    frame.delete("deleted");
+    exported(frame);
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (Entry entry : log.subList(7, log.size())) {
+      new EntryJsonLine(entry, out.size() == 0 ? log.get(6).hash() : null).write(out);
+    }
+    Files.write(file, out.toByteArray());
+    stubClusterLog("");
+    node.answers(201, JSON, "{\"sequence\":1}");
+    node.answers(201, JSON, "{\"sequence\":2}");
+    allIsCommitted();
+
+    assertThat(replog("import", file.toString(), "--renumber")).as(err.toString()).isZero();
+    assertThat(err.toString().lines().filter(line -> line.startsWith("Warning")))
+        .map(line -> line.replaceAll(".* the stream (.*), so .*", "$1"))
+        .containsExactly("fork", "halved", "old");
+  }
+
+  /** Exports an append; without a row, one frame that also creates the stream. */
+  private StreamRow exportedStream(String name, @Nullable StreamRow row) {
+    StreamFrame frame = new StreamFrame(log.size() + 1L);
+    StreamRow before =
+        row != null ? row : frame.create(StreamRow.of(name, 1, StreamSettings.of("a/b"), null, 0));
+    StreamRow after = frame.append(before, StreamBody.of(new byte[] {'x'}, false), RowChange.NONE);
+    exported(frame);
+    return after;
+  }
+
+  private void exported(StreamFrame frame) {
+    String key = "";
+    for (byte[] payload : frame.payloads()) {
+      exported(new String(payload, UTF_8), key);
+      key = null;
+    }
+  }
+
   private static byte[] gzip(String... members) throws IOException {
     ByteArrayOutputStream packed = new ByteArrayOutputStream();
     for (String member : members) {
@@ -340,7 +430,7 @@ class BackupCommandsTest {
   void anUnreadableFormIsNamed() throws IOException {
     exported("a", null);
     Files.writeString(file, lines(), StandardCharsets.UTF_16);
-    assertThat(replog("import", file.toString())).isEqualTo(1);
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
     Files.write(file, gzip(lines()));
     assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
     assertThat(file).hasBinaryContent(gzip(lines()));

@@ -6,6 +6,7 @@ import io.replog.archive.ArchivedEra;
 import io.replog.archive.ArchivedLog;
 import io.replog.archive.Gap;
 import io.replog.archive.Restore;
+import io.replog.archive.StreamMarkers;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.config.SettingType;
@@ -86,8 +87,22 @@ final class RangeOptions {
     if (!gaps.isEmpty()) {
       warnings.add("the archive lacks %s, so no node can serve them".formatted(text(gaps)));
     }
+    long needed = StreamMarkers.oldestNeeded(log, last).orElse(first);
+    long earliest = gaps.isEmpty() ? log.first() : gaps.getLast().last() + 1;
+    if (needed < earliest) {
+      warnings.add(
+          ("streams may need the entries from %d on, but the archive has them only from %d on."
+                  + " Streams that began earlier are lost")
+              .formatted(needed, earliest));
+    }
     warnings.forEach(warning -> command.escapingErr().println("Warning: " + warning));
-    return new Restore(log, first, last, hash);
+    long start = Math.min(first, Math.max(needed, earliest));
+    if (start < first) {
+      command
+          .err()
+          .printf("Streams need the entries from %d on, not only from %d.%n", start, first);
+    }
+    return new Restore(log, start, last, hash);
   }
 
   static String text(List<Gap> gaps) {

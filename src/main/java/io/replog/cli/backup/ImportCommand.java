@@ -5,6 +5,7 @@ import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.Progress;
 import io.replog.cli.terminal.ReplogCommand;
+import io.replog.cli.terminal.TextInput;
 import io.replog.client.Append;
 import io.replog.client.Appended;
 import io.replog.client.ClientException;
@@ -12,7 +13,10 @@ import io.replog.client.ClusterView;
 import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
+import io.replog.config.StrictGzipInputStream;
 import io.replog.core.Entry;
+import io.replog.core.stream.StreamEntry;
+import io.replog.core.stream.StreamName;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.FileInputStream;
@@ -20,10 +24,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.nio.charset.CharacterCodingException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.GZIPInputStream;
+import java.util.Objects;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,7 +42,8 @@ import picocli.CommandLine.Parameters;
     description =
         "Appends the entries of an export file to an empty cluster, with the same sequences and"
             + " idempotency keys. Continues an interrupted import if the cluster already contains"
-            + " the first entries of the file.")
+            + " the first entries of the file. For a file with streams, start the master with"
+            + " replog.streams.enabled=false.")
 public final class ImportCommand extends ReplogCommand {
   private static final String STANDARD_INPUT = "-";
   private static final int MAX_BATCH_ENTRIES = 500;
@@ -64,6 +70,10 @@ public final class ImportCommand extends ReplogCommand {
 
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
 
+  private interface Request {
+    Appended send() throws ClientException;
+  }
+
   @Override
   public Integer call() throws ClientException {
     PrintWriter err = err();
@@ -71,7 +81,19 @@ public final class ImportCommand extends ReplogCommand {
     try (InputStream packed = open();
         InputStream in = unpacked(packed);
         ReplogClient client = node.client()) {
-      long last = load(client, new ExportedLines(in, name()), progress);
+      ImportSource source = new ImportSource(new ExportedLines(in, name()), name(), renumber);
+      long last = load(client, source, progress);
+      for (String stream : source.cutStreams()) {
+        err.printf(
+            "Warning: %s lacks the beginning of the stream %s, so it cannot be read%n",
+            name(), StreamName.toPath(stream));
+      }
+      if (source.isInsideFrame()) {
+        throw new CommandFailedException(
+            ("imported up to entry %d; %s has only a part of the next write of a stream. Repeat the"
+                    + " export to complete the file, and then the import")
+                .formatted(last, name()));
+      }
       if (withoutKey > 0) {
         err.println(
             ("replog: %d entries were appended without their idempotency keys: the log contains"
@@ -85,6 +107,8 @@ public final class ImportCommand extends ReplogCommand {
               : "Imported " + name() + " up to entry " + last);
     } catch (EOFException | ZipException e) {
       throw new CommandFailedException("the gzip data of " + name() + " is incomplete or damaged");
+    } catch (CharacterCodingException e) {
+      throw new CommandFailedException(name() + " begins as UTF-16, but is damaged");
     } catch (IOException | UncheckedIOException e) {
       throw new CommandFailedException("cannot read " + name() + ": " + e.getMessage());
     } finally {
@@ -102,37 +126,40 @@ public final class ImportCommand extends ReplogCommand {
     in.mark(2);
     boolean isGzip = in.read() == 0x1f && in.read() == 0x8b;
     in.reset();
-    return isGzip ? new GZIPInputStream(in, 1 << 16) : in;
+    return TextInput.asUtf8(isGzip ? new StrictGzipInputStream(in, 1 << 16) : in);
   }
 
   private String name() {
     return file.equals(STANDARD_INPUT) ? "the standard input" : file;
   }
 
-  private long load(ReplogClient client, ExportedLines lines, Progress progress)
+  private long load(ReplogClient client, ImportSource source, Progress progress)
       throws ClientException, IOException {
-    Source source = new Source(lines);
     long next = compare(client, source) + 1;
     List<String> batch = new ArrayList<>();
-    int bytes = 0;
-    for (Entry entry = source.next(); entry != null; entry = source.next()) {
-      boolean hasKey = entry.key() != null; // a key applies to a whole request
+    String batchKey = null;
+    long bytes = 0;
+    for (List<Entry> frame = source.nextFrame(); !frame.isEmpty(); frame = source.nextFrame()) {
+      String key = frame.getFirst().key();
+      long size = frame.stream().mapToLong(entry -> entry.payload().length).sum();
       boolean full =
-          batch.size() == MAX_BATCH_ENTRIES || bytes + entry.payload().length > MAX_BATCH_BYTES;
-      if (hasKey || full) {
-        next = append(client, batch, null, next);
+          batch.size() + frame.size() > MAX_BATCH_ENTRIES || bytes + size > MAX_BATCH_BYTES;
+      // a key applies to a whole request
+      if (full || !Objects.equals(key, batchKey)) {
+        next = append(client, batch, batchKey, next);
         bytes = 0;
       }
-      batch.add(entry.message());
-      bytes += entry.payload().length;
-      if (hasKey) {
-        next = append(client, batch, entry.key(), next);
+      frame.forEach(entry -> batch.add(entry.message()));
+      batchKey = key;
+      bytes += size;
+      if (key != null && !key.equals(StreamEntry.KEY)) {
+        next = append(client, batch, key, next);
         bytes = 0;
       }
       long appended = next - 1;
       progress.show(() -> "imported up to " + appended);
     }
-    next = append(client, batch, null, next);
+    next = append(client, batch, batchKey, next);
     progress.clear();
     awaitCommitted(client, next - 1);
     return next - 1;
@@ -148,10 +175,17 @@ public final class ImportCommand extends ReplogCommand {
       return sequence;
     }
     long after = sequence + batch.size();
+    if (StreamEntry.KEY.equals(key)) {
+      Append frames = new Append(batch, "1", false, null, null, sequence);
+      var _ = send(() -> client.importStreamEntries(frames));
+      batch.clear();
+      return after;
+    }
     Append withKey = new Append(batch, "1", false, null, key, sequence);
     boolean appended = key != null && appendWithKey(client, withKey, sequence);
     if (!appended) {
-      Appended result = send(client, new Append(batch, "1", false, null, null, sequence));
+      Append plain = new Append(batch, "1", false, null, null, sequence);
+      Appended result = send(() -> client.append(plain));
       if (result.firstSequence() != sequence) {
         throw new CommandFailedException(
             ("entry %d has the same content as entry %d, so the cluster treats it as a retry;"
@@ -174,7 +208,7 @@ public final class ImportCommand extends ReplogCommand {
   private static boolean appendWithKey(ReplogClient client, Append append, long sequence)
       throws ClientException {
     try {
-      return send(client, append).firstSequence() == sequence;
+      return send(() -> client.append(append)).firstSequence() == sequence;
     } catch (ProblemException e) {
       if (e.problem().name().equals("key-reused")) {
         return false;
@@ -187,7 +221,7 @@ public final class ImportCommand extends ReplogCommand {
    * Checks that the cluster is empty or contains only the first entries of the file. Returns its
    * last sequence.
    */
-  private long compare(ReplogClient client, Source source) throws ClientException {
+  private long compare(ReplogClient client, ImportSource source) throws ClientException {
     ClusterView view = client.cluster();
     if (view.firstSequence() != null && view.firstSequence() > 1) {
       throw new CommandFailedException("the cluster is not empty: its log has been trimmed");
@@ -209,7 +243,8 @@ public final class ImportCommand extends ReplogCommand {
           }
           boolean same = entry.message().equals(existing.message());
           String key = entry.key();
-          if (!same || (existing.key() != null && !existing.key().equals(key))) {
+          boolean needsKey = existing.key() != null || ImportSource.beginsStreamFrame(entry);
+          if (!same || (needsKey && !Objects.equals(existing.key(), key))) {
             throw new CommandFailedException(
                 "the cluster is not empty, and its entry %2$d differs from %1$s"
                     .formatted(name(), existing.sequence()));
@@ -219,6 +254,10 @@ public final class ImportCommand extends ReplogCommand {
           }
           last[0] = existing.sequence();
         });
+    if (source.isInsideFrame()) {
+      throw new CommandFailedException(
+          "the cluster is not empty, and its log ends inside a write of a stream of " + name());
+    }
     return last[0];
   }
 
@@ -243,40 +282,12 @@ public final class ImportCommand extends ReplogCommand {
     }
   }
 
-  /**
-   * Reads the entries of the file. Checks that they begin with entry 1, unless {@code --renumber}
-   * is set.
-   */
-  private final class Source {
-    private final ExportedLines lines;
-    private boolean begun;
-
-    Source(ExportedLines lines) {
-      this.lines = lines;
-    }
-
-    @Nullable Entry next() throws IOException {
-      Entry entry = lines.next();
-      if (entry == null) {
-        entry = lines.lastEntry();
-      }
-      if (!begun && entry != null && entry.sequence() != 1 && !renumber) {
-        throw new CommandFailedException(
-            ("%s begins with entry %d, not with entry 1; use --renumber to give its messages new"
-                    + " sequences")
-                .formatted(name(), entry.sequence()));
-      }
-      begun = true;
-      return entry;
-    }
-  }
-
   /** Retries while the master is overloaded, for example because the token exceeds its rate. */
-  private static Appended send(ReplogClient client, Append append) throws ClientException {
+  private static Appended send(Request request) throws ClientException {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       try {
-        return client.append(append);
+        return request.send();
       } catch (ProblemException e) {
         if (!e.problem().name().equals("overloaded") || System.nanoTime() - deadline >= 0) {
           throw e;

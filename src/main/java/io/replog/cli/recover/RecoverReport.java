@@ -117,6 +117,11 @@ record RecoverReport(
       lost.add(
           "committed entries that the archive has; only 'replog restore --era' reaches them then");
     }
+    if (copy.mark().firstSequence() > 1) {
+      lost.add(
+          "whole streams, if the cluster has streams and this node was still copying the trimmed"
+              + " log");
+    }
     if (!copy.state().everReconciled()) {
       lost.add(
           "this log was never completely reconciled with a master's, so it may also contain entries"

@@ -96,6 +96,10 @@ final class Retention {
   void archive() {
     // a founder may still give up its cluster
     if (archiver != null && context.state().incumbentEpoch() > 0) {
+      var marker = context.localLog().streams().hold().marker();
+      if (marker != null) {
+        archiver.markStreams(marker.at(), marker.from());
+      }
       archiver.tick(
           context.localLog().committedSequence(),
           context.loop().nanoTime(),

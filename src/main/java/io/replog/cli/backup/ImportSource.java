@@ -1,0 +1,130 @@
+package io.replog.cli.backup;
+
+import io.replog.cli.terminal.CommandFailedException;
+import io.replog.core.Entry;
+import io.replog.core.stream.StreamEntry;
+import io.replog.core.stream.StreamRow;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries of an export as {@link ImportCommand} sends them. An export shows no frames, so this
+ * class finds the stream frames again. It also notes the streams whose beginning the file lacks.
+ */
+final class ImportSource {
+  private final ExportedLines lines;
+  private final String name;
+  private final boolean renumber;
+  private final Set<String> wholeStreams = new HashSet<>();
+  private final SortedSet<String> cutStreams = new TreeSet<>();
+
+  /** The entries that the current stream frame still has to have. */
+  private int restOfFrame;
+
+  /** True while the entries may be the end of a stream frame that began before the file. */
+  private boolean mayEndFrame = true;
+
+  /**
+   * @param renumber whether the file may begin after entry 1
+   */
+  ImportSource(ExportedLines lines, String name, boolean renumber) {
+    this.lines = lines;
+    this.name = name;
+    this.renumber = renumber;
+  }
+
+  static boolean beginsStreamFrame(Entry entry) {
+    return StreamEntry.KEY.equals(entry.key());
+  }
+
+  /** Returns the next entry, null at the end. */
+  @Nullable Entry next() throws IOException {
+    Entry entry = lines.next();
+    if (entry == null) {
+      entry = lines.lastEntry();
+    }
+    if (entry == null) {
+      return null;
+    }
+    if (lines.firstSequence() != 1 && !renumber) {
+      throw new CommandFailedException(
+          ("%s begins with entry %d, not with entry 1; use --renumber to give its messages new"
+                  + " sequences")
+              .formatted(name, entry.sequence()));
+    }
+    if (restOfFrame > 0 && entry.key() != null) {
+      throw new CommandFailedException(
+          "in %s, entry %d has a key, but lies inside the write of a stream"
+              .formatted(name, entry.sequence()));
+    }
+    if (beginsStreamFrame(entry)) {
+      restOfFrame = StreamEntry.frameLength(entry.payload());
+    }
+    if (lines.firstSequence() > 1) {
+      note(entry);
+    }
+    restOfFrame = Math.max(0, restOfFrame - 1);
+    return entry;
+  }
+
+  /** Returns a message or a whole stream frame; nothing at the end, or if the file ends in it. */
+  List<Entry> nextFrame() throws IOException {
+    List<Entry> frame = new ArrayList<>(1);
+    do {
+      Entry entry = next();
+      if (entry == null) {
+        return List.of();
+      }
+      frame.add(entry);
+    } while (isInsideFrame());
+    return frame;
+  }
+
+  /** Returns whether the last entry that was read leaves a stream frame incomplete. */
+  boolean isInsideFrame() {
+    return restOfFrame > 0;
+  }
+
+  /** Returns the live streams that have entries in the file, but not their first ones. */
+  SortedSet<String> cutStreams() {
+    return cutStreams;
+  }
+
+  private void note(Entry logged) {
+    mayEndFrame &= logged.key() == null;
+    if (restOfFrame == 0 && !mayEndFrame) {
+      return;
+    }
+    StreamEntry entry = StreamEntry.decode(logged.sequence(), logged.payload());
+    mayEndFrame &= entry != null;
+    switch (entry) {
+      case null -> {}
+      case StreamEntry.Create create when !mayEndFrame -> note(create.row());
+      case StreamEntry.State state when !mayEndFrame -> note(state.row());
+      case StreamEntry.Delete delete -> forget(delete.name());
+      case StreamEntry other -> {
+        if (!wholeStreams.contains(other.name())) {
+          cutStreams.add(other.name());
+        }
+      }
+    }
+  }
+
+  private void note(StreamRow row) {
+    forget(row.name());
+    if (!row.gone()) {
+      (row.oldestNeeded() < lines.firstSequence() ? cutStreams : wholeStreams).add(row.name());
+    }
+  }
+
+  private void forget(String stream) {
+    wholeStreams.remove(stream);
+    cutStreams.remove(stream);
+  }
+}

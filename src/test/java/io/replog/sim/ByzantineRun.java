@@ -236,6 +236,9 @@ final class ByzantineRun {
             SimNode node = masters.get(random.nextInt(masters.size()));
             if (node.up() && !node.paused()) {
               append(node);
+              if (profile.has(Hazard.STREAMS) && random.nextBoolean()) {
+                useStreams(node);
+              }
             }
             client(name);
           }
@@ -259,6 +262,26 @@ final class ByzantineRun {
         .append(
             new AppendRequest(messages, concern, true, PATIENCE, null, null),
             outcome -> answered(node, concern, outcome));
+  }
+
+  /**
+   * A lying master may make honest nodes commit different streams, so no model holds. The table of
+   * an honest node must still be that of its own committed log.
+   */
+  private void useStreams(SimNode master) {
+    RandomStreamWrites writes = new RandomStreamWrites(random);
+    for (StreamWrite write : writes.burst(StreamModel.EMPTY)) {
+      master
+          .node()
+          .streams()
+          .write(write.request(PATIENCE), _ -> {}, Runnable::run, () -> {}, master::read);
+    }
+    List<SimNode> honest = honestMembers();
+    if (!honest.isEmpty()) {
+      SimNode node = honest.get(random.nextInt(honest.size()));
+      String name = writes.name();
+      node.node().streams().lookUp(name, 0, row -> StreamInvariants.checkOwnLog(node, name, row));
+    }
   }
 
   private void answered(SimNode node, WriteConcern concern, AppendOutcome outcome) {
@@ -315,6 +338,7 @@ final class ByzantineRun {
         0,
         cluster.nodes().stream().mapToLong(SimNode::lostDisks).sum(),
         new Simulation.Lies(found.size(), found.stream().filter(this::isProven).count()),
+        Map.of(),
         violation,
         trace.lines());
   }

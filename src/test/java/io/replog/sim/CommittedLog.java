@@ -22,6 +22,7 @@ final class CommittedLog {
   private final Trace trace;
   private final History history;
   private final EntryAges ages;
+  private final StreamHistory streams = new StreamHistory();
   private final List<Committed> entries = new ArrayList<>();
   private final Map<String, Long> positions = new HashMap<>();
   private final List<Activation> activations = new ArrayList<>();
@@ -34,6 +35,10 @@ final class CommittedLog {
 
   long last() {
     return entries.size();
+  }
+
+  StreamHistory streams() {
+    return streams;
   }
 
   long activations() {
@@ -110,7 +115,7 @@ final class CommittedLog {
    *
    * @param epoch the epoch that the node leads, 0 if it does not lead
    */
-  void commit(SimNode node, Entry entry, long epoch) {
+  void commit(SimNode node, Entry entry, long epoch, long nowNanos) {
     long sequence = entry.sequence();
     if (sequence <= last()) {
       Entry committedEntry = at(sequence);
@@ -136,6 +141,15 @@ final class CommittedLog {
                 .formatted(node.id(), sequence, epoch, later.node(), later.epoch()));
       }
     }
+    trace.note(node.id() + " commits " + sequence + " " + entry.message() + " in epoch " + epoch);
+    if (!streams.commit(entry, nowNanos)) {
+      checkMessage(entry);
+    }
+    entries.add(new Committed(entry, epoch));
+  }
+
+  private void checkMessage(Entry entry) {
+    long sequence = entry.sequence();
     Long twice = positions.put(entry.message(), sequence);
     if (twice != null && !ages.mayRepeat(at(twice), entry)) {
       throw new Violation("4", entry.message() + " is committed at " + twice + " and " + sequence);
@@ -147,7 +161,5 @@ final class CommittedLog {
     if (append.isRefused()) {
       throw new Violation("8", append + " was refused and is committed at " + sequence);
     }
-    entries.add(new Committed(entry, epoch));
-    trace.note(node.id() + " commits " + sequence + " " + entry.message() + " in epoch " + epoch);
   }
 }

@@ -16,7 +16,7 @@ final class EntryAges {
   /**
    * The range in which an entry was appended: from the client's first request to the end of the
    * turn in which the run saw the entry. A slow turn may have appended the entry long before its
-   * end. Both ends are equal for an entry that no client sent.
+   * end. Both ends are equal for an entry that no client sent. A stream entry may have any age.
    */
   private record Appended(long earliestNanos, long latestNanos) {}
 
@@ -43,6 +43,9 @@ final class EntryAges {
 
   private Appended appended(Entry entry, long nowNanos) {
     Operation.Append append = history.withMessage(entry.message());
+    if (append == null && entry.message().startsWith("\u001e")) {
+      return new Appended(0, nowNanos);
+    }
     return new Appended(append == null ? nowNanos : append.invokedNanos(), nowNanos);
   }
 

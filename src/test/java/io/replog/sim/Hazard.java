@@ -30,6 +30,8 @@ enum Hazard {
    * faults.
    */
   TRIGGERED_FAULTS,
+  /** Clients of named streams, beside those of messages. */
+  STREAMS,
   /** As many lying nodes as the ring of keys tolerates, in a {@link ByzantineRun}. */
   LYING_NODES
 }

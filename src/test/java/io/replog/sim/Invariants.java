@@ -128,6 +128,11 @@ class Invariants implements SimNode.Watcher {
     checkResponse(node, attempt, outcome);
   }
 
+  /** Brings the committed log up to date, because a node is about to answer a client of streams. */
+  void beforeAnswer(SimNode node) {
+    check(node);
+  }
+
   /** Returns the appends that wait at a node. */
   Set<AppendAttempt> waitingAt(SimNode node) {
     return waiting.getOrDefault(node.id(), Set.of());
@@ -213,7 +218,7 @@ class Invariants implements SimNode.Watcher {
       }
     }
     for (long sequence = before.committed + 1; sequence <= committed; sequence++) {
-      log.commit(node, node.mirror().at(sequence), led);
+      log.commit(node, node.mirror().at(sequence), led, clock.nowNanos());
     }
     if (epoch != 0 && committed > before.committed) {
       checkMajority(node, node.mirror().at(committed));
@@ -249,6 +254,7 @@ class Invariants implements SimNode.Watcher {
       throw new Violation(
           "11", node.id() + " has trimmed up to " + start.before() + ", which is not committed");
     }
+    new StreamInvariants(log.streams()).checkStart(node);
     if (!ages.mayBeTrimmed(log.at(start.before()), clock.nowNanos())) {
       throw new Violation("11", node.id() + " has trimmed " + start.before() + ", which is young");
     }

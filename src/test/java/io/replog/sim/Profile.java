@@ -13,8 +13,10 @@ import static io.replog.sim.Hazard.TRIGGERED_FAULTS;
 import static io.replog.sim.Hazard.TRIMS;
 
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * A kind of run.
@@ -26,7 +28,7 @@ import java.util.Set;
 record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, Duration length) {
   private static final Duration LENGTH = Duration.ofSeconds(15);
 
-  static final List<Profile> ALL =
+  static final List<Profile> WITHOUT_STREAMS =
       List.of(
           new Profile("calm", 3, 2, Set.of(), LENGTH),
           new Profile("single", 1, 3, Set.of(FAULTS), LENGTH),
@@ -48,6 +50,9 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           new Profile("triggered", 3, 4, Set.of(FAULTS, TRIGGERED_FAULTS), Duration.ofSeconds(20)),
           new Profile("liars", 3, 5, Set.of(FAULTS, LYING_NODES), LENGTH));
 
+  static final List<Profile> ALL =
+      WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())).toList();
+
   static Profile named(String name) {
     return ALL.stream()
         .filter(profile -> profile.name().equals(name))
@@ -59,6 +64,18 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
                         + name
                         + "; there are "
                         + ALL.stream().map(Profile::name).toList()));
+  }
+
+  /** Returns this profile with clients of named streams. */
+  Profile withStreams() {
+    Set<Hazard> more = EnumSet.of(Hazard.STREAMS);
+    more.addAll(hazards);
+    return new Profile(name + "+streams", masters, secondaries, more, length);
+  }
+
+  /** Returns true if nothing goes wrong in this profile. */
+  boolean isCalm() {
+    return Set.of(Hazard.STREAMS).containsAll(hazards);
   }
 
   boolean has(Hazard hazard) {

@@ -46,6 +46,7 @@ final class Scenario {
     this.cluster =
         new SimCluster(shape, clock, Trace.off(), new SplittableRandom(seed), invariants, ports);
     invariants.watch(cluster);
+    invariants.log().streams().leaveToTest();
   }
 
   // ---- the cluster

@@ -31,6 +31,7 @@ final class SimClients {
   private final Duration pause;
   private final boolean repeats;
   private final boolean seldomReads;
+  private boolean posing;
   private boolean stopped;
   private int begun;
   private int busy;
@@ -66,6 +67,11 @@ final class SimClients {
     for (int i = 0; i < clients; i++) {
       next("client-" + i);
     }
+  }
+
+  /** Gives some messages the text of a stream entry, which must not change any stream. */
+  void poseAsStreams() {
+    posing = true;
   }
 
   /** Starts no more operations and no more retries. */
@@ -137,7 +143,8 @@ final class SimClients {
     int count = random.nextInt(8) == 0 ? 2 + random.nextInt(3) : 1;
     List<String> messages = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      messages.add("m" + id + "." + i + "x".repeat(random.nextInt(10) == 0 ? 300 : 5));
+      String pose = posing && id % 5 == 0 ? "\u001estream delete a " : "";
+      messages.add(pose + "m" + id + "." + i + "x".repeat(random.nextInt(10) == 0 ? 300 : 5));
     }
     String key = random.nextInt(3) > 0 ? "k" + id : null;
     Operation.Append append =

@@ -4,6 +4,7 @@ import io.replog.core.Membership;
 import io.replog.node.NodeProbe;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
@@ -23,6 +24,7 @@ final class Simulation {
    * @param historyHash a hash over everything that happened
    * @param configurations how often the members changed
    * @param lies detected contradictions, if nodes lie
+   * @param streams how often the clients of streams saw each kind of answer
    * @param violation the violated property, null if there is none
    */
   record Outcome(
@@ -36,6 +38,7 @@ final class Simulation {
       long configurations,
       long lostDisks,
       Lies lies,
+      Map<String, Long> streams,
       @Nullable Violation violation,
       List<String> trace) {}
 
@@ -57,6 +60,7 @@ final class Simulation {
   private final Invariants invariants;
   private final SimCluster cluster;
   private final SimClients clients;
+  private final StreamClients streams;
   private final Nemesis nemesis;
   private final int clientCount;
   private final boolean steady;
@@ -103,11 +107,12 @@ final class Simulation {
             repeats);
     boolean interleaved = shapes.nextInt(3) > 0;
     // a turn that takes a second has the same effect as a pause
-    this.steady = profile.hazards().isEmpty() && !interleaved;
+    this.steady = profile.isCalm() && !interleaved;
     if (interleaved) {
       cluster.nodes().forEach(SimNode::interleave);
     }
     this.nemesis = new Nemesis(profile, clock, cluster, trace, random.split());
+    this.streams = new StreamClients(clock, cluster, invariants, trace, random.split());
     trace.note("seed " + seed + " profile " + profile.name() + " " + shape);
   }
 
@@ -151,6 +156,9 @@ final class Simulation {
         newestEpoch = epoch;
         if (cluster.masters().stream().anyMatch(m -> m != node && m.activeEpoch() > 0)) {
           clients.tookOver(node);
+        }
+        if (profile.has(Hazard.STREAMS)) {
+          streams.tookOver(node);
         }
       }
     }
@@ -207,6 +215,7 @@ final class Simulation {
             .orElse(0),
         cluster.nodes().stream().mapToLong(SimNode::lostDisks).sum(),
         Lies.NONE,
+        streams.counts(),
         violation,
         trace.lines());
   }
@@ -214,10 +223,15 @@ final class Simulation {
   private void runToEnd() {
     cluster.start();
     clients.start(clientCount);
+    if (profile.has(Hazard.STREAMS)) {
+      clients.poseAsStreams();
+      streams.start(profile.length());
+    }
     nemesis.start();
     until(profile.length().toNanos());
     nemesis.heal();
     clients.stop();
+    streams.stop();
     if (profile.has(Hazard.CHURN)) {
       // the faults may exceed what a cluster survives, so the run checks only the safety properties
       until(clock.nowNanos() + AFTERMATH.toNanos() / 9);
@@ -243,6 +257,12 @@ final class Simulation {
     }
     if (!settled(probe)) {
       throw new Violation("10", unsettled(probe));
+    }
+    if (profile.has(Hazard.STREAMS)) {
+      streams.audit();
+      if (!clock.until(AFTERMATH, () -> settled(probe))) {
+        throw new Violation("10", unsettled(probe));
+      }
     }
   }
 
@@ -298,6 +318,7 @@ final class Simulation {
     if (active != 1) {
       why.append(active).append(" masters are active; ");
     }
+    streams.unanswered().forEach(request -> why.append(request).append("; "));
     for (SimNode node : cluster.nodes()) {
       if (!node.up()) {
         why.append(node.id()).append(" is down; ");

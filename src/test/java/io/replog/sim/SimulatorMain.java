@@ -5,6 +5,7 @@ import ch.qos.logback.classic.Logger;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
@@ -66,6 +67,7 @@ final class SimulatorMain {
     long lostDisks = 0;
     long equivocations = 0;
     long proofs = 0;
+    Map<String, Long> streams = new TreeMap<>();
     int failures = 0;
     long done = 0;
     for (long seed = from; seed < from + seeds && failures < most; seed++) {
@@ -82,6 +84,7 @@ final class SimulatorMain {
       lostDisks += outcome.lostDisks();
       equivocations += outcome.lies().equivocations();
       proofs += outcome.lies().proofs();
+      outcome.streams().forEach((what, count) -> streams.merge(what, count, Long::sum));
       outcome.trace().forEach(System.out::println);
       Violation violation = outcome.violation();
       if (violation != null) {
@@ -110,6 +113,9 @@ final class SimulatorMain {
             : "",
         failures,
         (System.nanoTime() - began) / 1e9);
+    if (profile.has(Hazard.STREAMS) && !streams.isEmpty()) {
+      System.out.println("  " + streams);
+    }
     return failures > 0;
   }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import ch.qos.logback.classic.Level;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,7 +32,7 @@ class SimulatorTest {
   }
 
   @ParameterizedTest
-  @FieldSource("io.replog.sim.Profile#ALL")
+  @FieldSource("io.replog.sim.Profile#WITHOUT_STREAMS")
   void keepsEveryPropertyForOneSecond(Profile profile) {
     run(profile, 1, Integer.MAX_VALUE, 1);
   }
@@ -56,13 +58,15 @@ class SimulatorTest {
     run(Profile.named(profile), 1000, seeds, 11);
   }
 
-  /** Runs as many seeds as possible in the given time, and prints their number. */
+  /** Runs as many seeds as the time allows, every second one with streams, and prints how many. */
   private static void run(Profile profile, long firstSeed, int seeds, int seconds) {
     long began = System.nanoTime();
     long events = 0;
     int run = 0;
-    while (run < seeds && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(seconds)) {
-      events += runWithoutViolation(firstSeed + run++, profile).events();
+    while (run < 2
+        || (run < seeds && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(seconds))) {
+      Profile variant = run % 2 == 0 ? profile : profile.withStreams();
+      events += runWithoutViolation(firstSeed + run++, variant).events();
     }
     System.out.printf("simulator: profile=%s seeds=%d events=%d%n", profile.name(), run, events);
   }
@@ -98,6 +102,22 @@ class SimulatorTest {
         assertThat(again.events()).isEqualTo(once.events());
       }
     }
+  }
+
+  /** Checks that the checks of streams have something to check, also on trimmed logs. */
+  @Test
+  void clientsOfStreamsMeetEveryKindOfAnswer() {
+    Set<String> met = new TreeSet<>();
+    for (long seed = 1; seed <= 10; seed++) {
+      runWithoutViolation(seed, Profile.named("trims+streams"))
+          .streams()
+          .forEach((what, count) -> met.add(count > 0 ? what : ""));
+    }
+    assertThat(met)
+        .contains("Created new", "Created old", "Appended new", "Appended old", "Deleted", "fork")
+        .contains("NotFound", "Gone", "Closed", "Conflict", "WrongContentType", "Invalid")
+        .contains("StaleEpoch", "StaleSeq", "ProducerGap", "SourceNotFound", "Refused", "Unknown")
+        .contains("expiry", "confirmed lookup", "page of a trimmed log", "refused page");
   }
 
   private static Simulation.Outcome runWithoutViolation(long seed, Profile profile) {

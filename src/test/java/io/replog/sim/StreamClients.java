@@ -1,0 +1,318 @@
+package io.replog.sim;
+
+import io.replog.core.AppendOutcome;
+import io.replog.core.stream.Producer;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.node.api.MasterApi.ReadPermit;
+import io.replog.node.api.StreamApi.Lookup;
+import io.replog.sim.StreamWrite.Numbered;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Clients of named streams. They write in bursts without waiting for answers, repeat requests that
+ * fail, and read at any node in the steps of the HTTP API, with and without confirmation.
+ */
+final class StreamClients {
+  private static final int ATTEMPTS = 4;
+  private static final long RENEWAL_NANOS = 50_000_000;
+
+  /** A request that a process has to answer. */
+  private record Owed(SimNode node, long incarnation, Object request) {}
+
+  private final SimClock clock;
+  private final SimCluster cluster;
+  private final Invariants invariants;
+  private final StreamHistory history;
+  private final StreamInvariants checks;
+  private final Trace trace;
+  private final RandomGenerator random;
+  private final RandomStreamWrites writes;
+  private final Set<Owed> owed = new LinkedHashSet<>();
+  private final Map<String, Long> counts = new TreeMap<>();
+  private boolean stopped;
+
+  StreamClients(
+      SimClock clock,
+      SimCluster cluster,
+      Invariants invariants,
+      Trace trace,
+      RandomGenerator random) {
+    this.clock = clock;
+    this.cluster = cluster;
+    this.invariants = invariants;
+    this.history = invariants.log().streams();
+    this.checks = new StreamInvariants(history);
+    this.trace = trace;
+    this.random = random;
+    this.writes = new RandomStreamWrites(random);
+  }
+
+  /** Begins between 100 and 400 operations, spread over the given time. */
+  void start(Duration length) {
+    next(2 * length.toNanos() / (100L << random.nextInt(3)));
+  }
+
+  void stop() {
+    stopped = true;
+  }
+
+  /** Returns how often each kind of answer and event occurred. */
+  Map<String, Long> counts() {
+    counts.put("expiry", history.expiries());
+    return counts;
+  }
+
+  /** Describes the requests that running nodes have not answered yet. */
+  List<String> unanswered() {
+    owed.removeIf(one -> !isRunning(one.node(), one.incarnation()));
+    return owed.stream().map(one -> one.request() + " waits at " + one.node().id()).toList();
+  }
+
+  /** Replays every log, and begins to read every stream on every node. Call when all are equal. */
+  void audit() {
+    for (SimNode node : cluster.nodes()) {
+      node.read(() -> checks.checkReplay(node));
+      for (String name : RandomStreamWrites.NAMES) {
+        if (node.up()) {
+          Owed read = new Owed(node, node.incarnation(), "the read of " + name);
+          owed.add(read);
+          Consumer<Lookup> readAll =
+              lookup -> {
+                owed.remove(read);
+                readPages(node, lookup, StreamModel.BEGINNING, 1000);
+              };
+          lookUp(node, name, node.committed(), history.lastChange(), readAll);
+        }
+      }
+    }
+  }
+
+  /** Writes at a new master at once, while a deposed one may still consider itself active. */
+  void tookOver(SimNode master) {
+    for (int i = 0; i < 3 && !stopped; i++) {
+      List<StreamWrite> burst = writes.burst(history.now());
+      later(20_000_000, () -> burst.forEach(write -> send(write, master, ATTEMPTS)));
+    }
+  }
+
+  private void next(long pauseNanos) {
+    later(
+        pauseNanos,
+        () -> {
+          if (!stopped) {
+            if (random.nextInt(3) == 0) {
+              read(writes.name());
+            } else if (isWorthTrying()) {
+              SimNode master = chooseMaster();
+              boolean together = random.nextBoolean();
+              for (StreamWrite write : writes.burst(history.now())) {
+                later(together ? 1 : 3_000_000, () -> send(write, master, 1));
+              }
+            }
+            next(pauseNanos);
+          }
+        });
+  }
+
+  // ---- writes
+
+  private void send(StreamWrite write, SimNode node, int attempts) {
+    if (!node.up()) {
+      retry(write, attempts);
+      return;
+    }
+    trace.note(node.id() + " is asked for " + write);
+    StreamHistory.Attempt attempt = history.sent(write, clock.nowNanos());
+    Owed request = new Owed(node, node.incarnation(), attempt);
+    owed.add(request);
+    Duration timeout = random.nextInt(4) == 0 ? Duration.ofMillis(1 + random.nextInt(999)) : null;
+    Consumer<StreamOutcome> onResult =
+        outcome -> {
+          if (!owed.remove(request)) {
+            throw new Violation("S3", write + " got two answers from " + node.id());
+          }
+          invariants.beforeAnswer(node);
+          trace.note(node.id() + " answers " + write + ": " + outcome);
+          onOutcome(write, attempt, outcome, attempts);
+          if (outcome instanceof StreamOutcome.Deleted
+              || outcome instanceof StreamOutcome.Created) {
+            askDeposedMasters(write.name(), node);
+          }
+          node.pauseAfterSending(4);
+        };
+    node.node()
+        .streams()
+        .write(write.request(timeout), onResult, Runnable::run, () -> {}, t -> asReader(node, t));
+  }
+
+  private void onOutcome(
+      StreamWrite write, StreamHistory.Attempt attempt, StreamOutcome outcome, int attempts) {
+    if (outcome instanceof StreamOutcome.Failed(AppendOutcome cause)) {
+      count(cause.getClass().getSimpleName());
+      if (cause instanceof AppendOutcome.Refused
+          || (cause instanceof AppendOutcome.Injected injected && !injected.appended())) {
+        history.wroteNothingElse(attempt);
+      }
+      retry(write, attempts);
+      return;
+    }
+    String answer = describe(outcome);
+    clock.note(answer.hashCode());
+    history.answered(attempt, answer);
+    boolean forks = write instanceof StreamWrite.Create create && create.fork() != null;
+    count(forks && answer.contains(" new ") ? "fork" : answer.replaceFirst(" [0-9].*", ""));
+    if (random.nextInt(5) == 0) {
+      read(write.name());
+    }
+    if (random.nextInt(10) == 0) {
+      retry(write, attempts); // as if the answer was lost
+    }
+  }
+
+  /** Sends a request that never writes, and whose answer tells whether the stream exists. */
+  private void askDeposedMasters(String name, SimNode answering) {
+    var probe = new StreamWrite.Append(name, false, null, true, new Numbered("gap", 0, 1), null);
+    for (SimNode master : cluster.masters()) {
+      if (master != answering && master.activeEpoch() > 0) {
+        send(probe, master, ATTEMPTS);
+      }
+    }
+  }
+
+  /** Returns an outcome in the words of the model. */
+  private static String describe(StreamOutcome outcome) {
+    return switch (outcome) {
+      case StreamOutcome.Created c ->
+          "Created %s %s %s".formatted(c.isNew() ? "new" : "old", c.next(), c.closed());
+      case StreamOutcome.Appended a ->
+          "Appended %s %s %s %s"
+              .formatted(
+                  a.isDuplicate() ? "old" : "new", a.next(), a.closed(), numbered(a.producer()));
+      case StreamOutcome.Closed closed -> "Closed " + closed.next();
+      case StreamOutcome.StaleEpoch stale -> "StaleEpoch " + stale.current();
+      case StreamOutcome.ProducerGap gap -> "ProducerGap " + gap.expected();
+      default -> outcome.getClass().getSimpleName();
+    };
+  }
+
+  private static @Nullable Numbered numbered(@Nullable Producer producer) {
+    return producer == null ? null : new Numbered(producer.id(), producer.epoch(), producer.seq());
+  }
+
+  private void retry(StreamWrite write, int attempts) {
+    if (attempts < ATTEMPTS && !stopped && isWorthTrying()) {
+      later(600_000_000, () -> send(write, chooseMaster(), attempts + 1));
+    }
+  }
+
+  /** Without an active master every request is refused, so clients then send few. */
+  private boolean isWorthTrying() {
+    return cluster.masters().stream().anyMatch(m -> m.activeEpoch() > 0) || random.nextInt(8) == 0;
+  }
+
+  /** Usually chooses a master that considers itself active, which may be a deposed one. */
+  private SimNode chooseMaster() {
+    List<SimNode> active = cluster.masters().stream().filter(m -> m.activeEpoch() > 0).toList();
+    return any(active.isEmpty() || random.nextInt(10) == 0 ? cluster.masters() : active);
+  }
+
+  // ---- reads
+
+  private void read(String name) {
+    SimNode node = any(cluster.nodes());
+    String offset = writes.offset(history.now().live(name));
+    Consumer<Lookup> readOn = lookup -> readPages(node, lookup, offset, 1 + random.nextInt(4));
+    SimNode master = chooseMaster();
+    if (random.nextBoolean()) {
+      lookUp(node, name, 0, null, readOn);
+    } else if (master.up()) {
+      long newest = history.lastChange();
+      renew(master, name);
+      master
+          .node()
+          .readIndex(
+              permit -> {
+                if (permit instanceof ReadPermit.Granted(long committed)) {
+                  later(3_000_000, () -> lookUp(node, name, committed, newest, readOn));
+                }
+              });
+    }
+  }
+
+  private void lookUp(
+      SimNode node, String name, long atLeast, @Nullable Long newest, Consumer<Lookup> then) {
+    if (node.up()) {
+      Consumer<Lookup> onResult =
+          lookup -> {
+            invariants.beforeAnswer(node);
+            checks.checkLookup(node, name, lookup, newest);
+            count(newest == null ? "lookup" : "confirmed lookup");
+            asReader(node, () -> then.accept(lookup));
+          };
+      node.node().streams().lookUp(name, atLeast, onResult);
+    }
+  }
+
+  private void readPages(SimNode node, Lookup lookup, String from, int maxAppends) {
+    String offset = from;
+    while (offset != null && lookup.row() != null && !lookup.row().gone()) {
+      String next = checks.checkPage(node, lookup, offset, maxAppends);
+      boolean trimmed = node.directory().log().firstSequence() > 1;
+      count(next == null ? "refused page" : trimmed ? "page of a trimmed log" : "page");
+      offset = lookup.row().end().toString().equals(next) ? null : next;
+    }
+  }
+
+  /**
+   * Tells the master of a read. An expiry that the master had decided before is in its log a moment
+   * later, so the read counts for later entries only.
+   */
+  private void renew(SimNode master, String name) {
+    long epoch = master.activeEpoch();
+    long began = clock.nowNanos();
+    Runnable record =
+        () -> {
+          if (epoch > 0 && master.activeEpoch() == epoch && !master.busy()) {
+            history.renewed(name, began, epoch, master.directory().log().lastSequence());
+          }
+        };
+    master.node().streams().renew(name);
+    master.node().streams().lookUp(name, 0, _ -> later(RENEWAL_NANOS, record));
+  }
+
+  /** Runs a task on a reader's thread of this process. */
+  private void asReader(SimNode node, Runnable task) {
+    long incarnation = node.incarnation();
+    later(
+        random.nextInt(10) == 0 ? 500_000_000 : 1_000_000,
+        () -> {
+          if (isRunning(node, incarnation)) {
+            node.read(task);
+          }
+        });
+  }
+
+  private static boolean isRunning(SimNode node, long incarnation) {
+    return node.up() && node.incarnation() == incarnation;
+  }
+
+  private void later(long atMostNanos, Runnable task) {
+    clock.in(random.nextLong(atMostNanos), "streams", "client", null, task);
+  }
+
+  private void count(String what) {
+    counts.merge(what, 1L, Long::sum);
+  }
+
+  private SimNode any(List<SimNode> nodes) {
+    return nodes.get(random.nextInt(nodes.size()));
+  }
+}

@@ -1,0 +1,185 @@
+package io.replog.sim;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.replog.core.Entry;
+import io.replog.core.stream.Links;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamTable;
+import io.replog.core.stream.UnreadableStreamException;
+import io.replog.node.api.StreamApi.Lookup;
+import io.replog.sim.StreamModel.Plain;
+import io.replog.sim.StreamWrite.Numbered;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Compares the tables, the pages and the trims of nodes with the {@link StreamHistory}. */
+final class StreamInvariants {
+  private final StreamHistory history;
+
+  StreamInvariants(StreamHistory history) {
+    this.history = history;
+  }
+
+  /** Checks that a log still has every anchor, and the first append of every live stream. */
+  void checkStart(SimNode node) {
+    long start = node.directory().log().firstSequence();
+    history
+        .now()
+        .streams()
+        .forEach(
+            (name, stream) -> {
+              if (start > history.anchorOf(name)) {
+                throw new Violation("S5", node.id() + " has trimmed the anchor of " + name);
+              }
+              if (!stream.gone() && start > history.firstOf(name)) {
+                throw new Violation("S6", node.id() + " has trimmed the beginning of " + name);
+              }
+            });
+  }
+
+  /**
+   * Checks a row at the moment a node finds it.
+   *
+   * @param newest for a confirmed read, the last change that was committed before the read began;
+   *     otherwise null, and a node that replays a trimmed log may lack the row
+   */
+  void checkLookup(SimNode node, String name, Lookup lookup, @Nullable Long newest) {
+    long applied = lookup.appliedSequence();
+    if (applied > Math.max(node.committed(), node.directory().log().start().before())) {
+      throw new Violation("S1", node.id() + " has applied " + applied + ", which is uncommitted");
+    }
+    if (newest != null && applied < newest) {
+      throw new Violation(
+          "S3", "%s confirms %s at %d, after %d".formatted(node.id(), name, applied, newest));
+    }
+    if (lookup.row() != null || newest != null || node.directory().log().firstSequence() == 1) {
+      compare(node, name, lookup.row(), history.at(applied));
+    }
+  }
+
+  /**
+   * Reads a page as the HTTP API does, and checks it.
+   *
+   * @param lookup must have a row
+   * @return the offset after the page, or null if the node rightly refuses the read
+   */
+  @Nullable String checkPage(SimNode node, Lookup lookup, String offset, int maxAppends) {
+    StreamRow row = lookup.row();
+    Plain stream = history.at(lookup.appliedSequence()).streams().get(row.name());
+    int from = stream.indexOf(offset);
+    String read = "%s reads %s at %s".formatted(node.id(), row.name(), offset);
+    try {
+      Links.Page page =
+          Links.page(
+              row,
+              Offset.parse(offset),
+              maxAppends,
+              Links.PAGE_BYTES,
+              sequence -> node.node().log().entryAt(sequence).map(Entry::payload).orElse(null));
+      List<String> found = page.appends().stream().map(b -> new String(b, ISO_8859_1)).toList();
+      if (from < 0) {
+        throw new Violation("S4", read + ", which belongs to other data: " + found);
+      }
+      int to = Math.min(from + maxAppends, stream.bodies().size());
+      if (!found.equals(stream.bodies().subList(from, to))
+          || !page.next().toString().equals(stream.offsets().get(to))) {
+        throw new Violation("S1", read + ": " + found + " up to " + page.next() + " in " + stream);
+      }
+      return page.next().toString();
+    } catch (UnreadableStreamException e) {
+      boolean right =
+          switch (e.reason()) {
+            case WRONG_OFFSET -> from < 0;
+            case TRIMMED -> !isStillLive(row);
+            case WRONG_SUB_OFFSET, BROKEN_LINK -> false;
+          };
+      if (!right) {
+        throw new Violation("S6", read + ": " + e.getMessage());
+      }
+      return null;
+    }
+  }
+
+  /** Checks that a replay of a log that has caught up gives the table of the whole log. */
+  void checkReplay(SimNode node) {
+    StreamTable table = replay(node, node.committed());
+    history.now().streams().keySet().forEach(n -> compare(node, n, table.get(n), history.now()));
+    if (table.size() != history.now().streams().size()) {
+      throw new Violation("S5", node.id() + " replays " + table.snapshot().rows().toList());
+    }
+  }
+
+  /** Checks a row without the model, against a replay of the node's committed entries. */
+  static void checkOwnLog(SimNode node, String name, Lookup lookup) {
+    long applied = lookup.appliedSequence();
+    if (applied > node.committed()
+        || !Objects.equals(lookup.row(), replay(node, applied).get(name))) {
+      throw new Violation("S5", node.id() + " has " + lookup + ", unlike its committed log");
+    }
+  }
+
+  private static StreamTable replay(SimNode node, long upTo) {
+    StreamTable table = new StreamTable(0);
+    for (long next = node.directory().log().firstSequence(); next <= upTo; ) {
+      var frame = node.directory().log().frameAt(next).orElseThrow();
+      table.apply(frame);
+      next = frame.last().sequence() + 1;
+    }
+    return table;
+  }
+
+  private boolean isStillLive(StreamRow row) {
+    return history.now().live(row.name()) != null
+        && history.firstOf(row.name()) == row.tail().first();
+  }
+
+  private static void compare(
+      SimNode node, String name, @Nullable StreamRow row, StreamModel model) {
+    Plain stream = model.streams().get(name);
+    String expected = stream == null ? "nothing" : describe(stream, model.forksOf(name));
+    String found = row == null ? "nothing" : describe(row);
+    if (!found.equals(expected)) {
+      throw new Violation(
+          "S5", "%s has %s for %s, not %s".formatted(node.id(), found, name, expected));
+    }
+  }
+
+  private static String describe(Plain stream, long forks) {
+    long bytes = stream.bodies().stream().mapToLong(String::length).sum();
+    return describe(
+        stream.end(),
+        bytes,
+        stream.created().json(),
+        stream.created().ttlSeconds(),
+        stream.closed(),
+        stream.gone(),
+        forks,
+        stream.seq(),
+        stream.producers());
+  }
+
+  private static String describe(StreamRow row) {
+    Map<String, Numbered> producers = new TreeMap<>();
+    row.producers().forEach(p -> producers.put(p.id(), new Numbered(p.id(), p.epoch(), p.seq())));
+    return describe(
+        row.end(),
+        row.tail().bytes(),
+        row.isJson(),
+        row.settings().ttlSeconds(),
+        row.closed(),
+        row.gone(),
+        row.forks(),
+        row.seq(),
+        producers);
+  }
+
+  private static String describe(@Nullable Object... values) {
+    return "end=%s bytes=%s json=%s ttl=%s closed=%s gone=%s forks=%s seq=%s producers=%s"
+        .formatted(values);
+  }
+}

@@ -1,0 +1,265 @@
+package io.replog.sim;
+
+import io.replog.sim.StreamWrite.Append;
+import io.replog.sim.StreamWrite.Create;
+import io.replog.sim.StreamWrite.Delete;
+import io.replog.sim.StreamWrite.ForkAt;
+import io.replog.sim.StreamWrite.Numbered;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All streams at one moment as plain lists, and what the protocol says about a request then. It
+ * shares no code with the nodes. Immutable.
+ */
+record StreamModel(Map<String, Plain> streams) {
+  static final StreamModel EMPTY = new StreamModel(Map.of());
+
+  /** The offset from which every stream can be read. */
+  static final String BEGINNING = "-1";
+
+  /**
+   * One stream.
+   *
+   * @param created the request that created it, with the TTL that it got
+   * @param offsets the offset before each body, and that after the last one
+   */
+  record Plain(
+      Create created,
+      List<String> bodies,
+      List<String> offsets,
+      boolean closed,
+      Map<String, Numbered> producers,
+      @Nullable String seq,
+      boolean gone) {
+
+    String end() {
+      return offsets.getLast();
+    }
+
+    /** Returns the number of bodies before an offset; -1 if the stream has no such offset. */
+    int indexOf(@Nullable String offset) {
+      return offset == null
+          ? bodies.size()
+          : offset.equals(BEGINNING) ? 0 : offsets.indexOf(offset);
+    }
+  }
+
+  /** Returns the stream, unless it is missing or gone. */
+  @Nullable Plain live(String name) {
+    Plain stream = streams.get(name);
+    return stream == null || stream.gone() ? null : stream;
+  }
+
+  long forksOf(String name) {
+    return streams.values().stream()
+        .map(stream -> stream.created().fork())
+        .filter(fork -> fork != null && fork.source().equals(name))
+        .count();
+  }
+
+  /** Returns the right answers to a request that must write nothing; none if it must write. */
+  Set<String> answersWithoutWrite(StreamWrite write) {
+    Plain stream = streams.get(write.name());
+    if (write instanceof Create create) {
+      return answers(create, stream);
+    }
+    if (stream == null || stream.gone()) {
+      return Set.of(stream == null ? "NotFound" : "Gone");
+    }
+    String answer = write instanceof Append append ? answer(append, stream) : null;
+    return answer == null ? Set.of() : Set.of(answer);
+  }
+
+  /** Returns the answer to a request whose write has resulted in this model. */
+  String answerAfter(StreamWrite write) {
+    Plain stream = streams.get(write.name());
+    return switch (write) {
+      case Create _ -> "Created new " + stream.end() + " " + stream.closed();
+      case Append append -> appended("new", stream, append.producer());
+      case Delete _ -> "Deleted";
+    };
+  }
+
+  /** Returns the bodies that a request adds to its stream, apart from those that it inherits. */
+  List<String> bodiesOf(StreamWrite write) {
+    return switch (write) {
+      case Create create -> {
+        String partial = create.fork() == null ? null : partial(create.fork());
+        yield Stream.of(partial, create.body()).filter(b -> b != null && !b.isEmpty()).toList();
+      }
+      case Append append -> Stream.ofNullable(append.body()).toList();
+      case Delete _ -> List.of();
+    };
+  }
+
+  /**
+   * Returns the model after a request that must write.
+   *
+   * @param offsets the offsets that the master chose: for a creation the one at which the stream
+   *     begins, and then one for each new body
+   */
+  StreamModel after(StreamWrite write, List<String> offsets) {
+    Map<String, Plain> next = new TreeMap<>(streams);
+    Plain old = streams.get(write.name());
+    next.put(
+        write.name(),
+        switch (write) {
+          case Create create -> created(create, offsets);
+          case Append append -> after(old, append, offsets);
+          case Delete _ ->
+              new Plain(
+                  old.created(),
+                  old.bodies(),
+                  old.offsets(),
+                  old.closed(),
+                  old.producers(),
+                  old.seq(),
+                  true);
+        });
+    StreamModel model = new StreamModel(next);
+    while (next.entrySet().removeIf(e -> e.getValue().gone() && model.forksOf(e.getKey()) == 0)) {
+      // the removal of a fork may free its source
+    }
+    return model;
+  }
+
+  private Set<String> answers(Create create, @Nullable Plain existing) {
+    Set<String> answers = new TreeSet<>();
+    ForkAt fork = create.fork();
+    if (fork != null) {
+      Plain source = streams.get(fork.source());
+      if (source == null || source.gone()) {
+        answers.add(source == null ? "SourceNotFound" : "Conflict");
+      } else {
+        if (source.created().json() != create.json()) {
+          answers.add("WrongContentType");
+        }
+        if (partial(fork) == null) {
+          answers.add("Invalid");
+        }
+      }
+    }
+    if (existing != null) {
+      Create first = existing.created();
+      boolean alike =
+          !existing.gone()
+              && first.json() == create.json()
+              && existing.closed() == create.closed()
+              && Objects.equals(first.ttlSeconds(), ttlOf(create))
+              && (fork == null
+                  ? first.fork() == null
+                  : first.fork() != null && first.fork().source().equals(fork.source()));
+      if (alike) {
+        answers.add("Created old " + existing.end() + " " + existing.closed());
+      }
+      // one position has several names, and the protocol leaves open whether they match
+      if (!alike
+          || !Objects.equals(first.fork(), fork)
+          || (fork != null && fork.offset() == null)) {
+        answers.add("Conflict");
+      }
+    }
+    return answers;
+  }
+
+  private static @Nullable String answer(Append append, Plain stream) {
+    Numbered asked = append.producer();
+    Numbered last = asked == null ? null : stream.producers().get(asked.id());
+    if (stream.closed()) {
+      boolean repeated = asked == null ? append.body() == null : asked.equals(last);
+      return repeated ? appended("old", stream, last) : "Closed " + stream.end();
+    }
+    if (append.body() != null && append.json() != stream.created().json()) {
+      return "WrongContentType";
+    }
+    if (asked != null && last != null && asked.epoch() != last.epoch()) {
+      if (asked.epoch() < last.epoch() || asked.number() > 0) {
+        return asked.epoch() < last.epoch() ? "StaleEpoch " + last.epoch() : "Invalid";
+      }
+    } else if (asked != null) {
+      long expected = last == null ? 0 : last.number() + 1;
+      if (asked.number() != expected) {
+        return asked.number() < expected
+            ? appended("old", stream, last)
+            : "ProducerGap " + expected;
+      }
+    }
+    boolean stale =
+        append.seq() != null && stream.seq() != null && append.seq().compareTo(stream.seq()) <= 0;
+    return stale ? "StaleSeq" : null;
+  }
+
+  private static String appended(String age, Plain stream, @Nullable Numbered producer) {
+    return "Appended " + age + " " + stream.end() + " " + stream.closed() + " " + producer;
+  }
+
+  /**
+   * Returns what a fork takes from the body after its offset; null if there is no such position.
+   */
+  private @Nullable String partial(ForkAt fork) {
+    Plain source = streams.get(fork.source());
+    int at = source.indexOf(fork.offset());
+    if (at < 0 || fork.subOffset() == 0) {
+      return at < 0 ? null : "";
+    }
+    if (at == source.bodies().size()) {
+      return null;
+    }
+    String between = source.created().json() ? "," : "";
+    List<String> units = List.of(source.bodies().get(at).split(between));
+    return fork.subOffset() > units.size()
+        ? null
+        : String.join(between, units.subList(0, fork.subOffset()));
+  }
+
+  private @Nullable Long ttlOf(Create create) {
+    Plain source = create.fork() == null ? null : streams.get(create.fork().source());
+    return create.ttlSeconds() != null || source == null
+        ? create.ttlSeconds()
+        : source.created().ttlSeconds();
+  }
+
+  private Plain created(Create create, List<String> offsets) {
+    ForkAt fork = create.fork();
+    Plain source = fork == null ? null : streams.get(fork.source());
+    int inherited = source == null ? 0 : source.indexOf(fork.offset());
+    return new Plain(
+        new Create(create.name(), create.json(), null, create.closed(), ttlOf(create), fork),
+        concat(
+            source == null ? List.of() : source.bodies().subList(0, inherited), bodiesOf(create)),
+        concat(source == null ? List.of() : source.offsets().subList(0, inherited), offsets),
+        create.closed(),
+        Map.of(),
+        null,
+        false);
+  }
+
+  private Plain after(Plain old, Append append, List<String> offsets) {
+    Map<String, Numbered> producers = new TreeMap<>(append.close() ? Map.of() : old.producers());
+    if (append.producer() != null) {
+      producers.put(append.producer().id(), append.producer());
+    }
+    return new Plain(
+        old.created(),
+        concat(old.bodies(), bodiesOf(append)),
+        concat(old.offsets(), offsets),
+        append.close(),
+        producers,
+        append.seq() == null ? old.seq() : append.seq(),
+        false);
+  }
+
+  private static List<String> concat(List<String> first, List<String> second) {
+    List<String> both = new ArrayList<>(first);
+    both.addAll(second);
+    return both;
+  }
+}

@@ -425,6 +425,79 @@ paths:
         "410": {$ref: "#/components/responses/Trimmed"}
         "503": {$ref: "#/components/responses/NotNow"}
   /v1/stream/{name}:
+    get:
+      tags: [streams]
+      operationId: readStream
+      summary: Read a stream, or follow it
+      description: >-
+        On every node. A node that cannot confirm with the master that it is current sends the data
+        that it has, without Stream-Up-To-Date, or else 503. Unknown parameters are ignored.
+      parameters:
+        - {$ref: "#/components/parameters/StreamName"}
+        - name: offset
+          in: query
+          description: A value of Stream-Next-Offset, -1 for the beginning, or now for the end. A live read needs it
+          schema: {type: string, default: "-1"}
+        - name: live
+          in: query
+          description: Wait for the next append, or get server-sent events for 60 s
+          schema: {type: string, enum: [long-poll, sse]}
+        - name: cursor
+          in: query
+          description: The last value of Stream-Cursor, which makes each URL of a live read a new one
+          schema: {type: string}
+        - name: If-None-Match
+          in: header
+          schema: {type: string}
+      responses:
+        "200":
+          description: >-
+            The appends after the offset, in the stream's content type: at most 1,000 and 1 MiB, but
+            at least one if there is any. JSON messages form one array.
+          headers: &position
+            Stream-Next-Offset: {description: Where to continue, schema: {type: string}}
+            Stream-Up-To-Date: {description: The stream has no more data now, schema: {type: string, enum: ["true"]}}
+            Stream-Closed: {description: The stream will never have more data, schema: {type: string, enum: ["true"]}}
+            Stream-Cursor: {description: For the parameter cursor of the next live read, schema: {type: string}}
+          content:
+            "*/*":
+              schema: {type: string, format: binary}
+              example: '[{"text":"Hi"}]'
+            text/event-stream:
+              schema: {type: string}
+              example: |
+                event: data
+                data:[{"text":"Hi"}]
+
+                event: control
+                data:{"streamNextOffset":"0000000000000001-27e6437b","streamCursor":"3504000","upToDate":true}
+        "204":
+          description: A long poll has ended without data, or the stream is closed
+          headers: *position
+        "304":
+          description: The page has the ETag of If-None-Match
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/NotNow"}
+    head:
+      tags: [streams]
+      operationId: describeStream
+      summary: The content type, end, expiry and closure of a stream
+      parameters:
+        - {$ref: "#/components/parameters/StreamName"}
+      responses:
+        "200":
+          description: The stream exists. This request does not restart its TTL
+          headers:
+            Stream-Next-Offset: {description: The end of the stream, schema: {type: string}}
+            Stream-Closed: {schema: {type: string, enum: ["true"]}}
+            Stream-TTL: {description: Seconds for which the stream may be idle, schema: {type: integer, format: int64}}
+            Stream-Expires-At: {schema: {type: string, format: date-time}}
+        "400": {description: The name is not valid}
+        "404": {description: There is no such stream}
+        "410": {description: "The stream is deleted, and has forks"}
+        "503": {description: This node cannot confirm that it is current}
     put:
       tags: [streams]
       operationId: createStream

@@ -183,7 +183,7 @@ final class Api implements AutoCloseable {
                     route ->
                         route.getHttpMethodName()
                             + " "
-                            + route.getUriMatchTemplate().toPathString()))
+                            + route.getUriMatchTemplate().toPathString().replace(":.*}", "}")))
         .filter(route -> !route.startsWith("HEAD ") && !route.startsWith("OPTIONS "))
         .collect(Collectors.toSet());
   }

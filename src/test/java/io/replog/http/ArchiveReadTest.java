@@ -145,6 +145,26 @@ class ArchiveReadTest {
     }
   }
 
+  @Test
+  void aNodeWithoutTheSettingDoesNotCallArchivedEntriesTrimmed() {
+    Cursor cursor = Cursor.of(2, api.node.log().hashAt(2).orElseThrow());
+    trimLocalLog();
+    api.node.requireArchive(null);
+    for (String path :
+        List.of(
+            "/messages?from=2",
+            "/messages?since=0",
+            "/messages?after=" + cursor,
+            "/messages/2",
+            "/hash/1")) {
+      for (String type : List.of("application/json", EVENTS + ", " + LINES)) {
+        Api.Answer answer = api.get(path, "Accept", type + ", */*");
+        assertThat(answer.problem()).as(path).isEqualTo("archive-unavailable");
+        assertThat(answer.body()).contains("replog.archive.url");
+      }
+    }
+  }
+
   private void trimLocalLog() {
     long timestamp = api.node.log().lastTimestamp();
     api.node.log().restartAt(new LogStart(7, api.node.log().lastHash(), 1, timestamp));

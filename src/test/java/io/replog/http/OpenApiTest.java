@@ -54,6 +54,7 @@ class OpenApiTest {
     Set<String> served = new TreeSet<>(api.routes());
     assertThat(served.remove("GET /health/{selector}")).isTrue();
     served.addAll(List.of("GET /health/liveness", "GET /health/readiness"));
+    served.add("HEAD /v1/stream/{name}"); // the only HEAD that says more than its GET
     assertThat(described).isEqualTo(served);
   }
 

@@ -71,7 +71,7 @@ final class AccessFilter {
     if (!(route instanceof UriRouteInfo<?, ?> of)) {
       return Optional.empty();
     }
-    String path = of.getUriMatchTemplate().toPathString();
+    String path = of.getUriMatchTemplate().toPathString().replace(":.*}", "}");
     if (path.equals("/prometheus") && access.openMetrics()) {
       return Optional.of(Permission.OPEN);
     }

@@ -67,6 +67,7 @@ public final class AccessTable {
           rule("GET", "/messages/{sequence}", Permission.READ),
           rule("GET", "/messages/{sequence}/receipt", Permission.READ),
           rule("GET", "/hash/{sequence}", Permission.READ),
+          rule("GET", "/v1/stream/{name}", Permission.READ),
           rule("GET", "/cluster", Permission.READ),
           rule("GET", "/cluster/events", Permission.READ),
           rule("GET", "/cluster/verify", Permission.READ),

@@ -2,6 +2,7 @@ package io.replog.http.follow;
 
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.ReadConcern;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.CursorLocator;
@@ -86,10 +87,15 @@ public final class TailStreams {
             query,
             location,
             query.concern() == ReadConcern.LOCAL ? local : committed,
-            fanOutByLoop.computeIfAbsent(connection.channel().eventLoop(), FanOut::new),
+            fanOut(connection),
             memory.newShare(),
             connection),
         connection);
+  }
+
+  /** Returns where the live readers on a client's event loop take turns to write. */
+  public FanOut fanOut(ClientConnection connection) {
+    return fanOutByLoop.computeIfAbsent(connection.channel().eventLoop(), FanOut::new);
   }
 
   /**
@@ -97,7 +103,7 @@ public final class TailStreams {
    *
    * @throws ProblemException 503, if the maximum number of streams is open
    */
-  public HttpResponse<?> events(ChunkSource events, ClientConnection connection) {
+  public MutableHttpResponse<?> events(ChunkSource events, ClientConnection connection) {
     if (!openStreams.tryAcquire()) {
       throw new ProblemException(openStreams.exceeded("open live streams"));
     }

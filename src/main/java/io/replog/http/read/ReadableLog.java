@@ -8,6 +8,7 @@ import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.read.Payloads.Reach;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
@@ -19,6 +20,8 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -116,6 +119,43 @@ public final class ReadableLog {
         : lookUp(sequence, client, () -> node.log().hashAt(sequence));
   }
 
+  /**
+   * Runs work that looks up committed entries. The work begins again on other threads if it meets a
+   * long frame or the archive, so it must have no effect but its result.
+   *
+   * @param isWanted false once nobody waits for the result, which then never completes
+   */
+  public <T> CompletableFuture<T> walk(Function<Payloads, T> work, BooleanSupplier isWanted) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    walk(Reach.SHORT_FRAMES, work, isWanted, result);
+    return result;
+  }
+
+  private <T> void walk(
+      Reach reach,
+      Function<Payloads, T> work,
+      BooleanSupplier isWanted,
+      CompletableFuture<T> result) {
+    Executor threads =
+        switch (reach) {
+          case SHORT_FRAMES -> readers;
+          case LONG_FRAMES -> longReaders;
+          case ARCHIVE -> requireNonNull(archiveReaders());
+        };
+    threads.execute(
+        () -> {
+          try {
+            if (isWanted.getAsBoolean()) {
+              result.complete(work.apply(new Payloads(this, node.log(), reach)));
+            }
+          } catch (Payloads.OutOfReach e) {
+            walk(e.needed, work, isWanted, result);
+          } catch (Throwable e) {
+            result.completeExceptionally(e);
+          }
+        });
+  }
+
   /** Returns the first sequence that this node serves. */
   CompletableFuture<Long> firstSequence(ClientConnection client) {
     long local = node.log().firstSequence();
@@ -178,7 +218,17 @@ public final class ReadableLog {
 
   /** Returns the response for an entry before the first one that this node serves. */
   Problem missing(long sequence, long first) {
-    return Problem.trimmed(sequence, first);
+    return unlessArchived(Problem.trimmed(sequence, first));
+  }
+
+  /** A node that lacks the archive of its cluster cannot know what has been trimmed. */
+  private Problem unlessArchived(Problem trimmed) {
+    return node.archive() != null || !node.archiveNote().hasArchive()
+        ? trimmed
+        : new Problem(
+            Problem.Kind.ARCHIVE_UNAVAILABLE,
+            "this node's log begins with entry %d, and it lacks replog.archive.url to read earlier entries from the cluster's archive"
+                .formatted(node.log().firstSequence()));
   }
 
   private ReadQuery startSince(ReadQuery query) {
@@ -189,7 +239,7 @@ public final class ReadableLog {
           "entries up to %s have been trimmed; the log begins with entry %d"
               .formatted(Instant.ofEpochMilli(start.timestampBefore()), start.sequence());
       Problem trimmed = new Problem(Problem.Kind.TRIMMED, detail);
-      throw new ProblemException(trimmed.with("firstSequence", start.sequence()));
+      throw new ProblemException(unlessArchived(trimmed.with("firstSequence", start.sequence())));
     }
     return query.startingAt(start);
   }

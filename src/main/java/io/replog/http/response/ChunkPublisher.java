@@ -93,8 +93,8 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
     this.disconnectListener = client.onClose(this::cancel);
   }
 
-  /** Completes the body normally instead of sending another chunk. From any thread. */
-  void end() {
+  /** Completes the body normally as soon as {@link ChunkSource#mayEnd}. From any thread. */
+  public void end() {
     endRequested = true;
     wake();
   }
@@ -189,7 +189,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
     }
     try {
       byte[] ready = first;
-      byte[] chunk = endRequested ? null : ready == null ? source.next() : ready;
+      byte[] chunk = endRequested && source.mayEnd() ? null : ready == null ? source.next() : ready;
       first = null;
       if (chunk == ChunkSource.LONG_READ) {
         needsLongRead = true;

@@ -45,6 +45,11 @@ public interface ChunkSource {
    */
   byte @Nullable [] next() throws IOException;
 
+  /** Returns whether {@link ChunkPublisher#end} may end the body before the next chunk. */
+  default boolean mayEnd() {
+    return true;
+  }
+
   /**
    * Called when the server begins to send the body.
    *

@@ -201,8 +201,13 @@ public final class ClientConnection {
     }
   }
 
+  /** Runs a short task on the event loop after a delay. */
+  public Cancellable schedule(Duration delay, Runnable task) {
+    return cancelling(channel.eventLoop().schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS));
+  }
+
   /** Runs a short task on the event loop periodically. */
-  Cancellable every(Duration period, Runnable task) {
+  public Cancellable every(Duration period, Runnable task) {
     long ms = period.toMillis();
     return cancelling(channel.eventLoop().scheduleAtFixedRate(task, ms, ms, TimeUnit.MILLISECONDS));
   }

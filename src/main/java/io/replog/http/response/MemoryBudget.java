@@ -45,6 +45,12 @@ public final class MemoryBudget {
     return used.get();
   }
 
+  /** Returns the maximum length of the next chunk. Streams leave half of the budget to others. */
+  public int maxChunkBytes() {
+    long free = maxBytes / 2 - used.get();
+    return Math.clamp(free / FREE_MEMORY_DIVISOR, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
+  }
+
   /** Returns a new share. Its user must close it. */
   public Share newShare() {
     return new Share();
@@ -57,10 +63,9 @@ public final class MemoryBudget {
 
     private Share() {}
 
-    /** Returns the maximum length of the next chunk. Streams leave half of the budget to others. */
+    /** See {@link MemoryBudget#maxChunkBytes}. */
     public int maxChunkBytes() {
-      long free = maxBytes / 2 - used.get();
-      return Math.clamp(free / FREE_MEMORY_DIVISOR, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
+      return MemoryBudget.this.maxChunkBytes();
     }
 
     /**

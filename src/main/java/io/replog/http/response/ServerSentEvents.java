@@ -61,6 +61,11 @@ public final class ServerSentEvents implements ChunkSource {
   }
 
   @Override
+  public boolean mayEnd() {
+    return events.mayEnd();
+  }
+
+  @Override
   public void allowLongReads(boolean allowed) {
     events.allowLongReads(allowed);
   }

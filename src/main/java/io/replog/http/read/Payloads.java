@@ -1,0 +1,95 @@
+package io.replog.http.read;
+
+import io.replog.core.DamagedFrameException;
+import io.replog.core.EntryCursor;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
+import io.replog.storage.log.LogRead;
+import io.replog.storage.log.SegmentedLog;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks up committed entries in any order, for one {@link ReadableLog#walk}. Keeps the frames of
+ * the last read, because the parts of a long append share one.
+ */
+public final class Payloads {
+  /** What a walk may read on its threads. Each includes those before it. */
+  enum Reach {
+    SHORT_FRAMES,
+    LONG_FRAMES,
+    ARCHIVE
+  }
+
+  /** Ends a walk that has to begin again on other threads. */
+  static final class OutOfReach extends RuntimeException {
+    final Reach needed;
+
+    OutOfReach(Reach needed) {
+      super(null, null, false, false);
+      this.needed = needed;
+    }
+  }
+
+  private final ReadableLog whole;
+  private final SegmentedLog local;
+  private final Reach reach;
+  private LogRead.@Nullable Frames last;
+
+  Payloads(ReadableLog whole, SegmentedLog local, Reach reach) {
+    this.whole = whole;
+    this.local = local;
+    this.reach = reach;
+  }
+
+  /** Returns whether the walk has reached the archive, where each lookup can fetch a block. */
+  public boolean isSlow() {
+    return reach == Reach.ARCHIVE;
+  }
+
+  /** Returns the payload of an entry, or null if it has been trimmed. */
+  public byte @Nullable [] at(long sequence) {
+    if (last == null || sequence < last.firstSequence() || sequence > last.lastSequence()) {
+      last = read(sequence);
+    }
+    if (last == null) {
+      return null;
+    }
+    EntryCursor entry = new EntryCursor();
+    entry.reset(last.bytes().duplicate());
+    try {
+      while (entry.next() && entry.sequence() < sequence) {
+        // an earlier entry of these frames
+      }
+    } catch (DamagedFrameException e) {
+      throw new IllegalStateException("a frame with a valid CRC cannot be parsed", e);
+    }
+    int from = entry.payloadAt();
+    return Arrays.copyOfRange(entry.bytes(), from, from + entry.payloadLength());
+  }
+
+  private LogRead.@Nullable Frames read(long sequence) {
+    int maxFrameBytes =
+        reach == Reach.SHORT_FRAMES ? EntryReader.BULK_READ_BYTES : Integer.MAX_VALUE;
+    LogRead result = local.cursor(sequence).next(1, maxFrameBytes, Long.MAX_VALUE);
+    if (result instanceof LogRead.Trimmed && whole.archiveReaders() != null) {
+      if (reach != Reach.ARCHIVE) {
+        throw new OutOfReach(Reach.ARCHIVE);
+      }
+      result = whole.readArchive(sequence, null, Long.MAX_VALUE);
+    }
+    return switch (result) {
+      case LogRead.Frames frames -> frames;
+      case LogRead.TooLong _ -> throw new OutOfReach(Reach.LONG_FRAMES);
+      case LogRead.Trimmed(long first) -> {
+        Problem missing = whole.missing(sequence, first);
+        if (missing.kind() != Problem.Kind.TRIMMED) {
+          throw new ProblemException(missing);
+        }
+        yield null;
+      }
+      case LogRead.AtEnd _, LogRead.Truncated _ ->
+          throw new ProblemException(LogTruncatedException.rolledBack(sequence).problem());
+    };
+  }
+}

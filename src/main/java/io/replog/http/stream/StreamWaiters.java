@@ -1,0 +1,161 @@
+package io.replog.http.stream;
+
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamTable;
+import io.replog.http.response.ClientConnection;
+import io.replog.http.response.ReaderThreads;
+import io.replog.node.api.Node;
+import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.StreamApi;
+import jakarta.inject.Named;
+import jakarta.inject.Singleton;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps live readers by their stream, so that an append wakes only the readers of that stream. It
+ * holds rows and no data: a reader asks {@link StreamPages} when it can send more. Thread-safe.
+ */
+@Singleton
+public final class StreamWaiters implements StreamApi.Listener {
+  /** A stream that is created again is another stream. */
+  private record Key(String name, int id) {}
+
+  private final StreamApi streams;
+  private final Renewals renewals;
+  private final Executor readers;
+  private final Map<Key, Watched> watched = new ConcurrentHashMap<>();
+
+  StreamWaiters(Node node, Renewals renewals, @Named(ReaderThreads.READERS) Executor readers) {
+    this.streams = node.streams();
+    this.renewals = renewals;
+    this.readers = readers;
+    var _ = streams.onChange(this);
+  }
+
+  /**
+   * Registers a reader, who keeps the stream from expiring. The caller checks the result once for
+   * changes that it has missed.
+   *
+   * @param row what the reader knows
+   * @param wake called after an append, the closure or the end of the stream; must not block
+   */
+  Waiter add(StreamRow row, ClientConnection connection, Runnable wake) {
+    Key key = new Key(row.name(), row.id());
+    Watched stream =
+        watched.compute(
+            key,
+            (_, known) -> {
+              Watched chosen = known == null || known.isOver ? new Watched(row) : known;
+              chosen.waiting.add(wake);
+              return chosen;
+            });
+    stream.update(row);
+    if (!stream.isChecked.getAndSet(true)) { // the table may have changed since the reader's lookup
+      var _ = streams.lookUp(row.name(), 0, found -> stream.update(found.row()));
+    }
+    return new Waiter(key, stream, wake, renewals.keepAlive(row, connection));
+  }
+
+  /** Returns the number of live readers. */
+  public int size() {
+    return watched.values().stream().mapToInt(stream -> stream.waiting.size()).sum();
+  }
+
+  @Override
+  public void changed(StreamTable.Applied change) {
+    StreamRow before = change.before();
+    Watched stream = before == null ? null : watched.get(new Key(before.name(), before.id()));
+    if (stream != null) {
+      stream.update(change.after());
+    }
+  }
+
+  @Override
+  public void reset() {
+    watched.values().forEach(stream -> stream.update(null));
+  }
+
+  /** The registration of one reader. */
+  final class Waiter implements Cancellable {
+    private final Key key;
+    private final Watched stream;
+    private final Runnable wake;
+    private final Cancellable renewal;
+
+    private Waiter(Key key, Watched stream, Runnable wake, Cancellable renewal) {
+      this.key = key;
+      this.stream = stream;
+      this.wake = wake;
+      this.renewal = renewal;
+    }
+
+    /** Returns the newest row. After a deletion, it is the last one that the stream has had. */
+    StreamRow row() {
+      return stream.row;
+    }
+
+    /** Returns whether {@link #row} will never change again, although the stream is not closed. */
+    boolean isOver() {
+      return stream.isOver;
+    }
+
+    @Override
+    public void close() {
+      if (stream.waiting.remove(wake)) {
+        watched.compute(
+            key,
+            (_, now) -> {
+              if (!stream.waiting.isEmpty()) {
+                return now;
+              }
+              stream.closeFollowing.close();
+              return stream.equals(now) ? null : now;
+            });
+        renewal.close();
+      }
+    }
+  }
+
+  /** A stream with readers. */
+  private final class Watched {
+    private final Set<Runnable> waiting = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean isWakeDue = new AtomicBoolean();
+    private final AtomicBoolean isChecked = new AtomicBoolean();
+    private final Cancellable closeFollowing = streams.followClosely();
+    private volatile StreamRow row;
+    private volatile boolean isOver;
+
+    Watched(StreamRow row) {
+      this.row = row;
+    }
+
+    /** Ignores a row that is not newer. The node's thread leaves the waking to a reader thread. */
+    synchronized void update(@Nullable StreamRow now) {
+      if (now == null || now.id() != row.id() || now.gone()) {
+        isOver = true;
+      } else if (now.end().n() > row.end().n() || (now.closed() && !row.closed())) {
+        row = now;
+      } else {
+        return;
+      }
+      try {
+        if (!isWakeDue.getAndSet(true)) {
+          readers.execute(this::wakeAll);
+        }
+      } catch (RejectedExecutionException e) {
+        // the node is shutting down and closes its connections
+      }
+    }
+
+    private void wakeAll() {
+      isWakeDue.set(false);
+      waiting.forEach(Runnable::run);
+    }
+  }
+}

@@ -1,0 +1,134 @@
+package io.replog.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.replog.core.AppendRequest;
+import io.replog.core.WriteConcern;
+import io.replog.core.stream.RowChange;
+import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamFrame;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamSettings;
+import io.replog.core.stream.StreamTable.Applied;
+import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.StreamApi;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+
+/** The streams of a {@link FakeNode} for tests of reads. The test writes them to the log itself. */
+final class ScriptedStreams implements StreamApi {
+  record Waiting(String name, long atLeast, Consumer<Lookup> onResult) {}
+
+  final List<String> renewed = new CopyOnWriteArrayList<>();
+  final AtomicInteger followed = new AtomicInteger();
+  final List<Waiting> waiting = new CopyOnWriteArrayList<>();
+  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final Map<String, StreamRow> rows = new HashMap<>();
+  private final FakeNode node;
+  private int ids;
+
+  ScriptedStreams(FakeNode node) {
+    this.node = node;
+    node.streams = this;
+  }
+
+  void create(String name, String contentType) {
+    create(name, StreamSettings.of(contentType));
+  }
+
+  void create(String name, StreamSettings settings) {
+    change(frame -> frame.create(StreamRow.of(name, ++ids, settings, null, 0)));
+  }
+
+  /** Returns the offset after the text. */
+  String append(String name, String text) {
+    return append(name, text.getBytes(UTF_8));
+  }
+
+  synchronized String append(String name, byte[] data) {
+    StreamRow row = rows.get(name);
+    change(frame -> frame.append(row, StreamBody.of(data, row.isJson()), RowChange.NONE));
+    return rows.get(name).end().toString();
+  }
+
+  void close(String name) {
+    change(frame -> frame.update(rows.get(name), new RowChange(true, null, null, 0, null)));
+  }
+
+  void delete(String name) {
+    change(frame -> frame.delete(name));
+  }
+
+  private synchronized void change(Consumer<StreamFrame> entries) {
+    StreamFrame frame = new StreamFrame(appliedSequence() + 1);
+    entries.accept(frame);
+    var _ =
+        node.outcome.apply(
+            new AppendRequest(
+                frame.payloads(), new WriteConcern.Copies(1), true, null, null, null));
+    frame
+        .rows()
+        .forEach(
+            (name, after) -> {
+              StreamRow before = rows.put(name, after);
+              listeners.forEach(
+                  listener -> listener.changed(new Applied(name, before, after, null)));
+            });
+    answerLookups();
+  }
+
+  private void answerLookups() {
+    for (Waiting lookup : List.copyOf(waiting)) {
+      if (lookup.atLeast() <= appliedSequence() && waiting.remove(lookup)) {
+        lookup.onResult().accept(new Lookup(rows.get(lookup.name()), appliedSequence()));
+      }
+    }
+  }
+
+  @Override
+  public synchronized Cancellable lookUp(String name, long atLeast, Consumer<Lookup> onResult) {
+    Waiting lookup = new Waiting(name, atLeast, onResult);
+    waiting.add(lookup);
+    answerLookups();
+    return () -> waiting.remove(lookup);
+  }
+
+  @Override
+  public long appliedSequence() {
+    return node.log().lastSequence();
+  }
+
+  @Override
+  public Cancellable onChange(Listener listener) {
+    listeners.add(listener);
+    return () -> listeners.remove(listener);
+  }
+
+  @Override
+  public void renew(String name) {
+    renewed.add(name);
+  }
+
+  @Override
+  public Cancellable followClosely() {
+    followed.incrementAndGet();
+    return followed::decrementAndGet;
+  }
+
+  @Override
+  public Cancellable write(
+      StreamRequest request,
+      Consumer<StreamOutcome> onResult,
+      Executor via,
+      Runnable onTaken,
+      Executor readers) {
+    throw new AssertionError("a read has written " + request);
+  }
+}

@@ -28,11 +28,8 @@ record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNot
     String consent = consentKey(directory.cluster());
     boolean hasConsent = store.read(consent, 0, 1) != null;
     if (directory.findOrigin().isEmpty()) {
-      Origin origin = newOrigin(directory, hasConsent);
-      boolean isNew = directory.create(origin);
-      if (isNew && directory.create(origin)) {
-        LOG.warn("the archive's store ignores If-None-Match, so it lets objects be overwritten");
-      }
+      // another master may be first
+      var _ = directory.create(newOrigin(directory, hasConsent));
     }
     if (hasConsent) {
       store.delete(consent);

@@ -14,6 +14,7 @@ import io.replog.evidence.Signed;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
 import io.replog.node.api.NodeStats;
+import io.replog.node.api.StreamApi;
 import io.replog.node.evidence.EvidenceKeys;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.NodeConfig;
@@ -47,6 +48,7 @@ import io.replog.storage.disk.StorageException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -85,6 +87,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   private volatile ClusterView view;
   private volatile Load load = new Load(0, Map.of(), 0);
   private volatile boolean stopped;
+  private StreamApi.@Nullable Hold streamHold;
 
   /** Load of the current phase at the last heartbeat. */
   private record Load(int appendsWaiting, Map<String, Long> inFlightBytes, long takeovers) {}
@@ -174,7 +177,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     }
     memberDiscovery.tick();
     localLog.checkDisk();
-    localLog.streams().advance();
+    localLog.tickStreams();
     context.secondaries().all().forEach(PeerSession::tick);
     phases.phase().tick();
     detector.tick();
@@ -184,8 +187,10 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   private void refresh() {
     ClusterView now = view(phases.phase());
-    boolean changed = !now.equalsIgnoringContact(view);
+    StreamApi.Hold hold = streams().stats().hold();
+    boolean changed = !now.equalsIgnoringContact(view) || !Objects.equals(hold, streamHold);
     view = now;
+    streamHold = hold;
     if (changed) {
       clusterChanged();
     }
@@ -377,16 +382,15 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
       Executor via,
       Runnable onTaken,
       Executor readers) {
-    // a fork keeps its body in memory while it waits for its source
-    boolean isFork =
-        request.action() instanceof StreamRequest.Create create && create.fork() != null;
+    // such a request keeps its body in memory while it waits
+    boolean mayWait = request.mayReadLog();
     Consumer<StreamOutcome> answer =
-        isFork ? ((Consumer<StreamOutcome>) _ -> onTaken.run()).andThen(onResult) : onResult;
+        mayWait ? ((Consumer<StreamOutcome>) _ -> onTaken.run()).andThen(onResult) : onResult;
     return enqueue(
         phase -> phase.write(request, answer, readers),
         why -> answer.accept(StreamOutcome.refused(why)),
         via,
-        isFork ? () -> {} : onTaken);
+        mayWait ? () -> {} : onTaken);
   }
 
   private Cancellable enqueue(

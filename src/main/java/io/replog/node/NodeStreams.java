@@ -29,6 +29,17 @@ record NodeStreams(LocalNode node) implements StreamApi {
   }
 
   @Override
+  public Cancellable list(long atLeast, Consumer<Listing> onResult) {
+    Runnable answer = () -> onResult.accept(new Listing(applier().snapshot(), appliedSequence()));
+    return startWaiting(() -> applier().await(atLeast, answer));
+  }
+
+  @Override
+  public Stats stats() {
+    return applier().stats(node.config.streams().memoryBytes());
+  }
+
+  @Override
   public long appliedSequence() {
     return applier().appliedSequence();
   }

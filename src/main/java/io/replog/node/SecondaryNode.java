@@ -89,7 +89,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     localLog.saveMark();
     role.requestLeave();
     localLog.checkDisk();
-    localLog.streams().advance();
+    localLog.tickStreams();
     gossip();
     updateView();
   }

@@ -342,6 +342,10 @@ public final class DataDirectory implements Closeable {
     }
   }
 
+  public StreamTableFile streamTableFile() {
+    return new StreamTableFile(disk);
+  }
+
   /** Returns the free space that the file system reports, in bytes. */
   public long usableBytes() {
     try {

@@ -2,6 +2,7 @@ package io.replog.http;
 
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
 import java.util.List;
@@ -40,6 +41,17 @@ final class RecordedStreams implements StreamApi {
   public Cancellable lookUp(String name, long atLeast, Consumer<Lookup> onResult) {
     onResult.accept(new Lookup(null, atLeast));
     return () -> {};
+  }
+
+  @Override
+  public Cancellable list(long atLeast, Consumer<Listing> onResult) {
+    onResult.accept(new Listing(new StreamTable(0).snapshot(), atLeast));
+    return () -> {};
+  }
+
+  @Override
+  public Stats stats() {
+    return new Stats(0, 0, 1 << 20, null);
   }
 
   @Override

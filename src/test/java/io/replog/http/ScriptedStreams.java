@@ -11,6 +11,7 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
+import io.replog.core.stream.StreamTable;
 import io.replog.core.stream.StreamTable.Applied;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
@@ -98,6 +99,17 @@ final class ScriptedStreams implements StreamApi {
     waiting.add(lookup);
     answerLookups();
     return () -> waiting.remove(lookup);
+  }
+
+  @Override
+  public Cancellable list(long atLeast, Consumer<Listing> onResult) {
+    onResult.accept(new Listing(new StreamTable(0).snapshot(), atLeast));
+    return () -> {};
+  }
+
+  @Override
+  public Stats stats() {
+    return new Stats(0, 0, 1 << 20, null);
   }
 
   @Override

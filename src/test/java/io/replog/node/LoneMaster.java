@@ -29,6 +29,7 @@ final class LoneMaster implements NodeLoop {
 
   final SimDisk disk = new SimDisk("master-0");
   MasterNode node;
+  Long retainedBytes;
   long wallOffsetMillis = 1_700_000_000_000L;
 
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -43,6 +44,19 @@ final class LoneMaster implements NodeLoop {
 
   /** Kills the node if it runs, starts it, and runs it for a second. */
   void start(boolean streamsEnabled, Long streamMemory) {
+    open(streamsEnabled, streamMemory);
+    pass(Duration.ofSeconds(1));
+  }
+
+  /** Restarts the node, and returns the sequence that it had applied before its first turn. */
+  long appliedAtOpening() {
+    open(true, null);
+    long applied = node.streams().appliedSequence();
+    pass(Duration.ofSeconds(1));
+    return applied;
+  }
+
+  private void open(boolean streamsEnabled, Long streamMemory) {
     disk.killProcess();
     List.of(tasks, endOfTurn, timers, heldSyncs).forEach(pending -> pending.clear());
     NodeConfig config =
@@ -55,7 +69,7 @@ final class LoneMaster implements NodeLoop {
             Settings.defaults(NodeSettings.Detection.class),
             Settings.defaults(NodeSettings.Replication.class),
             Records.with(Settings.defaults(NodeSettings.Appends.class), "deduplicationEntries", 1),
-            Settings.defaults(NodeSettings.Retention.class),
+            new NodeSettings.Retention(retainedBytes, null),
             new NodeSettings.Streams(streamsEnabled, streamMemory, Duration.ofSeconds(1)));
     LogOptions options = new LogOptions(SEGMENT_BYTES, 256, 512, 2);
     node =
@@ -71,7 +85,6 @@ final class LoneMaster implements NodeLoop {
             Faults.NONE,
             ClusterEnvironment.NONE,
             EvidenceKeys.NONE);
-    pass(Duration.ofSeconds(1));
   }
 
   /** While no fsync runs, nothing commits. */

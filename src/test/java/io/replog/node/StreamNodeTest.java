@@ -1,7 +1,9 @@
 package io.replog.node;
 
 import static io.replog.core.stream.StreamRequests.DELETE;
+import static io.replog.core.stream.StreamRequests.TEXT;
 import static io.replog.core.stream.StreamRequests.append;
+import static io.replog.core.stream.StreamRequests.body;
 import static io.replog.core.stream.StreamRequests.expiring;
 import static io.replog.core.stream.StreamRequests.fork;
 import static io.replog.core.stream.StreamRequests.produce;
@@ -24,12 +26,17 @@ import io.replog.core.stream.StreamOutcome.Created;
 import io.replog.core.stream.StreamOutcome.Failed;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequest.Action;
+import io.replog.core.stream.StreamRequest.Create;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.UnreadableStreamException;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.Faults;
 import io.replog.node.api.MasterApi.TrimResult;
+import io.replog.node.api.StreamApi;
+import io.replog.storage.StreamTableFile;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -154,7 +161,7 @@ class StreamNodeTest {
 
     TrimResult.Done held = trim();
     assertThat(held.firstSequence()).isBetween(2L, first + 1);
-    assertThat(held.heldBy()).containsAnyOf("stream fork ", "stream old%20source ");
+    assertThat(held.heldBy()).contains("stream fork needs");
     master.start(true, null);
     assertThat(read("fork")).isEqualTo("a");
 
@@ -167,7 +174,7 @@ class StreamNodeTest {
     write("oldest", put(""));
     fillSegments();
     for (int i = 0; i < 5000; i++) {
-      send("s" + i, expiring(i == 4999 ? null : 100L, null));
+      send("s" + i, new Create(TEXT, body("a"), false, i == 4999 ? null : 100L, null, null));
       if (i % 500 == 499) {
         master.settle();
       }
@@ -180,6 +187,85 @@ class StreamNodeTest {
 
     master.pass(Duration.ofSeconds(111));
     assertThat(trim().heldBy()).contains("stream s4999 ");
+  }
+
+  @Test
+  void theRetentionPassesStreamsThatNeedNoOldDataAndNamesTheOneThatDoes() {
+    master.retainedBytes = 2L * LoneMaster.SEGMENT_BYTES;
+    master.start(true, null);
+    write("empty", put(""));
+    write("aging", new Create(TEXT, body("a"), false, null, null, null, true));
+    write("aging", produce("p", 0, 0, "b"));
+    write("aging", new StreamRequest.StoreReader("r", row("aging").end(), null));
+    StreamRow aging = row("aging");
+    fillSegments();
+    write("whole", put("c"));
+    long first = row("whole").tail().first();
+    fillSegments();
+
+    master.pass(Duration.ofSeconds(21));
+    assertThat(master.node.log().firstSequence()).isBetween(10L, first);
+    assertThat(master.node.streams().stats().hold()).isEqualTo(new StreamApi.Hold("whole", first));
+
+    master.disk.remove(StreamTableFile.NAME);
+    master.start(true, null);
+    assertThat(row("empty")).isNotNull();
+    assertThat(row("aging")).usingRecursiveComparison().ignoringFields("anchor").isEqualTo(aging);
+    assertThat(read("whole")).isEqualTo("c");
+
+    write("whole", DELETE);
+    master.pass(Duration.ofSeconds(21));
+    assertThat(master.node.streams().stats().hold()).isNull();
+    long last = master.node.log().lastSequence();
+    master.pass(Duration.ofSeconds(100));
+    assertThat(master.node.log().lastSequence()).isEqualTo(last);
+  }
+
+  @Test
+  void aStateEntryKeepsAnAppendThatIsNotCommittedYet() {
+    write("s", new Create(TEXT, body(""), false, null, null, null, true));
+    fillSegments();
+    master.holdSyncs(true);
+    send("s", append("a"));
+    trim();
+    master.holdSyncs(false);
+    master.settle();
+
+    assertThat(row("s").anchor()).isEqualTo(master.node.log().lastSequence());
+    assertThat(read("s")).isEqualTo("a");
+    assertThat(trim().firstSequence()).isGreaterThan(1);
+  }
+
+  @Test
+  void aStartUsesTheSavedTableOnlyIfItIsWholeAndFromThisLog() {
+    fillSegments();
+    fillSegments();
+    master.pass(SECOND);
+    assertThat(master.disk.exists(StreamTableFile.NAME)).isFalse();
+    write("s", put("a"));
+    master.pass(SECOND);
+    write("s", append("b"));
+    byte[] saved = master.disk.content(StreamTableFile.NAME);
+
+    assertThat(master.appliedAtOpening()).isEqualTo(26);
+    assertThat(read("s")).isEqualTo("ab");
+    master.node.stop(Duration.ZERO);
+    assertThat(master.appliedAtOpening()).isEqualTo(27);
+
+    for (int i = 0; i < saved.length; i++) {
+      byte[] damaged = saved.clone();
+      damaged[i] ^= 0x40;
+      master.disk.put(StreamTableFile.NAME, i % 2 == 0 ? damaged : Arrays.copyOf(saved, i));
+      assertThat(master.appliedAtOpening()).isZero();
+    }
+    assertThat(read("s")).isEqualTo("ab");
+
+    StreamNodeTest other = new StreamNodeTest();
+    other.start();
+    other.appendEntries(null, null, Collections.nCopies(30, new byte[1]));
+    other.master.disk.put(StreamTableFile.NAME, saved);
+    assertThat(other.master.appliedAtOpening()).isZero();
+    assertThat(other.row("s")).isNull();
   }
 
   @Test

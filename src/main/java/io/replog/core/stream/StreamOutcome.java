@@ -30,6 +30,12 @@ public sealed interface StreamOutcome {
 
   record Deleted() implements StreamOutcome {}
 
+  /** The reader has the requested position, or is forgotten. */
+  record ReaderStored() implements StreamOutcome {}
+
+  /** {@code If-Match} does not hold: the stream ends, or the reader is, at {@code actual}. */
+  record WrongOffset(Offset actual) implements StreamOutcome {}
+
   record NotFound() implements StreamOutcome {}
 
   /** The stream was deleted, and keeps its name while it has forks. */
@@ -41,7 +47,7 @@ public sealed interface StreamOutcome {
   /** The stream, or the source of the fork, has the content type {@code expected}. */
   record WrongContentType(String expected) implements StreamOutcome {}
 
-  /** The stream cannot be created: its name is taken, or the source of the fork was deleted. */
+  /** The name is taken, the fork's source was deleted or trimmed, or there are too many readers. */
   record Conflict(String why) implements StreamOutcome {}
 
   /** {@code Stream-Seq} is not above {@code last}. */
@@ -56,7 +62,7 @@ public sealed interface StreamOutcome {
   /** The source of the fork does not exist. */
   record SourceNotFound(String source) implements StreamOutcome {}
 
-  /** A new epoch does not begin with 0, or the fork's position or body does not fit its source. */
+  /** A new epoch does not begin with 0, or an offset or a fork's body does not fit the stream. */
   record Invalid(String why) implements StreamOutcome {}
 
   /** The table of streams has reached {@code replog.streams.memory}. */

@@ -33,6 +33,7 @@ public record StreamRequest(
    *     source is JSON
    * @param ttlSeconds excludes {@code expiresAtMillis}
    * @param expiresAtMillis since 1970 UTC
+   * @param trimmedWithLog true if the stream loses its oldest appends with the log
    */
   public record Create(
       @Nullable String contentType,
@@ -40,26 +41,75 @@ public record StreamRequest(
       boolean closed,
       @Nullable Long ttlSeconds,
       @Nullable Long expiresAtMillis,
-      @Nullable ForkOf fork)
-      implements Action {}
+      @Nullable ForkOf fork,
+      boolean trimmedWithLog)
+      implements Action {
+    /** Creates a stream that stays whole, unless its source does not. */
+    public Create(
+        @Nullable String contentType,
+        StreamBody body,
+        boolean closed,
+        @Nullable Long ttlSeconds,
+        @Nullable Long expiresAtMillis,
+        @Nullable ForkOf fork) {
+      this(contentType, body, closed, ttlSeconds, expiresAtMillis, fork, false);
+    }
+  }
 
   /**
    * Appends to a stream, closes it, or both.
    *
    * @param contentType required with a body, and ignored without one
    * @param seq the {@code Stream-Seq}, or null
+   * @param ifMatch the offset at which the stream must end, null for any
    */
   public record Append(
       @Nullable String contentType,
       StreamBody body,
       boolean close,
       @Nullable Producer producer,
-      @Nullable String seq)
+      @Nullable String seq,
+      @Nullable Offset ifMatch)
       implements Action {
     public Append {
       if (body.isEmpty() ? !close : contentType == null) {
         throw new IllegalArgumentException("an append closes, or has a body with a content type");
       }
+    }
+
+    /** Appends wherever the stream ends. */
+    public Append(
+        @Nullable String contentType,
+        StreamBody body,
+        boolean close,
+        @Nullable Producer producer,
+        @Nullable String seq) {
+      this(contentType, body, close, producer, seq, null);
+    }
+  }
+
+  /**
+   * Stores the position of a reader in a stream.
+   *
+   * @param offset null to forget the reader
+   * @param ifMatch the position that must be stored now, null for any; a new reader is at {@link
+   *     Offset#BEGINNING}
+   */
+  public record StoreReader(String reader, @Nullable Offset offset, @Nullable Offset ifMatch)
+      implements Action {
+    /** Maximum length of a reader's name in bytes of UTF-8. */
+    public static final int MAX_NAME_BYTES = 200;
+
+    /** Maximum number of readers of one stream. */
+    public static final int MAX_READERS = 100;
+
+    /**
+     * Returns the name, if a reader may have it.
+     *
+     * @throws IllegalArgumentException with a message for the client
+     */
+    public static String checkName(String reader) {
+      return Utf8.checkLength("a reader's name", reader, MAX_NAME_BYTES);
     }
   }
 
@@ -73,6 +123,12 @@ public record StreamRequest(
    * @param subOffset bytes, or JSON messages, of the append after {@code offset} that the fork has
    */
   public record ForkOf(String source, @Nullable Offset offset, long subOffset) {}
+
+  /** Returns whether the master may have to read the log before it decides. */
+  public boolean mayReadLog() {
+    return action instanceof StoreReader
+        || (action instanceof Create create && create.fork() != null);
+  }
 
   /** Returns the size of the stored body in bytes. */
   public long size() {

@@ -11,6 +11,7 @@ import io.replog.core.stream.StreamRequest.Append;
 import io.replog.core.stream.StreamRequest.Create;
 import io.replog.core.stream.StreamRequest.Delete;
 import io.replog.core.stream.StreamRequest.ForkOf;
+import io.replog.core.stream.StreamRequest.StoreReader;
 import io.replog.core.stream.StreamSettings.Fork;
 import java.util.Arrays;
 import java.util.Objects;
@@ -50,22 +51,23 @@ public record StreamRules(
   public record Write(StreamFrame frame, StreamOutcome outcome, long addedBytes)
       implements Decision {}
 
-  /** Read the {@link ForkStart} from this row's entries, and ask again with it. */
+  /** Read the {@link OffsetCheck} from this row's entries, and ask again with it. */
   public record ReadSource(StreamRow source) implements Decision {}
 
   /**
    * Decides a request.
    *
-   * @param start what an earlier {@link ReadSource} asked for, or null
+   * @param check what an earlier {@link ReadSource} asked for, or null
    */
-  public Decision decide(StreamRequest request, @Nullable ForkStart start) {
+  public Decision decide(StreamRequest request, @Nullable OffsetCheck check) {
     StreamRow row = rows.apply(request.name());
     return switch (request.action()) {
       case Create create when row != null -> new Answer(compare(row, create));
-      case Create create -> create(request.name(), create, start);
+      case Create create -> create(request.name(), create, check);
       case Append append when row != null && !row.gone() -> append(row, append);
       case Delete _ when row != null && !row.gone() -> delete(row);
-      case Append _, Delete _ ->
+      case StoreReader reader when row != null && !row.gone() -> storeReader(row, reader, check);
+      case Append _, Delete _, StoreReader _ ->
           new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
     };
   }
@@ -138,6 +140,9 @@ public record StreamRules(
         || !Objects.equals(has.expiresAtMillis(), wants.expiresAtMillis())) {
       return new Conflict("the stream exists with another Stream-TTL or Stream-Expires-At");
     }
+    if (has.trimmedWithLog() != wants.trimmedWithLog()) {
+      return new Conflict("the stream exists with another Replog-Retention");
+    }
     return row.closed() == create.closed()
         ? new Created(false, has.contentType(), row.end(), row.closed())
         : new Conflict("the stream exists, and is " + (row.closed() ? "closed" : "open"));
@@ -151,10 +156,17 @@ public record StreamRules(
     Offset offset = requireNonNullElse(wants.offset(), has.offset());
     return has.source().equals(wants.source())
         && has.subOffset() == wants.subOffset()
-        && (offset.equals(has.offset()) || (offset.n() == 0 && has.offset().n() == 0));
+        && isSameOffset(offset, has.offset());
   }
 
-  private Decision create(String name, Create create, @Nullable ForkStart start) {
+  /** An empty stream's end has a sum, and the beginning of every stream has none. */
+  private static boolean isSameOffset(Offset one, Offset other) {
+    return one.equals(other)
+        || (one.n() == other.n()
+            && (one.equals(Offset.BEGINNING) || other.equals(Offset.BEGINNING)));
+  }
+
+  private Decision create(String name, Create create, @Nullable OffsetCheck check) {
     ForkOf of = create.fork();
     if (of == null) {
       StreamRow row = newRow(name, settings(create, null, null), null);
@@ -171,19 +183,17 @@ public record StreamRules(
     if (create.contentType() != null && !isSameType(create.contentType(), type)) {
       return new Answer(new StreamOutcome.WrongContentType(type));
     }
-    if (start == null || start.source().id() != source.id()) {
+    if (check == null || check.source().id() != source.id()) {
       return new ReadSource(source);
     }
-    return switch (start) {
-      case ForkStart.Refused refused -> new Answer(refused.outcome());
-      case ForkStart.Found(_, Links.ForkPoint point, StreamBody body) -> {
-        Fork fork = new Fork(of.source(), point.tail().end(), of.subOffset());
-        StreamRow row = newRow(name, settings(create, source, fork), point.tail());
-        StreamFrame frame = new StreamFrame(nextSequence);
-        frame.state(source.withForks(source.forks() + 1));
-        yield fill(frame, row, point.partial(), body, create);
-      }
-    };
+    if (!(check instanceof OffsetCheck.ForkStart(_, Links.ForkPoint point, StreamBody body))) {
+      return new Answer(((OffsetCheck.Refused) check).outcome());
+    }
+    Fork fork = new Fork(of.source(), point.tail().end(), of.subOffset());
+    StreamRow row = newRow(name, settings(create, source, fork), point.tail());
+    StreamFrame frame = new StreamFrame(nextSequence);
+    frame.state(source.withForks(source.forks() + 1));
+    return fill(frame, row, point.partial(), body, create);
   }
 
   /** A fork inherits the content type and the expiry that its request leaves open. */
@@ -195,7 +205,7 @@ public record StreamRules(
         requireNonNullElse(create.contentType(), base.contentType()),
         hasExpiry ? create.ttlSeconds() : base.ttlSeconds(),
         hasExpiry ? create.expiresAtMillis() : base.expiresAtMillis(),
-        base.trimmedWithLog(),
+        create.trimmedWithLog() || base.trimmedWithLog(),
         fork);
   }
 
@@ -216,12 +226,16 @@ public record StreamRules(
     return new Write(frame, created, row.memoryBytes());
   }
 
-  /** Checks closure, content type, producer and {@code Stream-Seq}, in this order. */
+  /**
+   * Checks closure, content type, producer, {@code If-Match} and {@code Stream-Seq}, in this order.
+   */
   private Decision append(StreamRow row, Append append) {
     Producer producer = append.producer();
     Producer known = producer == null ? null : row.producer(producer.id());
+    boolean isAtEnd = append.ifMatch() == null || isSameOffset(append.ifMatch(), row.end());
     if (row.closed()) {
-      boolean isRepeated = producer == null ? append.body().isEmpty() : producer.equals(known);
+      boolean isRepeated =
+          producer == null ? append.body().isEmpty() && isAtEnd : producer.equals(known);
       return new Answer(
           isRepeated
               ? new Appended(true, row.end(), true, known)
@@ -234,6 +248,9 @@ public record StreamRules(
     StreamOutcome answer = producer == null ? null : checkProducer(row, producer, known);
     if (answer != null) {
       return new Answer(answer);
+    }
+    if (!isAtEnd) {
+      return new Answer(new StreamOutcome.WrongOffset(row.end()));
     }
     String seq = append.seq();
     if (seq != null && row.seq() != null && !isAbove(seq, row.seq())) {
@@ -248,12 +265,42 @@ public record StreamRules(
         growth(row, after, producer != null && known == null));
   }
 
+  private Decision storeReader(StreamRow row, StoreReader request, @Nullable OffsetCheck check) {
+    Offset stored = null;
+    for (StreamRow.Reader reader : row.readers()) {
+      stored = reader.name().equals(request.reader()) ? reader.offset() : stored;
+    }
+    Offset position = requireNonNullElse(stored, Offset.BEGINNING);
+    if (request.ifMatch() != null && !isSameOffset(request.ifMatch(), position)) {
+      return new Answer(new StreamOutcome.WrongOffset(position));
+    }
+    Offset offset = request.offset();
+    if (Objects.equals(offset, stored)) {
+      return new Answer(new StreamOutcome.ReaderStored());
+    }
+    if (stored == null && row.readers().size() >= StoreReader.MAX_READERS) {
+      return new Answer(
+          new Conflict("the stream has " + StoreReader.MAX_READERS + " readers; delete one first"));
+    }
+    if (offset != null && !offset.equals(row.end()) && !offset.equals(Offset.BEGINNING)) {
+      if (check == null || check.source().id() != row.id()) {
+        return new ReadSource(row);
+      }
+      if (check instanceof OffsetCheck.Refused refused) {
+        return new Answer(refused.outcome());
+      }
+    }
+    StreamFrame frame = new StreamFrame(nextSequence);
+    StreamRow.Reader reader = new StreamRow.Reader(request.reader(), offset);
+    StreamRow after =
+        frame.update(row, new RowChange(false, null, null, used(row.settings()), reader));
+    return new Write(frame, new StreamOutcome.ReaderStored(), growth(row, after, stored == null));
+  }
+
   /** Counts only what a client chooses. Most appends add nothing, and need no encoded row. */
-  private static long growth(StreamRow before, StreamRow after, boolean hasNewProducer) {
+  private static long growth(StreamRow before, StreamRow after, boolean addsMember) {
     boolean hasLongerSeq = utf8(after.seq()).length > utf8(before.seq()).length;
-    return hasNewProducer || hasLongerSeq
-        ? Math.max(0, after.memoryBytes() - before.memoryBytes())
-        : 0;
+    return addsMember || hasLongerSeq ? Math.max(0, after.memoryBytes() - before.memoryBytes()) : 0;
   }
 
   /** Returns null if the request is the producer's next one. */

@@ -50,6 +50,11 @@ public final class StreamTable {
     public Stream<StreamRow> rows() {
       return Arrays.stream(slots).filter(Objects::nonNull).map(RowCodec::decode);
     }
+
+    /** Returns the table's own arrays, for a file. Nobody may modify them. */
+    public List<byte[]> encodedRows() {
+      return Arrays.stream(slots).filter(Objects::nonNull).toList();
+    }
   }
 
   /**
@@ -59,6 +64,17 @@ public final class StreamTable {
    */
   public StreamTable(long seed) {
     this.seed = seed;
+  }
+
+  /** Creates a table from the {@link Snapshot#encodedRows} of another. */
+  public StreamTable(long seed, List<byte[]> encodedRows) {
+    this(seed);
+    size = encodedRows.size();
+    resize(Math.max(MIN_SLOTS, Integer.highestOneBit(Math.max(1, size - 1)) * 4));
+    for (byte[] row : encodedRows) {
+      insert(row);
+      memoryBytes += memoryBytes(row);
+    }
   }
 
   /** Returns the row of a stream, also of one that is gone, or null. */

@@ -31,7 +31,9 @@ final class StreamResponses {
           withEnd(HttpResponse.status(isNew ? HttpStatus.CREATED : HttpStatus.OK), next, closed)
               .header(HttpHeaders.CONTENT_TYPE, type);
       case StreamOutcome.Appended appended -> appended(appended, hasData);
-      case StreamOutcome.Deleted() -> HttpResponse.noContent();
+      case StreamOutcome.Deleted(), StreamOutcome.ReaderStored() -> HttpResponse.noContent();
+      case StreamOutcome.WrongOffset(Offset actual) ->
+          withEnd(problem(Kind.SEQUENCE_MISMATCH, "If-Match is not " + actual), actual, false);
       case StreamOutcome.NotFound() ->
           Problem.notFound("there is no stream " + StreamPath.of(name) + "; PUT creates it")
               .response();

@@ -90,9 +90,7 @@ public interface Node extends MasterApi, RepairApi, ExperimentApi, Lifecycle {
   }
 
   /** The named streams. */
-  default StreamApi streams() {
-    throw new UnsupportedOperationException("this node has no streams");
-  }
+  StreamApi streams();
 
   /**
    * Returns the refusal for any further append while the queue of new appends is full, null

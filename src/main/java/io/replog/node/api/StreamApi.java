@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 public interface StreamApi {
   /**
    * Changes a stream, like {@link Node#append} with {@code w=majority} and {@code j=true}. Requests
-   * keep their order, but later ones may overtake the creation of a fork.
+   * keep their order, but later ones may overtake one that {@link StreamRequest#mayReadLog}.
    *
-   * @param readers executor that may block; it reads the log for a fork
+   * @param readers executor that may block; it reads the log to check an offset
    */
   Cancellable write(
       StreamRequest request,
@@ -37,6 +37,12 @@ public interface StreamApi {
    *     onResult} may never be called
    */
   Cancellable lookUp(String name, long atLeast, Consumer<Lookup> onResult);
+
+  /** Like {@link #lookUp}, for all rows. Scan them on another thread than the node's. */
+  Cancellable list(long atLeast, Consumer<Listing> onResult);
+
+  /** Returns the figures of this node's table. */
+  Stats stats();
 
   /** Returns the applied sequence. It grows with the committed sequence, also without streams. */
   long appliedSequence();
@@ -66,12 +72,30 @@ public interface StreamApi {
    */
   record Lookup(@Nullable StreamRow row, long appliedSequence) {}
 
+  /** The result of {@link #list}. */
+  record Listing(StreamTable.Snapshot table, long appliedSequence) {}
+
+  /**
+   * The result of {@link #stats}.
+   *
+   * @param streams number of rows, with those of deleted streams that still have forks
+   * @param hold null unless this is the active master, and a stream holds its retention back
+   */
+  record Stats(long streams, long memoryBytes, long memoryLimitBytes, @Nullable Hold hold) {}
+
+  /** The configured retention would delete the entry {@code sequence}, but this stream needs it. */
+  record Hold(String stream, long sequence) {}
+
   /** Runs on the node's thread. */
   interface Listener {
     /** An entry has changed a stream. The entries of one frame are told without a break. */
     void changed(StreamTable.Applied change);
 
-    /** The node has discarded its log and its table, and builds both anew. */
+    /**
+     * The node has discarded its log and its table, and builds both anew. A read index from before
+     * is void: the new table can reach its sequence while it still lacks the rows whose newest
+     * {@code state} comes later.
+     */
     void reset();
   }
 }

@@ -44,6 +44,11 @@ public final class DiskGuard implements NodeLoop {
   }
 
   @Override
+  public void executeInBackground(Runnable task) {
+    loop.executeInBackground(task);
+  }
+
+  @Override
   public Timer schedule(Duration delay, Runnable task) {
     return loop.schedule(delay, () -> run(task));
   }

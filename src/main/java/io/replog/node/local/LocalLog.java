@@ -61,6 +61,7 @@ public final class LocalLog {
   private final NodeLoop loop;
   private final GroupCommit groupCommit;
   private final StreamApplier streams;
+  private final StreamCheckpoints checkpoints;
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private List<Frame> lastFrames = List.of();
@@ -91,9 +92,12 @@ public final class LocalLog {
     this.groupCommit =
         directory.groupCommit(syncThread, result -> loop.execute(() -> onSynced(result)));
     this.committed = Math.min(log().mark().committedSequence(), log().lastSequence());
-    this.watermarks = new Watermarks(log().lastSequence(), committed);
     long seed = state().store().getLeastSignificantBits() ^ loop.nanoTime();
     this.streams = new StreamApplier(log(), loop, this::committedSequence, seed);
+    this.checkpoints = new StreamCheckpoints(this, streams, directory.streamTableFile(), loop);
+    // the table had committed entries only, and may be newer than the mark
+    committed = Math.max(committed, checkpoints.restore());
+    this.watermarks = new Watermarks(log().lastSequence(), committed);
     subscribers.add(streams::advance);
   }
 
@@ -119,6 +123,12 @@ public final class LocalLog {
   /** The streams in the committed part of this log. */
   public StreamApplier streams() {
     return streams;
+  }
+
+  /** Called at every heartbeat. Begins the replay after a start, and saves the table at times. */
+  public void tickStreams() {
+    streams.advance();
+    checkpoints.tick();
   }
 
   /** Returns the free space on the disk of this log, in bytes. */
@@ -508,6 +518,7 @@ public final class LocalLog {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    checkpoints.close();
     directory.close();
   }
 

@@ -30,6 +30,11 @@ public interface NodeLoop {
     execute(task);
   }
 
+  /** Runs a rare task that may block for long, and that does not touch the node's state. */
+  default void executeInBackground(Runnable task) {
+    execute(task);
+  }
+
   /** Runs a task on the node's thread after a delay. Call it on the node's thread only. */
   Timer schedule(Duration delay, Runnable task);
 

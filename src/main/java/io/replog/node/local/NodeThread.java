@@ -134,6 +134,11 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
     scheduleTurn();
   }
 
+  @Override
+  public void executeInBackground(Runnable task) {
+    Thread.ofPlatform().name("node-background").daemon(true).start(task);
+  }
+
   private void scheduleTurn() {
     if (!stopped && turnScheduled.compareAndSet(false, true)) {
       try {

@@ -7,11 +7,14 @@ import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.StreamApi.Hold;
 import io.replog.node.api.StreamApi.Listener;
+import io.replog.node.api.StreamApi.Stats;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -29,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * rollback never touches the table. Fresh frames come through a bounded queue. After a start, and
  * for frames that the queue has dropped, it replays the log, one part in each turn.
  *
- * <p>On the node's thread only, except for {@link #appliedSequence} and {@link #subscribe}.
+ * <p>On the node's thread only, except for {@link #appliedSequence}, {@link #stats} and {@link
+ * #subscribe}.
  */
 public final class StreamApplier {
   private static final Logger LOG = LoggerFactory.getLogger(StreamApplier.class);
@@ -59,6 +63,14 @@ public final class StreamApplier {
   private StreamTable table;
   private StreamHold hold;
   private volatile long applied;
+  private volatile int size;
+  private volatile long memoryBytes;
+  private volatile @Nullable Hold reportedHold;
+
+  /** The last snapshot while it is current and in use, since each copies all slots. */
+  private WeakReference<StreamTable.@Nullable Snapshot> snapshot = new WeakReference<>(null);
+
+  private long seenBytes;
   private @Nullable LogCursor cursor;
   private boolean isPartScheduled;
   private @Nullable String failure;
@@ -70,8 +82,8 @@ public final class StreamApplier {
     this.committed = committed;
     this.seed = seed;
     this.table = new StreamTable(seed);
-    this.hold = new StreamHold(this);
     this.applied = log.firstSequence() - 1;
+    this.hold = new StreamHold(this, false);
     this.queuedFrom = log.lastSequence() + 1;
   }
 
@@ -89,7 +101,25 @@ public final class StreamApplier {
   }
 
   public long memoryBytes() {
-    return table.memoryBytes();
+    return memoryBytes;
+  }
+
+  public StreamTable.Snapshot snapshot() {
+    StreamTable.Snapshot current = snapshot.get();
+    if (current == null) {
+      current = table.snapshot();
+      snapshot = new WeakReference<>(current);
+    }
+    return current;
+  }
+
+  /** Sets the stream that holds the master's retention back, for {@link #stats}. */
+  public void reportHold(@Nullable Hold holding) {
+    reportedHold = holding;
+  }
+
+  public Stats stats(long memoryLimitBytes) {
+    return new Stats(size, memoryBytes, memoryLimitBytes, reportedHold);
   }
 
   /** Returns how the streams hold retention back. */
@@ -102,7 +132,7 @@ public final class StreamApplier {
    * takes several turns.
    */
   public void scan(Consumer<StreamRow> visitor, Runnable onDone) {
-    new RowScan(table.snapshot().rows().iterator(), loop, visitor, onDone).run();
+    new RowScan(snapshot().rows().iterator(), loop, visitor, onDone).run();
   }
 
   /** Tells the listener of each change of the table, until closed. */
@@ -152,6 +182,7 @@ public final class StreamApplier {
 
   void onAppended(List<Frame> frames) {
     for (Frame frame : frames) {
+      seenBytes += frame.size();
       if (StreamEntry.isStreamFrame(frame)) {
         queue.add(frame);
         queuedBytes += frame.size();
@@ -171,11 +202,29 @@ public final class StreamApplier {
   /** Begins again with an empty table, at the first entry of the log. */
   void restart() {
     onTruncated();
-    table = new StreamTable(seed);
-    hold = new StreamHold(this);
-    applied = log.firstSequence() - 1;
-    cursor = null;
+    replace(new StreamTable(seed), log.firstSequence() - 1);
+    hold = new StreamHold(this, false);
     listeners.forEach(Listener::reset);
+  }
+
+  /** Begins with a saved table, before the first replay. */
+  void restore(List<byte[]> encodedRows, long sequence) {
+    replace(new StreamTable(seed, encodedRows), sequence);
+    hold = new StreamHold(this, true);
+  }
+
+  /** Returns the size of all frames that were appended or replayed since the start. */
+  long seenBytes() {
+    return seenBytes;
+  }
+
+  private void replace(StreamTable next, long sequence) {
+    table = next;
+    snapshot.clear();
+    applied = sequence;
+    cursor = null;
+    size = table.size();
+    memoryBytes = table.memoryBytes();
   }
 
   private Frame dequeue() {
@@ -195,6 +244,7 @@ public final class StreamApplier {
         FrameCodec.decodeWithEmptyKey(read.bytes()).forEach(this::apply);
         applied = read.lastSequence();
         left -= read.bytes().remaining();
+        seenBytes += read.bytes().remaining();
       }
       failure = null;
       if (left <= 0 && applied < upTo) {
@@ -221,7 +271,11 @@ public final class StreamApplier {
   }
 
   private void apply(Frame frame) {
-    for (StreamTable.Applied change : table.apply(frame)) {
+    List<StreamTable.Applied> changes = table.apply(frame);
+    snapshot.clear();
+    size = table.size();
+    memoryBytes = table.memoryBytes();
+    for (StreamTable.Applied change : changes) {
       hold.onChange(change, frame.last().sequence());
       listeners.forEach(listener -> listener.changed(change));
     }

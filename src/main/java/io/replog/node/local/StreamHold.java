@@ -1,96 +1,146 @@
 package io.replog.node.local;
 
-import static java.util.Objects.requireNonNull;
-
-import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows the oldest entry that the streams need, so that no node trims it: every anchor, every first
- * append, and every entry that is not applied yet. It remembers the stream that needs that entry,
- * and scans the table only after that stream has let go. Until the scan ends, the older limit
- * holds.
- *
- * <p>On the node's thread only.
+ * Knows the oldest entries that the streams need: the oldest anchor, from which a replay rebuilds
+ * the table, and the oldest first append. Entries that are not applied yet count for both. On the
+ * node's thread only.
  */
 public final class StreamHold {
   /**
    * How far the streams let the log be trimmed.
    *
    * @param keepFrom the first sequence to keep
-   * @param stream the stream that needs this entry, or null if the entry is not applied yet
+   * @param stream the stream that needs this entry, or null if the table does not tell yet
    */
-  public record Limit(long keepFrom, @Nullable String stream) {
-    /** Returns the reason for users. */
-    public String why() {
-      return stream == null
-          ? "this node still reads its log to find the streams in it"
-          : "the stream %s needs the entries from %d on; delete it to free them"
-              .formatted(StreamName.toPath(stream), keepFrom);
-    }
-  }
+  public record Limit(long keepFrom, @Nullable String stream) {}
 
-  /** After the entry {@code at}, no stream needs an entry below {@code from}. */
-  public record Marker(long at, long from) {}
+  /**
+   * After the entry {@code at}, no stream needs an entry below {@code from}, and no anchor lies
+   * below {@code anchors}.
+   */
+  public record Marker(long at, long from, long anchors) {}
 
   private static final Limit NONE = new Limit(Long.MAX_VALUE, null);
+  private static final Limit UNKNOWN = new Limit(1, null);
 
-  private final StreamApplier applier;
+  /**
+   * The lowest value of one sequence over all rows. It remembers the row that has it, and scans the
+   * table only after that row has let go. Until the scan ends, the older value holds.
+   */
+  private final class Lowest {
+    private final ToLongFunction<StreamRow> sequenceOf;
+    private Limit known = applier.isEmpty() ? NONE : UNKNOWN;
+    private Limit scanned = NONE;
+    private boolean isScanning;
 
-  /** No row needs an older entry. */
-  private Limit oldest = NONE;
+    Lowest(ToLongFunction<StreamRow> sequenceOf) {
+      this.sequenceOf = sequenceOf;
+    }
 
-  /** The result so far of the scan that runs, null if none does. */
-  private @Nullable Limit scanned;
+    /** A table in replay lacks rows, so it keeps everything. */
+    Limit limit() {
+      if (!applier.advance()) {
+        return UNKNOWN;
+      }
+      if (!isScanning && !isCurrent()) {
+        isScanning = true;
+        scanned = NONE;
+        applier.scan(
+            row -> scanned = lower(scanned, row),
+            () -> {
+              known = scanned;
+              isScanning = false;
+            });
+      }
+      return known.equals(NONE)
+          ? new Limit(applier.appliedSequence() + 1, null)
+          : new Limit(Math.max(1, known.keepFrom()), known.stream());
+    }
 
-  private boolean hasHadRow;
+    void include(StreamRow row) {
+      known = known.equals(UNKNOWN) ? known : lower(known, row);
+      scanned = isScanning ? lower(scanned, row) : scanned;
+    }
 
-  /** The last sequence with which a stream has let go of entries. */
-  private long releasedAt;
+    private boolean isCurrent() {
+      String stream = known.stream();
+      StreamRow row = stream == null ? null : applier.row(stream);
+      return row == null ? known.equals(NONE) : sequenceOf.applyAsLong(row) == known.keepFrom();
+    }
 
-  /** A limit that applies to this node once the entry {@code at} is on its disk. */
-  private Marker pending = new Marker(0, 1);
-
-  private long durableLimit = 1;
-
-  StreamHold(StreamApplier applier) {
-    this.applier = applier;
+    private Limit lower(Limit limit, StreamRow row) {
+      long sequence = sequenceOf.applyAsLong(row);
+      return sequence < limit.keepFrom() ? new Limit(sequence, row.name()) : limit;
+    }
   }
 
-  /** Returns the limit for all nodes. A table in replay lacks rows, so it keeps everything. */
-  public Limit limit() {
-    if (!applier.advance()) {
-      return new Limit(1, null);
-    }
-    refresh();
-    return oldest.stream() == null
-        ? new Limit(applier.appliedSequence() + 1, null)
-        : new Limit(Math.max(1, oldest.keepFrom()), oldest.stream());
+  private final StreamApplier applier;
+  private final Lowest anchors;
+  private final Lowest beginnings;
+  private boolean hasHadRow;
+
+  /** The last sequence with which a stream has given up an anchor. */
+  private long releasedAt;
+
+  /** This node may trim up to {@link #pendingLimit} once this sequence is on its disk. */
+  private long pendingAt;
+
+  private long pendingLimit = 1;
+  private long durableLimit = 1;
+
+  /**
+   * @param isRestored whether the table comes from its file, and not from entries
+   */
+  StreamHold(StreamApplier applier, boolean isRestored) {
+    this.applier = applier;
+    this.anchors = new Lowest(StreamRow::anchor);
+    this.beginnings = new Lowest(StreamHold::beginningOf);
+    this.hasHadRow = isRestored;
+    this.releasedAt = isRestored ? applier.appliedSequence() : 0;
+  }
+
+  /** Returns the limit for the log of every node. */
+  public Limit anchors() {
+    return anchors.limit();
+  }
+
+  /** Returns the limit for the last copy of the entries, in the log or in the archive. */
+  public Limit beginnings() {
+    return beginnings.limit();
+  }
+
+  /** Returns the first sequence that satisfies both limits. */
+  public long keepFrom() {
+    return Math.min(anchors().keepFrom(), beginnings().keepFrom());
   }
 
   /** Returns the marker for the archive; null during a replay, or if there never was a stream. */
   public @Nullable Marker marker() {
     return applier.advance() && hasHadRow
-        ? new Marker(applier.appliedSequence(), limit().keepFrom())
+        ? new Marker(applier.appliedSequence(), keepFrom(), anchors().keepFrom())
         : null;
   }
 
+  boolean hasHadRow() {
+    return hasHadRow;
+  }
+
   /**
-   * Returns how far this node may trim its own log. A deletion frees entries only once it is on
-   * this node's disk: after a crash, the log would otherwise have neither the stream nor its end.
+   * Returns how far this node may trim its own log. A {@code state} or a deletion frees an anchor
+   * only once it is on this node's disk: after a crash, the log would otherwise have neither.
    */
   long limitLocalTrim(long wanted, long durableSequence) {
     if (wanted > durableLimit) {
-      long keepFrom = limit().keepFrom();
-      Marker now = new Marker(releasedAt, keepFrom);
-      if (now.at() <= durableSequence) {
-        durableLimit = now.from();
-        pending = now;
-      } else if (pending.at() <= durableSequence) {
-        durableLimit = Math.min(pending.from(), now.from());
-        pending = now;
+      long keepFrom = anchors().keepFrom();
+      if (pendingAt <= durableSequence) {
+        durableLimit = releasedAt <= durableSequence ? keepFrom : Math.min(pendingLimit, keepFrom);
+        pendingAt = releasedAt;
+        pendingLimit = keepFrom;
       }
     }
     return Math.min(wanted, durableLimit);
@@ -104,32 +154,14 @@ public final class StreamHold {
       releasedAt = sequence;
     }
     if (after != null) {
-      oldest = older(oldest, after);
-      scanned = scanned == null ? null : older(scanned, after);
-      durableLimit = Math.min(durableLimit, after.oldestNeeded());
+      anchors.include(after);
+      beginnings.include(after);
     }
   }
 
-  private void refresh() {
-    String stream = oldest.stream();
-    if (stream == null || scanned != null) {
-      return;
-    }
-    StreamRow row = applier.row(stream);
-    if (row == null || row.oldestNeeded() != oldest.keepFrom()) {
-      scanned = NONE;
-      applier.scan(
-          visited -> scanned = older(requireNonNull(scanned), visited),
-          () -> {
-            oldest = requireNonNull(scanned);
-            scanned = null;
-          });
-    }
-  }
-
-  private static Limit older(Limit limit, StreamRow row) {
-    return row.oldestNeeded() < limit.keepFrom()
-        ? new Limit(row.oldestNeeded(), row.name())
-        : limit;
+  /** Nobody reads a deleted source: each fork has the beginning that it needs in its own row. */
+  private static long beginningOf(StreamRow row) {
+    boolean needsData = row.end().n() > 0 && !row.gone() && !row.settings().trimmedWithLog();
+    return needsData ? row.tail().first() : Long.MAX_VALUE;
   }
 }

@@ -153,7 +153,12 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             context, mastership, replicators.values(), tracker, this::scheduleEvaluation);
     this.retention =
         new Retention(
-            context, replicators, appends::deduplicationWindowStart, tracker, mastership.epoch());
+            context,
+            replicators,
+            appends::deduplicationWindowStart,
+            tracker,
+            mastership.epoch(),
+            new StreamRetention(context, availability, overlay, streamWrites));
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {

@@ -9,7 +9,6 @@ import io.replog.core.Seat;
 import io.replog.core.SlewedClock;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.local.LocalLog;
-import io.replog.node.local.StreamHold;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
@@ -42,6 +41,7 @@ final class Retention {
   private final Map<PeerSession, SecondaryReplicator> replicators;
   private final LongSupplier oldestKey;
   private final CommitTracker<?> tracker;
+  private final StreamRetention streams;
   private final @Nullable Archiver archiver;
   private long keepFrom;
   private long startByAge;
@@ -70,7 +70,9 @@ final class Retention {
       Map<PeerSession, SecondaryReplicator> replicators,
       LongSupplier oldestKey,
       CommitTracker<?> tracker,
-      long epoch) {
+      long epoch,
+      StreamRetention streams) {
+    this.streams = streams;
     Archive archive = context.localLog().archive();
     this.archiver = archive == null ? null : archive.lead(epoch, context.localLog().archiveNote());
     this.tracker = tracker;
@@ -114,6 +116,7 @@ final class Retention {
   /** The master no longer leads. */
   void end() {
     hasEnded = true;
+    streams.end();
     if (archiver != null) {
       archiver.end(context.localLog().committedSequence());
     }
@@ -131,7 +134,10 @@ final class Retention {
     if (age != null) {
       wanted = Math.max(wanted, startByAge(age));
     }
-    long allowed = limit(wanted).keepFrom();
+    boolean givesUp = archiver == null;
+    streams.reportHold(wanted, givesUp);
+    streams.moveAnchors(wanted, givesUp);
+    long allowed = limit(wanted, givesUp).keepFrom();
     if (archiver == null) {
       trim(allowed);
       return;
@@ -156,7 +162,7 @@ final class Retention {
   }
 
   private void onConfirmed(long before) {
-    if (!hasEnded && trim(limit(before).keepFrom()) == before) {
+    if (!hasEnded && trim(limit(before, false).keepFrom()) == before) {
       tick();
     }
   }
@@ -185,7 +191,8 @@ final class Retention {
       onResult.accept(new TrimResult.OutOfRange(committed + 1));
       return;
     }
-    Limit limit = limit(before);
+    streams.moveAnchors(before, true);
+    Limit limit = limit(before, true);
     if (archiver == null) {
       onResult.accept(done(before, trim(limit.keepFrom()), limit, null));
       return;
@@ -205,11 +212,11 @@ final class Retention {
           long first =
               hasEnded
                   ? context.localLog().log().firstSequence()
-                  : trim(limit(limit.keepFrom()).keepFrom());
+                  : trim(limit(limit.keepFrom(), true).keepFrom());
           answer.accept(done(before, Math.min(first, firstArchived), limit, firstArchived));
         };
     long floor = Math.max(context.localLog().log().firstSequence(), limit.keepFrom());
-    long forStreams = context.localLog().streams().hold().limit().keepFrom();
+    long forStreams = context.localLog().streams().hold().keepFrom();
     archiver.trim(
         Math.min(before, Math.min(floor, forStreams)),
         firstArchived -> context.loop().execute(() -> finish.accept(firstArchived)),
@@ -233,12 +240,15 @@ final class Retention {
     return context.localLog().trimBefore(from);
   }
 
-  private Limit limit(long wanted) {
-    StreamHold.Limit streams = context.localLog().streams().hold().limit();
+  /**
+   * @param givesUp whether the trimmed entries are lost, and not kept by the archive
+   */
+  private Limit limit(long wanted, boolean givesUp) {
+    StreamRetention.Limit forStreams = streams.limit(wanted, givesUp);
     Limit limit =
         new Limit(wanted, null)
             .atMost(context.localLog().committedSequence() + 1, "later entries are not committed")
-            .atMost(streams.keepFrom(), streams.why())
+            .atMost(forStreams.keepFrom(), forStreams.why())
             .atMost(oldestKey.getAsLong(), "later entries are in the deduplication window")
             .atMost(tracker.lowestUncertified(), "a certified append waits for signatures");
     if (archiver != null) {

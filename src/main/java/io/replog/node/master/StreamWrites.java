@@ -2,10 +2,9 @@ package io.replog.node.master;
 
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
-import io.replog.core.Entry;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
-import io.replog.core.stream.ForkStart;
+import io.replog.core.stream.OffsetCheck;
 import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamOutcome;
@@ -19,14 +18,11 @@ import io.replog.node.api.Node.Cancellable;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.membership.MasterContext;
-import io.replog.storage.disk.StorageException;
-import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -120,7 +116,9 @@ final class StreamWrites {
     this.faults = new AppendFaults(context.faults(), appends);
     this.overlay = overlay;
     this.reads = reads;
-    this.upkeep = new StreamUpkeep(context, availability, appends, overlay, this::appendOwn);
+    this.upkeep =
+        new StreamUpkeep(
+            context, availability, appends, overlay, frame -> appendOwn(frame, _ -> {}));
   }
 
   /** Called when the master becomes active. */
@@ -174,14 +172,14 @@ final class StreamWrites {
 
   private Cancellable decide(
       StreamRequest request,
-      @Nullable ForkStart start,
+      @Nullable OffsetCheck check,
       Consumer<StreamOutcome> onResult,
       Executor readers) {
-    StreamRules.Decision decision = upkeep.rules().decide(request, start);
+    StreamRules.Decision decision = upkeep.rules().decide(request, check);
     if (!(decision instanceof StreamRules.Write)
         && reliedOn(request) > context.localLog().lastSequence()) {
       appends.flush(); // if the disk refuses these entries, others get their sequences
-      decision = upkeep.rules().decide(request, start);
+      decision = upkeep.rules().decide(request, check);
     }
     return switch (decision) {
       case StreamRules.Write write -> append(request, write, onResult);
@@ -230,10 +228,15 @@ final class StreamWrites {
     return handle;
   }
 
-  /** Appends a frame that no client waits for. If that fails, the upkeep finds the stream again. */
-  private void appendOwn(StreamFrame frame) {
+  /** Begins a frame for {@link #appendOwn}, which must follow before any other append. */
+  StreamFrame newFrame() {
+    return new StreamFrame(appends.nextSequence());
+  }
+
+  /** Appends a frame that no client waits for. If that fails, a later scan finds its streams. */
+  void appendOwn(StreamFrame frame, Consumer<AppendOutcome> onResult) {
     long first = appends.nextSequence();
-    var _ = appends.assignSequence(toAppend(frame, null, null), _ -> {});
+    var _ = appends.assignSequence(toAppend(frame, null, null), onResult);
     record(frame, first, 0);
   }
 
@@ -285,31 +288,19 @@ final class StreamWrites {
   }
 
   private void readSource(StreamRequest request, StreamRow source, Wait wait, Executor readers) {
-    SegmentedLog log = context.localLog().log();
     NodeLoop loop = context.loop();
-    Runnable read =
-        () -> {
-          try {
-            ForkStart start =
-                ForkStart.read(
-                    source,
-                    (Create) request.action(),
-                    sequence -> log.entryAt(sequence).map(Entry::payload).orElse(null));
-            loop.execute(() -> fork(request, start, wait, readers));
-          } catch (StorageException e) {
-            loop.execute(() -> wait.refuse(new Refusal.DiskFailed(String.valueOf(e.getMessage()))));
-          }
-        };
-    try {
-      readers.execute(read);
-    } catch (RejectedExecutionException busy) {
-      wait.refuse(new Refusal.Overloaded(context.config().appends().maxWaiting()));
-    }
+    new OffsetReader(
+            context.localLog(),
+            source,
+            request.action(),
+            check -> loop.execute(() -> decideAgain(request, check, wait, readers)),
+            why -> loop.execute(() -> wait.refuse(why)))
+        .start(readers);
   }
 
-  private void fork(StreamRequest request, ForkStart start, Wait wait, Executor readers) {
+  private void decideAgain(StreamRequest request, OffsetCheck check, Wait wait, Executor readers) {
     if (wait.end()) {
-      wait.handle.attach(decide(request, start, wait.onResult, readers));
+      wait.handle.attach(decide(request, check, wait.onResult, readers));
     }
   }
 

@@ -20,6 +20,7 @@ import io.replog.core.stream.StreamRequest.Action;
 import io.replog.core.stream.StreamRequest.Append;
 import io.replog.core.stream.StreamRequest.Create;
 import io.replog.core.stream.StreamRequest.ForkOf;
+import io.replog.core.stream.StreamRequest.StoreReader;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -135,7 +136,7 @@ class StreamRulesTest {
   void aForkReadsAgainIfItsSourceWasRecreatedMeanwhile() {
     send("s", put("old"));
     Create fork = fork("s", null, 0);
-    ForkStart start = ForkStart.read(rows.get("s"), fork, this::payloadAt);
+    OffsetCheck start = OffsetCheck.read(rows.get("s"), fork, this::payloadAt);
     send("s", DELETE);
     send("s", put("new"));
 
@@ -190,6 +191,52 @@ class StreamRulesTest {
         .isGreaterThan(490);
   }
 
+  @Test
+  void ifMatchLetsOneAppendWinAndLeavesItsRetryADuplicate() {
+    send("s", put(""));
+    Append winner =
+        new Append(TEXT, body("a"), false, new Producer("p", 0, 0), null, Offset.BEGINNING);
+    send("s", winner);
+
+    assertThat(send("s", new Append(TEXT, body("x"), false, null, null, Offset.BEGINNING)))
+        .isEqualTo(new StreamOutcome.WrongOffset(end("s")));
+    assertThat(((Appended) send("s", winner)).isDuplicate()).isTrue();
+    send("s", new Append(TEXT, body("b"), false, null, null, end("s")));
+    assertThat(read("s")).isEqualTo("ab");
+  }
+
+  @Test
+  void aReaderStoresOnlyOffsetsOfItsStream() {
+    send("s", put("a"));
+    Offset middle = end("s");
+    send("s", append("b"));
+    send("s", CLOSE);
+    StreamOutcome stored = new StreamOutcome.ReaderStored();
+
+    assertThat(List.of(new Offset(1, middle.sum() + 1), new Offset(3, 0)))
+        .allSatisfy(
+            bad ->
+                assertThat(send("s", new StoreReader("r", bad, null))).isInstanceOf(Invalid.class));
+    assertThat(send("s", new StoreReader("r", middle, Offset.BEGINNING))).isEqualTo(stored);
+    assertThat(send("s", new StoreReader("r", end("s"), Offset.BEGINNING)))
+        .isEqualTo(new StreamOutcome.WrongOffset(middle));
+    assertThat(rows.get("s").readers()).containsExactly(new StreamRow.Reader("r", middle));
+    assertThat(send("s", new StoreReader("r", null, middle))).isEqualTo(stored);
+    assertThat(rows.get("s").readers()).isEmpty();
+  }
+
+  @Test
+  void aStreamHasAtMostAHundredReaders() {
+    send("s", put("a"));
+    for (int i = 0; i < 100; i++) {
+      send("s", new StoreReader("r" + i, Offset.BEGINNING, null));
+    }
+
+    assertThat(send("s", new StoreReader("new", end("s"), null))).isInstanceOf(Conflict.class);
+    assertThat(send("s", new StoreReader("r7", end("s"), null)))
+        .isEqualTo(new StreamOutcome.ReaderStored());
+  }
+
   private long addedBytes(Action action) {
     var decision = rules().decide(new StreamRequest("s", action, null, null), null);
     return ((StreamRules.Write) decision).addedBytes();
@@ -203,11 +250,11 @@ class StreamRulesTest {
     return decide(new StreamRequest(name, action, null, null), null);
   }
 
-  private StreamOutcome decide(StreamRequest request, ForkStart start) {
+  private StreamOutcome decide(StreamRequest request, OffsetCheck start) {
     return switch (rules().decide(request, start)) {
       case StreamRules.Answer answer -> answer.outcome();
       case StreamRules.ReadSource(StreamRow source) ->
-          decide(request, ForkStart.read(source, (Create) request.action(), this::payloadAt));
+          decide(request, OffsetCheck.read(source, request.action(), this::payloadAt));
       case StreamRules.Write write -> {
         store(write.frame());
         yield write.outcome();

@@ -1,0 +1,104 @@
+package io.replog.node.local;
+
+import io.replog.core.Hash;
+import io.replog.core.stream.StreamTable;
+import io.replog.storage.StreamTableFile;
+import io.replog.storage.disk.StorageException;
+import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Saves the table of a {@link StreamApplier} in its {@link StreamTableFile}, and restores it at a
+ * start. A log that never had a stream gets no file. On the node's thread only, or after its end.
+ */
+final class StreamCheckpoints {
+  private static final Logger LOG = LoggerFactory.getLogger(StreamCheckpoints.class);
+
+  private static final int SEGMENTS_PER_CHECKPOINT = 4;
+
+  private final LocalLog localLog;
+  private final StreamApplier applier;
+  private final StreamTableFile file;
+  private final NodeLoop loop;
+  private long bytesAtLast;
+  private volatile long savedSequence;
+  private volatile boolean isWriting;
+
+  /** Guarded by this object, which the writing thread holds. */
+  private boolean isClosed;
+
+  StreamCheckpoints(LocalLog localLog, StreamApplier applier, StreamTableFile file, NodeLoop loop) {
+    this.localLog = localLog;
+    this.applier = applier;
+    this.file = file;
+    this.loop = loop;
+  }
+
+  /** Restores the table if the log has the file's last entry. Returns its sequence, or else 0. */
+  long restore() {
+    try {
+      StreamTableFile.Content content = file.read();
+      if (content != null && localLog.contains(content.sequence(), content.hash())) {
+        applier.restore(content.rows(), content.sequence());
+        savedSequence = content.sequence();
+      }
+    } catch (IOException | StorageException e) {
+      LOG.warn("replaying the whole log for its streams reason={}", e.getMessage());
+    }
+    return savedSequence;
+  }
+
+  /** Called at every heartbeat. */
+  void tick() {
+    long interval = (long) SEGMENTS_PER_CHECKPOINT * localLog.log().segmentBytes();
+    if (applier.seenBytes() - bytesAtLast >= interval && !isWriting && isOutdated()) {
+      bytesAtLast = applier.seenBytes();
+      Runnable write = prepare();
+      isWriting = true;
+      loop.executeInBackground(write);
+    }
+  }
+
+  /** Waits for a write that runs, and saves the table a last time. */
+  synchronized void close() {
+    try {
+      if (!isClosed && isOutdated()) {
+        prepare().run();
+      }
+    } catch (StorageException e) {
+      warn(e);
+    }
+    isClosed = true;
+  }
+
+  private boolean isOutdated() {
+    return applier.hold().hasHadRow()
+        && applier.appliedSequence() != savedSequence
+        && localLog.isWritable();
+  }
+
+  private Runnable prepare() {
+    long sequence = applier.appliedSequence();
+    Hash hash = localLog.hashAt(sequence);
+    StreamTable.Snapshot snapshot = applier.snapshot();
+    return () -> write(sequence, hash, snapshot);
+  }
+
+  private synchronized void write(long sequence, Hash hash, StreamTable.Snapshot snapshot) {
+    try {
+      if (!isClosed) {
+        file.write(new StreamTableFile.Content(sequence, hash, snapshot.encodedRows()));
+        savedSequence = sequence;
+      }
+    } catch (IOException | StorageException e) {
+      warn(e);
+    } finally {
+      isWriting = false;
+    }
+  }
+
+  private static void warn(Exception e) {
+    LOG.warn("cannot save the streams, so a start will replay more reason={}", e.getMessage());
+  }
+}

@@ -83,7 +83,7 @@ public final class StreamApplier {
     this.seed = seed;
     this.table = new StreamTable(seed);
     this.applied = log.firstSequence() - 1;
-    this.hold = new StreamHold(this, false);
+    this.hold = new StreamHold(this, loop, false);
     this.queuedFrom = log.lastSequence() + 1;
   }
 
@@ -203,14 +203,14 @@ public final class StreamApplier {
   void restart() {
     onTruncated();
     replace(new StreamTable(seed), log.firstSequence() - 1);
-    hold = new StreamHold(this, false);
+    hold = new StreamHold(this, loop, false);
     listeners.forEach(Listener::reset);
   }
 
   /** Begins with a saved table, before the first replay. */
   void restore(List<byte[]> encodedRows, long sequence) {
     replace(new StreamTable(seed, encodedRows), sequence);
-    hold = new StreamHold(this, true);
+    hold = new StreamHold(this, loop, true);
   }
 
   /** Returns the size of all frames that were appended or replayed since the start. */

@@ -19,11 +19,8 @@ public final class StreamHold {
    */
   public record Limit(long keepFrom, @Nullable String stream) {}
 
-  /**
-   * After the entry {@code at}, no stream needs an entry below {@code from}, and no anchor lies
-   * below {@code anchors}.
-   */
-  public record Marker(long at, long from, long anchors) {}
+  /** After the entry {@code at}, no stream needs an entry below {@code from}. */
+  public record Marker(long at, long from) {}
 
   private static final Limit NONE = new Limit(Long.MAX_VALUE, null);
   private static final Limit UNKNOWN = new Limit(1, null);
@@ -37,6 +34,7 @@ public final class StreamHold {
     private Limit known = applier.isEmpty() ? NONE : UNKNOWN;
     private Limit scanned = NONE;
     private boolean isScanning;
+    private long nextScanNanos = loop.nanoTime();
 
     Lowest(ToLongFunction<StreamRow> sequenceOf) {
       this.sequenceOf = sequenceOf;
@@ -47,15 +45,8 @@ public final class StreamHold {
       if (!applier.advance()) {
         return UNKNOWN;
       }
-      if (!isScanning && !isCurrent()) {
-        isScanning = true;
-        scanned = NONE;
-        applier.scan(
-            row -> scanned = lower(scanned, row),
-            () -> {
-              known = scanned;
-              isScanning = false;
-            });
+      if (!isScanning && loop.nanoTime() - nextScanNanos >= 0 && !isCurrent()) {
+        scan();
       }
       return known.equals(NONE)
           ? new Limit(applier.appliedSequence() + 1, null)
@@ -65,6 +56,20 @@ public final class StreamHold {
     void include(StreamRow row) {
       known = known.equals(UNKNOWN) ? known : lower(known, row);
       scanned = isScanning ? lower(scanned, row) : scanned;
+    }
+
+    /** Streams often end in the order of their age, so scans get only a tenth of the time. */
+    private void scan() {
+      long began = loop.nanoTime();
+      isScanning = true;
+      scanned = NONE;
+      applier.scan(
+          row -> scanned = lower(scanned, row),
+          () -> {
+            known = scanned;
+            isScanning = false;
+            nextScanNanos = began + 10 * (loop.nanoTime() - began);
+          });
     }
 
     private boolean isCurrent() {
@@ -80,6 +85,7 @@ public final class StreamHold {
   }
 
   private final StreamApplier applier;
+  private final NodeLoop loop;
   private final Lowest anchors;
   private final Lowest beginnings;
   private boolean hasHadRow;
@@ -96,8 +102,9 @@ public final class StreamHold {
   /**
    * @param isRestored whether the table comes from its file, and not from entries
    */
-  StreamHold(StreamApplier applier, boolean isRestored) {
+  StreamHold(StreamApplier applier, NodeLoop loop, boolean isRestored) {
     this.applier = applier;
+    this.loop = loop;
     this.anchors = new Lowest(StreamRow::anchor);
     this.beginnings = new Lowest(StreamHold::beginningOf);
     this.hasHadRow = isRestored;
@@ -122,7 +129,7 @@ public final class StreamHold {
   /** Returns the marker for the archive; null during a replay, or if there never was a stream. */
   public @Nullable Marker marker() {
     return applier.advance() && hasHadRow
-        ? new Marker(applier.appliedSequence(), keepFrom(), anchors().keepFrom())
+        ? new Marker(applier.appliedSequence(), keepFrom())
         : null;
   }
 

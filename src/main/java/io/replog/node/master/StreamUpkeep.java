@@ -55,9 +55,11 @@ final class StreamUpkeep {
   private long clockStartMillis;
   private long clockStartNanos;
   private long nextScanMillis;
+  private long lastExpiringCreation;
   private boolean isReady;
   private boolean isScanning;
   private boolean hasOverflowed;
+  private boolean mayHaveExpiries = true;
   private boolean hasEnded;
 
   /**
@@ -105,9 +107,11 @@ final class StreamUpkeep {
       return;
     }
     boolean isDue = clockMillis() >= nextScanMillis || (hasOverflowed && watched.isEmpty());
-    if (isDue && !isScanning && !applier.isEmpty()) {
+    if (isDue && !isScanning && mayHaveExpiries && !applier.isEmpty()) {
       nextScanMillis = clockMillis() + SCAN_INTERVAL_MILLIS;
       hasOverflowed = false;
+      // a stream that is only in the overlay needs the next scan
+      mayHaveExpiries = applier.appliedSequence() < lastExpiringCreation;
       isScanning = true;
       applier.scan(this::suggest, () -> isScanning = false);
     }
@@ -123,11 +127,15 @@ final class StreamUpkeep {
     }
   }
 
-  /** Notes when a stream expires, if that is soon. */
+  /** Notes when a new stream expires, if that is soon. */
   void watch(String name) {
     StreamRow row = overlay.row(name);
-    if (row != null && add(row)) {
-      schedule();
+    if (row != null && hasExpiry(row)) {
+      mayHaveExpiries = true;
+      lastExpiringCreation = row.anchor();
+      if (add(row)) {
+        schedule();
+      }
     }
   }
 
@@ -146,9 +154,16 @@ final class StreamUpkeep {
 
   /** The row is from a snapshot, so it must not replace what is known of a newer stream. */
   private void suggest(StreamRow row) {
-    if (!watched.containsKey(row.name())) {
-      add(row);
+    if (hasExpiry(row)) {
+      mayHaveExpiries = true;
+      if (!watched.containsKey(row.name())) {
+        add(row);
+      }
     }
+  }
+
+  private static boolean hasExpiry(StreamRow row) {
+    return row.settings().ttlSeconds() != null || row.settings().expiresAtMillis() != null;
   }
 
   private boolean add(StreamRow row) {

@@ -1,0 +1,42 @@
+package io.replog.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.node.api.Node.Cancellable;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** How soon a standby has a committed entry, in simulated time. */
+class StandbyStreamsTest {
+  private static final Duration SOON = Duration.ofMillis(100);
+
+  private final Scenario scenario = new Scenario(2, 2);
+  private final SimNode master = scenario.node("master-0");
+  private final SimNode standby = scenario.node("master-1");
+  private int messages;
+
+  @Test
+  void aStandbyFollowsCloselyOnlyWhileAReaderWaits() {
+    scenario.start();
+    scenario.converge();
+
+    Cancellable reader = standby.node().streams().followClosely();
+    assertThat(entriesThatArriveSoon(40)).isGreaterThanOrEqualTo(36);
+
+    reader.close();
+    assertThat(entriesThatArriveSoon(40)).isLessThan(20);
+  }
+
+  private int entriesThatArriveSoon(int entries) {
+    int soon = 0;
+    for (int i = 0; i < entries; i++) {
+      scenario.commit(master, "m" + messages++);
+      long sequence = master.committed();
+      if (scenario.becomes(SOON, () -> standby.node().streams().appliedSequence() >= sequence)) {
+        soon++;
+      }
+      scenario.converge();
+    }
+    return soon;
+  }
+}

@@ -513,6 +513,7 @@ paths:
           schema: {type: integer, format: int64, minimum: 0, maximum: 3153600000}
         - {name: Stream-Expires-At, in: header, description: Excludes Stream-TTL, schema: {type: string, format: date-time}}
         - &streamClosed {name: Stream-Closed, in: header, description: true closes the stream after this body, schema: {type: boolean}}
+        - {name: Replog-Retention, in: header, description: The stream and its forks lose their oldest appends with the log, schema: {type: string, enum: [log]}}
         - {name: Stream-Forked-From, in: header, description: "The path of the fork's source, such as /v1/stream/chat/42", schema: {type: string}}
         - {name: Stream-Fork-Offset, in: header, description: "Where the fork leaves its source, by default at the end", schema: {type: string}}
         - name: Stream-Fork-Sub-Offset
@@ -556,6 +557,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - *streamClosed
+        - {name: If-Match, in: header, description: "The offset at which the stream must end; -1 for an empty one", schema: {type: string}}
         - name: Stream-Seq
           in: header
           description: Must sort after the last Stream-Seq of this stream, byte by byte
@@ -576,6 +578,7 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/StreamConflict"}
         "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/OffsetMismatch"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "421": {$ref: "#/components/responses/NotMaster"}
@@ -601,6 +604,41 @@ paths:
         "503": {$ref: "#/components/responses/NotNow"}
         "504": {$ref: "#/components/responses/UnknownOutcome"}
         "507": {$ref: "#/components/responses/DiskFull"}
+  /v1/readers/{reader}/{name}:
+    put:
+      tags: [streams]
+      operationId: storePosition
+      summary: Store the position of a reader
+      description: Needs only the role read. A stream has at most 100 readers.
+      parameters: &positionParameters
+        - {name: reader, in: path, required: true, description: At most 200 bytes of UTF-8 without a slash, schema: {type: string}, example: mailer}
+        - {$ref: "#/components/parameters/StreamName"}
+        - {name: If-Match, in: header, description: "The offset that must be stored now; -1 for a new reader", schema: {type: string}}
+      requestBody:
+        required: true
+        content:
+          text/plain: {schema: {type: string, description: An offset of the stream}, example: 0000000000000006-27e6437b}
+          application/json: {schema: {type: string}, example: 0000000000000006-27e6437b}
+      responses: &positionResponses
+        "204": {description: A majority has the change on disk}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "403": {$ref: "#/components/responses/StreamForbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/OffsetMismatch"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "500": {$ref: "#/components/responses/Failed"}
+        "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
+        "507": {$ref: "#/components/responses/DiskFull"}
+    delete:
+      tags: [streams]
+      operationId: forgetPosition
+      summary: Forget a reader
+      parameters: *positionParameters
+      responses: *positionResponses
   /trim:
     post:
       tags: [operating]
@@ -1127,8 +1165,21 @@ components:
                 title: The request conflicts with the current state
                 status: 409
                 detail: the stream is closed
+    OffsetMismatch:
+      description: If-Match is not the current offset. For an append, Stream-Next-Offset has that offset too
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          examples:
+            late:
+              value:
+                type: urn:replog:problem:offset-mismatch
+                title: The offset in If-Match is not the current one
+                status: 412
+                detail: the stream ends at 0000000000000006-27e6437b
+                offset: 0000000000000006-27e6437b
     StreamForbidden:
-      description: The producer has a newer epoch (Producer-Epoch), or replog.streams.enabled is false
+      description: The producer has a newer epoch (Producer-Epoch), the token does not reach the stream, or replog.streams.enabled is false
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -1684,6 +1735,7 @@ components:
             - urn:replog:problem:not-committed
             - urn:replog:problem:trimmed
             - urn:replog:problem:gone
+            - urn:replog:problem:offset-mismatch
             - urn:replog:problem:producer-fenced
             - urn:replog:problem:log-truncated
             - urn:replog:problem:conflict

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tokens of clients. Each line of the file is {@code NAME ROLE TOKEN} or {@code NAME ROLE
  * sha256:HEX}. The second form contains only the SHA-256 of the token, so that the file reveals no
- * token. A word that starts with {@code #} begins a comment. A name may have several tokens, so
- * that clients can switch from an old token to a new one.
+ * token. A line may end with {@code streams=PREFIX}. A word that starts with {@code #} begins a
+ * comment. A name may have several tokens, so that clients can switch from an old token to a new
+ * one.
  *
  * <p>Immutable. This class stores only hashes and compares a presented token with all of them, so
  * that the response time reveals nothing about the tokens.
@@ -35,8 +36,22 @@ public final class Tokens {
   private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9._~+/=-]+");
   private static final Pattern HEX = Pattern.compile("[0-9a-fA-F]{64}");
 
-  /** The client to which a token belongs, and its role. */
-  public record Holder(String name, Role role) {}
+  private static final String STREAMS = "streams=";
+
+  /** No longer than a name. A leading slash or a star would be a mistake that matches nothing. */
+  private static final Pattern PREFIX = Pattern.compile("[^/*\\p{Cntrl}][^*\\p{Cntrl}]{0,511}");
+
+  /**
+   * The client to which a token belongs, and its role.
+   *
+   * @param streams the token reaches only the streams whose names begin with this; null for no
+   *     limit
+   */
+  public record Holder(String name, Role role, @Nullable String streams) {
+    public Holder(String name, Role role) {
+      this(name, role, null);
+    }
+  }
 
   private record Line(Holder holder, ByteBuffer hash) {}
 
@@ -119,8 +134,10 @@ public final class Tokens {
   }
 
   private static Line line(String[] words, int number) {
-    if (words.length != 3) {
-      throw invalid(number, "must be NAME ROLE TOKEN or NAME ROLE sha256:HEX");
+    if (words.length != 3 && !(words.length == 4 && words[3].startsWith(STREAMS))) {
+      throw invalid(
+          number,
+          "must be NAME ROLE TOKEN or NAME ROLE sha256:HEX, and may end with streams=PREFIX");
     }
     if (!NAME.matcher(words[0]).matches()) {
       throw invalid(number, "the name must be 1 to 64 letters, digits, '.', '_', '@' or '-'");
@@ -129,7 +146,20 @@ public final class Tokens {
         Role.of(words[1])
             .orElseThrow(
                 () -> invalid(number, "the role must be metrics, read, append or operate"));
-    return new Line(new Holder(words[0], role), ByteBuffer.wrap(hash(words[2], number)));
+    String streams = words.length == 3 ? null : prefix(words[3], role, number);
+    return new Line(new Holder(words[0], role, streams), ByteBuffer.wrap(hash(words[2], number)));
+  }
+
+  private static String prefix(String word, Role role, int number) {
+    String prefix = word.substring(STREAMS.length());
+    if (!PREFIX.matcher(prefix).matches()) {
+      throw invalid(
+          number, "streams= needs the beginning of names, without /v1/stream/ or *: streams=chat/");
+    }
+    if (role != Role.READ && role != Role.APPEND) {
+      throw invalid(number, "a token with streams= must have the role read or append");
+    }
+    return prefix;
   }
 
   private static byte[] hash(String token, int number) {

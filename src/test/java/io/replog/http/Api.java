@@ -117,6 +117,18 @@ final class Api implements AutoCloseable {
         true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of(), access, access.tls());
   }
 
+  /** A server with access checks that reaches other nodes with its certificate. */
+  static Api member(AccessSettings access, Duration hold) {
+    var timeouts = new ProxyTimeouts(TOO_LONG, TOO_LONG, hold);
+    var peers = new PeerHttp(access.tls());
+    return new Api(
+        new FakeNodeContext(
+                true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), timeouts, peers)
+            .properties(Map.of("endpoints.health.details-visible", "AUTHENTICATED"))
+            .singletons(access, access.tls())
+            .start());
+  }
+
   static Api limited(HttpLimits limits) {
     return new Api(true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of());
   }
@@ -176,7 +188,9 @@ final class Api implements AutoCloseable {
                 "POST /",
                 "PUT /v1/stream/{name}",
                 "POST /v1/stream/{name}",
-                "DELETE /v1/stream/{name}"), // served in front of the framework
+                "DELETE /v1/stream/{name}",
+                "PUT /v1/readers/{reader}/{name}",
+                "DELETE /v1/readers/{reader}/{name}"), // served in front of the framework
             bean(Router.class)
                 .uriRoutes()
                 .map(

@@ -102,14 +102,15 @@ class OpenApiFuzzTest {
     Map<String, String> headers = new LinkedHashMap<>();
     List<Parameter> parameters =
         asked.operation().getParameters() == null ? List.of() : asked.operation().getParameters();
+    int rarity = Math.max(2, parameters.size() / 2); // or a long list would never be valid
     for (Parameter reference : parameters) {
       Parameter parameter = document.parameter(reference);
       String value = text(parameter.getSchema());
       switch (parameter.getIn()) {
         case "path" ->
             path = path.replace("{" + parameter.getName() + "}", encoded(value.strip() + "1"));
-        case "header" -> put(headers, parameter.getName(), value.replaceAll("[^ -~]", "?"));
-        default -> put(query, parameter.getName(), value);
+        case "header" -> put(headers, parameter.getName(), value.replaceAll("[^ -~]", "?"), rarity);
+        default -> put(query, parameter.getName(), value, rarity);
       }
     }
     bound(query);
@@ -134,8 +135,8 @@ class OpenApiFuzzTest {
         "wait", (name, value) -> value.matches("\\d{3,5}") ? "" + LONGEST_WAIT_MS : value);
   }
 
-  private void put(Map<String, String> to, String name, String value) {
-    if (one(2)) {
+  private void put(Map<String, String> to, String name, String value, int rarity) {
+    if (one(rarity)) {
       to.put(name, value);
     }
   }
@@ -165,6 +166,9 @@ class OpenApiFuzzTest {
     }
     if (schema.getEnum() != null) {
       return any(schema.getEnum()).toString();
+    }
+    if (isOf(schema, "boolean")) {
+      return "" + one(2);
     }
     return isOf(schema, "integer") ? "" + (1 + random.nextInt(12)) : "text-" + random.nextInt(9);
   }

@@ -100,7 +100,9 @@ class StreamWriteTest {
         bad("POST", "s", "Stream-Seq must have", TYPE, TEXT, "Stream-Seq", "x".repeat(1025)),
         bad("POST", "s", "Producer-Id must have", TYPE, TEXT, "Producer-Id", tooLong),
         bad("POST", "s", "Producer-Seq must be", TYPE, TEXT, "Producer-Seq", "9007199254740992"),
-        bad("POST", "s", "If-Match", TYPE, TEXT, "If-Match", END.toString()),
+        bad("DELETE", "s", "If-Match is a condition of POST", "If-Match", END.toString()),
+        bad("POST", "s", "If-Match is not valid", TYPE, TEXT, "If-Match", "*"),
+        bad("PUT", "s", "Replog-Retention must be log", "Replog-Retention", "7d"),
         bad("POST", "s", "not valid gzip", TYPE, TEXT, "Content-Encoding", "gzip"));
   }
 
@@ -140,6 +142,12 @@ class StreamWriteTest {
     assertThat(streams.requests)
         .extracting(request -> request.action().body().data())
         .containsExactly(packed, utf16, DATA);
+  }
+
+  @Test
+  void anotherMethodLearnsOfAllThatAStreamHas() {
+    assertThat(send(api, "PATCH", PATH, DATA).header("Allow"))
+        .isEqualTo("GET,HEAD,PUT,POST,DELETE");
   }
 
   @Test
@@ -203,6 +211,8 @@ class StreamWriteTest {
         "2",
         "Stream-TTL",
         "60",
+        "Replog-Retention",
+        "log",
         "Stream-Closed",
         "TRUE",
         "X-Forwarded-Proto",
@@ -215,6 +225,8 @@ class StreamWriteTest {
       assertThat(held.join().response().headers().allValues("Location"))
           .containsExactly("https://127.0.0.1:" + standby.port() + path);
       assertThat(streams.requests).containsExactly(own.requests.getFirst());
+      assertThat(((StreamRequest.Create) streams.requests.getFirst().action()).trimmedWithLog())
+          .isTrue();
       assertThat(streams.requests.getFirst().name()).isEqualTo("a b/é?");
 
       Producer producer = new Producer("p", 1, 2);
@@ -242,6 +254,30 @@ class StreamWriteTest {
       assertThat(forwarded.body().data()).isEqualTo(packed);
       assertThat(forwarded.producer()).isEqualTo(producer);
       assertThat(forwarded.seq()).isEqualTo("z");
+
+      streams.answer(new StreamOutcome.WrongOffset(END));
+      Answer late = send(standby, "POST", PATH, DATA, TYPE, TEXT, "If-Match", "\"-1\"");
+
+      assertThat(late.problem()).isEqualTo("offset-mismatch");
+      assertThat(late.header("Stream-Next-Offset")).isEqualTo(END.toString());
+      assertThat(((StreamRequest.Append) streams.requests.getLast().action()).ifMatch())
+          .isEqualTo(Offset.BEGINNING);
+
+      streams.answer(new StreamOutcome.ReaderStored());
+      String position = "/v1/readers/a%20worker/chat/1";
+      assertThat(
+              send(standby, "PUT", position, (END + "\n").getBytes(UTF_8), "If-Match", "-1")
+                  .status())
+          .isEqualTo(204);
+      assertThat(streams.requests.getLast().name()).isEqualTo("chat/1");
+      assertThat(streams.requests.getLast().action())
+          .isEqualTo(new StreamRequest.StoreReader("a worker", END, Offset.BEGINNING));
+      assertThat(standby.delete(position).status()).isEqualTo(204);
+      assertThat(streams.requests.getLast().action())
+          .isEqualTo(new StreamRequest.StoreReader("a worker", null, null));
+      assertThat(send(standby, "PUT", position, NONE).body())
+          .contains("the body must be an offset");
+      assertThat(standby.delete("/v1/readers/chat").body()).contains("READER/NAME");
 
       streams.answer(new StreamOutcome.Gone());
       assertThat(standby.delete(PATH).problem()).isEqualTo("gone");

@@ -78,7 +78,12 @@ class RolledBackIT {
     }
     for (CompletableFuture<Answer> read : reads) {
       Answer answer = read.get(TO_CHANGE.toSeconds(), TimeUnit.SECONDS);
-      assertThat(answer.status()).as("%s", answer).isIn(421, 503);
+      if (answer.status() == 200) { // the new master's answer, never the old master's own log
+        assertThat(answer.header("Replog-Forwarded-By")).hasValue(old.id());
+        assertThat(answer.body()).startsWith("{\"messages\":[\"kept\",\"after\"");
+      } else {
+        assertThat(answer.status()).as("%s", answer).isIn(421, 503);
+      }
     }
     Wait.untilAsserted(
         old.id() + " is a standby of " + other.id(),

@@ -1,6 +1,8 @@
 package io.replog.http.access;
 
 import io.micronaut.context.annotation.Requires;
+import io.micronaut.core.annotation.Order;
+import io.micronaut.core.order.Ordered;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -12,6 +14,7 @@ import io.micronaut.web.router.RouteInfo;
 import io.micronaut.web.router.RouteMatch;
 import io.micronaut.web.router.UriRouteInfo;
 import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import io.replog.trust.Caller;
 import io.replog.trust.Role;
@@ -22,12 +25,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies {@link AccessTable} to the requests that Micronaut serves. The decision uses the route
  * that the framework has matched, never the text of the path, so a differently encoded path cannot
- * bypass it.
+ * bypass it. The name of a stream is decoded as its controller decodes it.
  */
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
+@Order(Ordered.HIGHEST_PRECEDENCE) // later filters may act for the caller
 @Requires(beans = AccessSettings.class)
 final class AccessFilter {
   private static final Logger LOG = LoggerFactory.getLogger(AccessFilter.class);
+
+  private static final String STREAM_LIST = "/v1/streams";
 
   private final AccessSettings access;
   private final RequestAuthenticator authenticator;
@@ -46,7 +52,7 @@ final class AccessFilter {
     }
     Caller caller = ClientConnection.of(request).caller();
     Permission permission = permission(match.getRouteInfo(), request).orElse(null);
-    if (permission == null || !authenticator.allows(caller, permission)) {
+    if (permission == null || !allows(caller, permission, match.getRouteInfo(), request)) {
       var denial =
           RequestAuthenticator.denial(caller, permission == null ? Permission.OPERATE : permission);
       // do not read the rejected request's body, which may never end
@@ -64,6 +70,22 @@ final class AccessFilter {
           request.getRemoteAddress());
     }
     return Optional.empty();
+  }
+
+  /** The listing of streams applies the prefix of a token itself. */
+  private boolean allows(
+      Caller caller, Permission permission, RouteInfo<?> route, HttpRequest<?> request) {
+    String path =
+        route instanceof UriRouteInfo<?, ?> of ? of.getUriMatchTemplate().toPathString() : "";
+    boolean isOfStream = path.startsWith(StreamPath.PREFIX);
+    boolean isOfReader = path.startsWith(StreamPath.READERS);
+    if (caller.streams() == null || !(isOfStream || isOfReader || path.equals(STREAM_LIST))) {
+      return authenticator.allows(caller, permission);
+    }
+    String asked = request.getUri().getRawPath();
+    return authenticator.allowsOnStreams(caller, permission)
+        && (!isOfStream || caller.reaches(StreamPath.name(asked)))
+        && (!isOfReader || caller.reaches(StreamPath.position(asked).name()));
   }
 
   /** Returns nothing if {@link AccessTable} has no rule for the route. */

@@ -5,12 +5,14 @@ import io.micronaut.core.type.Argument;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.bind.binders.TypedRequestArgumentBinder;
 import io.replog.http.response.ClientConnection;
+import io.replog.trust.Caller;
 import jakarta.inject.Singleton;
 import java.security.Principal;
 import java.util.Optional;
 
 /**
- * Tells Micronaut's health endpoint whether a caller has valid credentials, and so may see details.
+ * Tells Micronaut's health endpoint whether a caller may see details: it has valid credentials that
+ * are not limited to streams.
  */
 @Singleton
 final class PrincipalBinder implements TypedRequestArgumentBinder<Principal> {
@@ -22,7 +24,8 @@ final class PrincipalBinder implements TypedRequestArgumentBinder<Principal> {
   @Override
   public BindingResult<Principal> bind(
       ArgumentConversionContext<Principal> context, HttpRequest<?> request) {
-    String role = ClientConnection.of(request).caller().role();
+    Caller caller = ClientConnection.of(request).caller();
+    String role = caller.streams() == null ? caller.role() : null;
     return () -> role == null ? Optional.empty() : Optional.<Principal>of(() -> role);
   }
 }

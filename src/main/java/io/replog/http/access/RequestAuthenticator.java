@@ -1,5 +1,7 @@
 package io.replog.http.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -7,12 +9,15 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
 import io.replog.trust.Caller;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.Role;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -39,6 +44,12 @@ public final class RequestAuthenticator {
   /** Like {@link #ON_BEHALF_OF}, with the name of the client's token; empty for none. */
   public static final String TOKEN_NAME = "Replog-Tenant";
 
+  /**
+   * Follows the role in {@link #ON_BEHALF_OF} if the token has a prefix. A release without prefixes
+   * then knows no such role, and allows nothing.
+   */
+  private static final String STREAMS = " streams=";
+
   /** Anybody can send wrong credentials, and could otherwise fill the disk with warnings. */
   private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
 
@@ -56,7 +67,9 @@ public final class RequestAuthenticator {
   public static HttpHeaders onBehalfOf(Caller client) {
     var headers =
         new DefaultHttpHeaders().set(TOKEN_NAME, Objects.requireNonNullElse(client.token(), ""));
-    return client.role() == null ? headers : headers.set(ON_BEHALF_OF, client.role());
+    String limit =
+        client.streams() == null ? "" : STREAMS + URLEncoder.encode(client.streams(), UTF_8);
+    return client.role() == null ? headers : headers.set(ON_BEHALF_OF, client.role() + limit);
   }
 
   /** Returns the sender of a request. On the connection's event loop. */
@@ -69,6 +82,7 @@ public final class RequestAuthenticator {
         return reject(connection, "the node's certificate is no longer valid");
       }
       String token = headers.get(TOKEN_NAME, "");
+      String[] role = headers.get(ON_BEHALF_OF, Caller.NODE_ROLE).split(STREAMS, 2);
       return access
           .tls()
           .clientPolicy()
@@ -78,14 +92,15 @@ public final class RequestAuthenticator {
               new Caller(
                   true,
                   token.isEmpty() ? null : token,
-                  headers.get(ON_BEHALF_OF, Caller.NODE_ROLE),
-                  null));
+                  role[0],
+                  null,
+                  role.length == 1 ? null : URLDecoder.decode(role[1], UTF_8)));
     }
     List<String> given = headers.getAll(HttpHeaderNames.AUTHORIZATION);
     Tokens.Holder holder =
         revocation.trackClient(connection.channel(), given.size() == 1 ? given.getFirst() : null);
     if (holder != null) {
-      return new Caller(false, holder.name(), holder.role().text(), null);
+      return new Caller(false, holder.name(), holder.role().text(), null, holder.streams());
     } else if (given.isEmpty()) {
       return Caller.ANONYMOUS;
     } else if (given.size() > 1) {
@@ -98,8 +113,14 @@ public final class RequestAuthenticator {
             : "unknown token");
   }
 
-  /** Returns whether a caller has a permission. */
+  /** Returns whether a caller has a permission for a route that is not one of streams. */
   public boolean allows(Caller caller, Permission permission) {
+    return (caller.streams() == null || permission == Permission.OPEN)
+        && allowsOnStreams(caller, permission);
+  }
+
+  /** Returns whether a caller has a permission for the streams that it {@link Caller#reaches}. */
+  public boolean allowsOnStreams(Caller caller, Permission permission) {
     if (access == null) {
       return true;
     }
@@ -114,7 +135,22 @@ public final class RequestAuthenticator {
 
   /** Returns whether a caller has valid credentials, or needs none. */
   public boolean knows(Caller caller) {
-    return allows(caller, Permission.METRICS);
+    return allowsOnStreams(caller, Permission.METRICS);
+  }
+
+  /**
+   * Rejects a stream outside the prefix of the caller's token, whether the stream exists or not.
+   *
+   * @throws ProblemException 403
+   */
+  public static void requireReach(Caller caller, String stream) {
+    if (!caller.reaches(stream)) {
+      throw new ProblemException(new Problem(Kind.FORBIDDEN, prefixLimit(caller)));
+    }
+  }
+
+  private static String prefixLimit(Caller caller) {
+    return "this token reaches only the streams whose names begin with " + caller.streams();
   }
 
   /**
@@ -123,7 +159,7 @@ public final class RequestAuthenticator {
    * never names Basic, because a browser would then remember the token and send it for other pages.
    */
   public static MutableHttpResponse<byte[]> denial(Caller caller, Permission permission) {
-    String why = caller.rejection();
+    String why = caller.streams() == null ? caller.rejection() : prefixLimit(caller);
     if (caller.role() != null || permission == Permission.NODE) {
       return new Problem(
               Kind.FORBIDDEN,
@@ -151,6 +187,6 @@ public final class RequestAuthenticator {
           total,
           why);
     }
-    return new Caller(connection.isNode(), null, null, why);
+    return new Caller(connection.isNode(), null, null, why, null);
   }
 }

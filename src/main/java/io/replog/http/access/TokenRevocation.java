@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the connections of revoked tokens and node certificates. If a token may no longer read,
- * connections with a pending response that may be long close at once: live streams, long lists and
- * long polls. The clients can resume with a valid token. All connections of a revoked node close at
- * once.
+ * Closes the connections of revoked tokens and node certificates. If a token may read less than
+ * before, connections with a pending response that may be long close at once: live streams, long
+ * lists and long polls. The clients can resume with a valid token. All connections of a revoked
+ * node close at once.
  *
  * <p>The other connections of a removed token close after 10 s, so that the client of a waiting
  * append can still learn whether the append is in the log.
@@ -35,6 +35,11 @@ public final class TokenRevocation {
 
   private static final AttributeKey<@Nullable String> VALID_AUTHORIZATION =
       AttributeKey.valueOf("replog-valid-authorization");
+
+  /** The prefix that the token had at the connection's newest request. */
+  private static final AttributeKey<@Nullable String> STREAMS =
+      AttributeKey.valueOf("replog-streams");
+
   private static final long GRACE_SECONDS = 10;
 
   private final AccessSettings access;
@@ -57,6 +62,7 @@ public final class TokenRevocation {
     Tokens.Holder holder = authorization == null ? null : access.holder(authorization);
     if (holder != null) {
       channel.attr(VALID_AUTHORIZATION).set(authorization);
+      channel.attr(STREAMS).set(holder.streams());
     }
     return holder;
   }
@@ -103,7 +109,7 @@ public final class TokenRevocation {
     if (authorization != null
         && requests != null
         && requests.mayBeReading()
-        && !mayRead(access.holder(authorization))) {
+        && !mayRead(access.holder(authorization), channel.attr(STREAMS).get())) {
       LOG.info(
           "closing the connection of a client whose token may no longer read from={}",
           channel.remoteAddress());
@@ -131,7 +137,10 @@ public final class TokenRevocation {
     return authorization != null && access.holder(authorization) == null;
   }
 
-  private static boolean mayRead(Tokens.@Nullable Holder holder) {
-    return holder != null && holder.role().covers(Role.READ);
+  /** Returns whether a token may still read all that it could with the prefix {@code before}. */
+  private static boolean mayRead(Tokens.@Nullable Holder holder, @Nullable String before) {
+    return holder != null
+        && holder.role().covers(Role.READ)
+        && (holder.streams() == null || (before != null && before.startsWith(holder.streams())));
   }
 }

@@ -107,7 +107,8 @@ public final class AppendEndpoint {
     String path = path(request);
     return path.startsWith(StreamPath.PREFIX)
         || (request.method().equals(HttpMethod.POST)
-            && ProblemResponses.APPEND_PATHS.contains(path));
+            ? ProblemResponses.APPEND_PATHS.contains(path)
+            : path.startsWith(StreamPath.READERS));
   }
 
   private static String path(HttpRequest request) {
@@ -126,8 +127,14 @@ public final class AppendEndpoint {
    * @throws ProblemException if the head shows that the append is rejected
    */
   public Exchange begin(HttpRequest request, Caller caller, ClientConnection connection) {
-    if (!authenticator.allows(caller, Permission.APPEND)) {
-      return Exchange.rejected(request, RequestAuthenticator.denial(caller, Permission.APPEND));
+    String path = path(request);
+    boolean isOfReader = path.startsWith(StreamPath.READERS);
+    boolean isOfStream = isOfReader || path.startsWith(StreamPath.PREFIX);
+    Permission needed = isOfReader ? Permission.READ : Permission.APPEND;
+    if (!(isOfStream
+        ? authenticator.allowsOnStreams(caller, needed)
+        : authenticator.allows(caller, needed))) {
+      return Exchange.rejected(request, RequestAuthenticator.denial(caller, needed));
     }
     Refusal.Overloaded full = node.overloaded();
     if (full != null) {
@@ -136,9 +143,8 @@ public final class AppendEndpoint {
     }
     var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
     Forwarder.rejectIfPartitioned(headers, node.faults());
-    String path = path(request);
-    if (path.startsWith(StreamPath.PREFIX)) { // the role append may also read a fork's source
-      var write = new StreamWrite(request.method(), path, headers, connection, readers);
+    if (isOfStream) { // the role append may also read a fork's source
+      var write = new StreamWrite(request.method(), path, headers, caller, connection, readers);
       var body = bodies.collector(request, BodyCollector.MAX_BYTES, true);
       return new AppendExchange<>(this, write, request, headers, caller, connection, body);
     }

@@ -76,7 +76,8 @@ final class MessageWrite implements Write<AppendOutcome> {
                 ForwardedRequest.select(headers, FORWARDED_HEADERS)
                     .set(HttpHeaderNames.CONTENT_TYPE, format.mediaType()),
                 text,
-                request.timeout()));
+                request.timeout(),
+                true));
   }
 
   @Override

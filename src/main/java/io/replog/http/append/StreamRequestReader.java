@@ -1,5 +1,7 @@
 package io.replog.http.append;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.micronaut.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.stream.Offset;
@@ -11,6 +13,7 @@ import io.replog.core.stream.StreamRequest.Action;
 import io.replog.core.stream.StreamRequest.ForkOf;
 import io.replog.core.stream.StreamSettings;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
@@ -29,6 +32,7 @@ final class StreamRequestReader {
   static final String PRODUCER_SEQ = "Producer-Seq";
   private static final String PRODUCER_ID = "Producer-Id";
   private static final String SEQ = "Stream-Seq";
+  private static final String RETENTION = "Replog-Retention";
   private static final String TTL = "Stream-TTL";
   private static final String EXPIRES_AT = "Stream-Expires-At";
   private static final String FORKED_FROM = "Stream-Forked-From";
@@ -39,6 +43,8 @@ final class StreamRequestReader {
   static final List<String> HEADERS =
       List.of(
           HttpHeaders.CONTENT_TYPE,
+          HttpHeaders.IF_MATCH,
+          RETENTION,
           CLOSED,
           PRODUCER_ID,
           PRODUCER_EPOCH,
@@ -67,13 +73,19 @@ final class StreamRequestReader {
    * Parses a request.
    *
    * @param method PUT, POST or DELETE
+   * @param readerName the reader whose position the request changes; null if it changes the stream
    * @throws ProblemException 400, if the request is not valid
    */
-  static Action read(HttpMethod method, HttpHeaders headers, byte[] body) {
-    if (headers.contains(HttpHeaders.IF_MATCH)) { // the client relies on its condition
-      throw ProblemException.invalid("streams do not support If-Match; use " + SEQ);
-    }
+  static Action read(
+      HttpMethod method, @Nullable String readerName, HttpHeaders headers, byte[] body) {
     var reader = new StreamRequestReader(headers);
+    if (readerName != null) {
+      Offset offset = method.equals(HttpMethod.PUT) ? offsetIn(body) : null;
+      return new StreamRequest.StoreReader(readerName, offset, reader.ifMatch());
+    }
+    if (headers.contains(HttpHeaders.IF_MATCH) && !method.equals(HttpMethod.POST)) {
+      throw ProblemException.invalid("If-Match is a condition of POST, not of " + method);
+    }
     try {
       return switch (method.name()) {
         case "PUT" -> reader.create(body);
@@ -97,7 +109,14 @@ final class StreamRequestReader {
       throw ProblemException.invalid("give %s or %s, not both".formatted(TTL, EXPIRES_AT));
     }
     StreamBody body = StreamBody.of(bytes, type != null && StreamSettings.isJson(type));
-    return new StreamRequest.Create(type, body, closes(), ttl, expiresAt, fork());
+    return new StreamRequest.Create(
+        type,
+        body,
+        closes(),
+        ttl,
+        expiresAt,
+        fork(),
+        header(RETENTION, StreamRequestReader::checkRetention) != null);
   }
 
   private Action append(byte[] bytes) {
@@ -109,7 +128,7 @@ final class StreamRequestReader {
         throw ProblemException.invalid(
             "the body is empty; send data, or close the stream with " + CLOSED + ": true");
       }
-      return new StreamRequest.Append(null, StreamBody.EMPTY, true, producer, seq);
+      return new StreamRequest.Append(null, StreamBody.EMPTY, true, producer, seq, ifMatch());
     }
     String type = contentType();
     if (type == null) {
@@ -119,7 +138,33 @@ final class StreamRequestReader {
     if (body.isEmpty()) {
       throw ProblemException.invalid("the JSON array must have at least one element");
     }
-    return new StreamRequest.Append(type, body, closes, producer, seq);
+    return new StreamRequest.Append(type, body, closes, producer, seq, ifMatch());
+  }
+
+  private static Offset offsetIn(byte[] body) {
+    int from = RequestBody.markLength(body);
+    try {
+      return offset(new String(body, from, body.length - from, UTF_8).strip());
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.invalid("the body must be an offset: " + e.getMessage());
+    }
+  }
+
+  private @Nullable Offset ifMatch() {
+    return header(HttpHeaders.IF_MATCH, StreamRequestReader::offset);
+  }
+
+  /** An entity tag and a JSON string have quotes. */
+  private static Offset offset(String text) {
+    boolean isQuoted = text.length() > 1 && text.startsWith("\"") && text.endsWith("\"");
+    return Offset.parse(isQuoted ? text.substring(1, text.length() - 1) : text);
+  }
+
+  private static String checkRetention(String value) {
+    if (!value.equalsIgnoreCase("log")) {
+      throw new IllegalArgumentException(RETENTION + " must be log, or left out");
+    }
+    return value;
   }
 
   /** The protocol makes a server ignore every other value. */

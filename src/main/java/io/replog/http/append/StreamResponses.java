@@ -25,15 +25,14 @@ final class StreamResponses {
    *
    * @param hasData false for a request that only closes the stream
    */
-  static MutableHttpResponse<?> of(String name, StreamOutcome outcome, boolean hasData) {
+  static MutableHttpResponse<?> of(
+      String name, StreamOutcome outcome, boolean hasData, boolean isOfReader) {
     return switch (outcome) {
       case StreamOutcome.Created(boolean isNew, String type, Offset next, boolean closed) ->
           withEnd(HttpResponse.status(isNew ? HttpStatus.CREATED : HttpStatus.OK), next, closed)
               .header(HttpHeaders.CONTENT_TYPE, type);
       case StreamOutcome.Appended appended -> appended(appended, hasData);
       case StreamOutcome.Deleted(), StreamOutcome.ReaderStored() -> HttpResponse.noContent();
-      case StreamOutcome.WrongOffset(Offset actual) ->
-          withEnd(problem(Kind.SEQUENCE_MISMATCH, "If-Match is not " + actual), actual, false);
       case StreamOutcome.NotFound() ->
           Problem.notFound("there is no stream " + StreamPath.of(name) + "; PUT creates it")
               .response();
@@ -43,6 +42,7 @@ final class StreamResponses {
           withEnd(problem(Kind.CONFLICT, "the stream is closed"), next, true);
       case StreamOutcome.WrongContentType(String expected) ->
           problem(Kind.CONFLICT, "the Content-Type must be that of the stream, " + expected);
+      case StreamOutcome.WrongOffset(Offset actual) -> wrongOffset(actual, isOfReader);
       case StreamOutcome.Conflict(String why) -> problem(Kind.CONFLICT, why);
       case StreamOutcome.StaleSeq(String last) ->
           problem(Kind.CONFLICT, "Stream-Seq must sort after the stream's last one, " + last);
@@ -69,7 +69,7 @@ final class StreamResponses {
           problem(
               Kind.UNKNOWN_OUTCOME,
               "the wait for a majority has ended, and the stream may have the write; only an append"
-                  + " with producer headers is safe to repeat");
+                  + " with producer headers or If-Match is safe to repeat");
       case StreamOutcome.Failed(AppendOutcome cause) -> OutcomeMapper.response(cause);
     };
   }
@@ -85,6 +85,12 @@ final class StreamResponses {
           .header(PRODUCER_SEQ, Long.toString(producer.seq()));
     }
     return withEnd(response, appended.next(), appended.closed());
+  }
+
+  private static MutableHttpResponse<?> wrongOffset(Offset actual, boolean isOfReader) {
+    String detail = (isOfReader ? "the reader is at " : "the stream ends at ") + actual;
+    var response = new Problem(Kind.OFFSET_MISMATCH, detail).with("offset", actual).response();
+    return isOfReader ? response : withEnd(response, actual, false);
   }
 
   private static MutableHttpResponse<?> withEnd(

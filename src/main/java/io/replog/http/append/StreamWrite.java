@@ -8,22 +8,30 @@ import io.replog.core.Refusal;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.append.AppendMetrics.Outcome;
 import io.replog.http.forward.ForwardedRequest;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.trust.Caller;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code PUT}, {@code POST} and {@code DELETE} of a named stream. The protocol makes a server
- * ignore unknown query parameters, and these requests have no others.
+ * {@code PUT}, {@code POST} and {@code DELETE} of a named stream, and the changes of its readers'
+ * positions. The protocol makes a server ignore unknown query parameters, and these requests have
+ * no others.
  */
 final class StreamWrite implements Write<StreamOutcome> {
   private final HttpMethod method;
   private final String name;
+
+  /** Null unless the request changes a position. */
+  private final StreamPath.@Nullable Position position;
+
+  private final Caller caller;
   private final Executor readers;
   private final boolean isFork;
 
@@ -33,19 +41,24 @@ final class StreamWrite implements Write<StreamOutcome> {
   private boolean hasData;
 
   /**
-   * @param readers reads the log for a fork
-   * @throws ProblemException 400, if the name is not valid
+   * @param readers reads the log for a fork or a position
+   * @throws ProblemException 400, if the name is not valid; 403, if it is outside the token's
+   *     prefix
    */
   StreamWrite(
       HttpMethod method,
       String path,
       HttpHeaders headers,
+      Caller caller,
       ClientConnection connection,
       Executor readers) {
     this.method = method;
-    this.name = StreamPath.name(path);
+    this.position = path.startsWith(StreamPath.READERS) ? StreamPath.position(path) : null;
+    this.name = position == null ? StreamPath.name(path) : position.name();
+    RequestAuthenticator.requireReach(caller, name);
+    this.caller = caller;
     this.readers = readers;
-    boolean creates = method.equals(HttpMethod.PUT);
+    boolean creates = position == null && method.equals(HttpMethod.PUT);
     this.isFork = creates && StreamRequestReader.isFork(headers);
     this.location = creates ? origin(headers, connection) + StreamPath.of(name) : null;
   }
@@ -53,7 +66,15 @@ final class StreamWrite implements Write<StreamOutcome> {
   @Override
   public Parsed<StreamOutcome> parse(HttpHeaders headers, byte[] body, @Nullable String token) {
     var request =
-        new StreamRequest(name, StreamRequestReader.read(method, headers, body), null, token);
+        new StreamRequest(
+            name,
+            StreamRequestReader.read(
+                method, position == null ? null : position.reader(), headers, body),
+            null,
+            token);
+    if (request.action() instanceof StreamRequest.Create create && create.fork() != null) {
+      RequestAuthenticator.requireReach(caller, create.fork().source());
+    }
     StreamBody data = request.action().body();
     hasData = !data.isEmpty();
     return new Parsed<>(
@@ -64,10 +85,11 @@ final class StreamWrite implements Write<StreamOutcome> {
         () ->
             new ForwardedRequest(
                 method,
-                StreamPath.of(name),
+                position == null ? StreamPath.of(name) : position.path(),
                 ForwardedRequest.select(headers, StreamRequestReader.HEADERS),
                 body,
-                null));
+                null,
+                true));
   }
 
   @Override
@@ -84,10 +106,12 @@ final class StreamWrite implements Write<StreamOutcome> {
           measurement.finish(created.isNew() ? Outcome.SATISFIED : Outcome.REPLAYED);
       case StreamOutcome.Appended appended ->
           measurement.finish(appended.isDuplicate() ? Outcome.REPLAYED : Outcome.SATISFIED);
-      case StreamOutcome.Deleted _ -> measurement.finish(Outcome.SATISFIED);
+      case StreamOutcome.Deleted _, StreamOutcome.ReaderStored _ ->
+          measurement.finish(Outcome.SATISFIED);
       default -> measurement.finish(Outcome.REFUSED);
     }
-    return CompletableFuture.completedFuture(StreamResponses.of(name, outcome, hasData));
+    return CompletableFuture.completedFuture(
+        StreamResponses.of(name, outcome, hasData, position != null));
   }
 
   /** The active master does not know the host by which a standby's client reaches the cluster. */
@@ -100,7 +124,7 @@ final class StreamWrite implements Write<StreamOutcome> {
 
   @Override
   public boolean mayBeOvertaken() {
-    return isFork;
+    return isFork || position != null;
   }
 
   /** Returns the scheme and the host that the client has used; empty if it has named no host. */

@@ -8,9 +8,11 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.request.BodyCollector;
 import io.replog.http.response.ClientConnection;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * at a time, with its complete and unpacked body. Only a replication stream passes in parts.
  */
 public final class FrameworkExchange extends Exchange {
+  private static final AttributeKey<byte @Nullable []> BODY = AttributeKey.valueOf("replog-body");
+
   private final HttpRequest head;
   private final ClientConnection connection;
   private final @Nullable BodyCollector body;
@@ -33,6 +37,11 @@ public final class FrameworkExchange extends Exchange {
     this.connection = connection;
     this.body = body;
     this.isStream = RequestCheck.opensReplicationStream(head);
+  }
+
+  /** Returns the body of the request that the framework serves, also after a controller read it. */
+  public static byte[] body(ClientConnection connection) {
+    return Objects.requireNonNullElse(connection.channel().attr(BODY).get(), new byte[0]);
   }
 
   @Override
@@ -67,6 +76,7 @@ public final class FrameworkExchange extends Exchange {
   @Override
   protected void release() {
     if (body != null) {
+      connection.channel().attr(BODY).set(null);
       body.release();
     }
   }
@@ -80,6 +90,7 @@ public final class FrameworkExchange extends Exchange {
     // the framework would decode the query in this charset, and fail on a malformed list
     head.headers().remove(HttpHeaderNames.ACCEPT_CHARSET).remove(HttpHeaderNames.ACCEPT_LANGUAGE);
     if (connection.channel().isActive()) {
+      connection.channel().attr(BODY).set(bytes);
       handler()
           .context()
           .fireChannelRead(

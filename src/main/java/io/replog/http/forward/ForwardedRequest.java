@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param target the path and the query, percent-encoded
  * @param headers only those that the route reads, and never the client's token
  * @param timeout how long the client lets the master wait, null for no limit
+ * @param isAppend whether the request writes to the log
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record ForwardedRequest(
@@ -20,7 +21,8 @@ public record ForwardedRequest(
     String target,
     HttpHeaders headers,
     byte[] body,
-    @Nullable Duration timeout) {
+    @Nullable Duration timeout,
+    boolean isAppend) {
   private static final int MAX_HEADERS = 16;
   private static final int MAX_HEAD_LENGTH = 2048;
 

@@ -64,7 +64,10 @@ public final class Forwarder {
   private final OpenResponses openResponses;
   private final PeerHttp peers;
   private final ProxyTimeouts timeouts;
-  private final Permits permits = new Permits(MAX_REQUESTS);
+  private final Permits appends = new Permits(MAX_REQUESTS);
+
+  /** Long polls and slow readers must not take the places of appends. */
+  private final Permits others = new Permits(MAX_REQUESTS);
 
   /** URL of the master to which the last forwarded request failed; empty if it was answered. */
   private volatile String unreachable = "";
@@ -111,14 +114,18 @@ public final class Forwarder {
     URI url = URI.create(active + request.target());
     var headers =
         RequestAuthenticator.onBehalfOf(caller).set(FORWARDED_BY, node.id()).add(request.headers());
+    Permits permits = request.isAppend() ? appends : others;
     if (!permits.tryAcquire()) {
       return CompletableFuture.completedFuture(
           permits
-              .exceeded("forwarded appends (the active master takes more)")
+              .exceeded(
+                  "forwarded %s (the active master takes more)"
+                      .formatted(request.isAppend() ? "appends" : "requests"))
               .with("active", active)
               .response());
     }
     HttpMethod method = request.method();
+    boolean isAppend = request.isAppend(); // the callbacks must not keep the body
     PeerCall call = peers.send(method, url, headers, request.body(), timeouts.connect());
     call.onEnd(permits::release);
     call.onEnd(connection.onClose(call::cancel)::close);
@@ -132,10 +139,12 @@ public final class Forwarder {
             failure -> {
               call.cancel();
               if (connection.channel().isActive()) {
-                logFailure(active, failure);
+                logFailure(active, isAppend, failure);
               }
               boolean isRead = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
-              return call.hasBegun() && !isRead ? unknownOutcome(active) : unreachable(active);
+              return call.hasBegun() && !isRead
+                  ? unknownOutcome(active, isAppend)
+                  : unreachable(active);
             });
   }
 
@@ -222,9 +231,13 @@ public final class Forwarder {
         || (faults.dropRate() > 0 && ThreadLocalRandom.current().nextDouble() < faults.dropRate());
   }
 
-  private void logFailure(String active, Throwable failure) {
+  private void logFailure(String active, boolean isAppend, Throwable failure) {
     LOG.atLevel(active.equals(unreachable) ? Level.DEBUG : Level.WARN)
-        .log("could not forward an append to active={}: {}", active, failure.getMessage());
+        .log(
+            "could not forward {} to active={}: {}",
+            isAppend ? "an append" : "a request",
+            active,
+            failure.getMessage());
     unreachable = active;
   }
 
@@ -232,11 +245,13 @@ public final class Forwarder {
     return problem(Kind.NOT_ACTIVE, "the active master at " + active + " does not respond", active);
   }
 
-  private HttpResponse<?> unknownOutcome(String active) {
+  private HttpResponse<?> unknownOutcome(String active, boolean isAppend) {
     return problem(
         Kind.UNKNOWN_OUTCOME,
-        "the active master has not answered the append, but may have it; retry with the same key"
-            + " or producer headers",
+        isAppend
+            ? "the active master has not answered the append, but may have it; retry with the same"
+                  + " key or producer headers"
+            : "the active master has not answered the request, but may have carried it out",
         active);
   }
 

@@ -1,13 +1,36 @@
 package io.replog.http.request;
 
 import io.replog.core.stream.StreamName;
+import io.replog.core.stream.StreamRequest.StoreReader;
 import io.replog.http.problem.ProblemException;
 
 /** The path in the URL of a named stream. */
 public final class StreamPath {
   public static final String PREFIX = "/v1/stream/";
+  public static final String READERS = "/v1/readers/";
+
+  /** The stored position of a reader in the stream {@code name}. */
+  public record Position(String reader, String name) {
+    public String path() {
+      return READERS + StreamName.toPath(reader) + "/" + StreamName.toPath(name);
+    }
+  }
 
   private StreamPath() {}
+
+  /**
+   * Parses {@code /v1/readers/READER/NAME}, like {@link #name}.
+   *
+   * @throws ProblemException 400, if a part is missing or not valid
+   */
+  public static Position position(String rawPath) {
+    int end = rawPath.indexOf('/', READERS.length());
+    if (!rawPath.startsWith(READERS) || end < 0) {
+      throw ProblemException.invalid("the path of a position is " + READERS + "READER/NAME");
+    }
+    String reader = reader(rawPath.substring(READERS.length(), end));
+    return new Position(reader, name(PREFIX + rawPath.substring(end + 1)));
+  }
 
   /**
    * Returns the name of the stream.
@@ -29,5 +52,20 @@ public final class StreamPath {
   /** Returns the percent-encoded path of a stream. */
   public static String of(String name) {
     return PREFIX + StreamName.toPath(name);
+  }
+
+  /** With a slash in a reader's name, a forwarded path would name another stream. */
+  private static String reader(String segment) {
+    try {
+      String reader = StreamName.fromPath(segment);
+      if (!reader.contains("/")) {
+        return StoreReader.checkName(reader);
+      }
+    } catch (IllegalArgumentException _) {
+      // its message is about the names of streams
+    }
+    throw ProblemException.invalid(
+        "a reader's name must be 1 to %d bytes of percent-encoded UTF-8 without a slash, and not ., .. or __ds"
+            .formatted(StoreReader.MAX_NAME_BYTES));
   }
 }

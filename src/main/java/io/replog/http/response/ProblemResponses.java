@@ -36,9 +36,13 @@ public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
       return Problem.notFound(detail(context, HttpStatus.NOT_FOUND)).response();
     }
     HttpStatus status = HttpStatus.valueOf(response.code());
-    if (status == HttpStatus.METHOD_NOT_ALLOWED
-        && APPEND_PATHS.contains(context.getRequest().getPath())) {
+    String path = context.getRequest().getPath();
+    if (status == HttpStatus.METHOD_NOT_ALLOWED && APPEND_PATHS.contains(path)) {
       response.getHeaders().set(HttpHeaders.ALLOW, "GET,HEAD,POST");
+    } else if (status == HttpStatus.METHOD_NOT_ALLOWED && path.startsWith("/v1/stream/")) {
+      response.getHeaders().set(HttpHeaders.ALLOW, "GET,HEAD,PUT,POST,DELETE");
+    } else if (status == HttpStatus.METHOD_NOT_ALLOWED && path.startsWith("/v1/readers/")) {
+      response.getHeaders().set(HttpHeaders.ALLOW, "GET,HEAD,PUT,DELETE");
     }
     return new Problem(kind(status), detail(context, status)).writeTo(response, status);
   }

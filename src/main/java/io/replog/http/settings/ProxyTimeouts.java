@@ -21,4 +21,9 @@ public record ProxyTimeouts(Duration connect, Duration answer, Duration hold) {
   /** The clients of a Kubernetes Service cannot try another node, so their appends wait. */
   public static final ProxyTimeouts BEHIND_SERVICE =
       new ProxyTimeouts(DEFAULT.connect, DEFAULT.answer, Duration.ofSeconds(10));
+
+  /** Returns whether clients reach this node through a Service, which may also lead to others. */
+  public boolean isBehindService() {
+    return hold.isPositive();
+  }
 }

@@ -1,0 +1,173 @@
+package io.replog.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.netty.handler.codec.http.HttpMethod;
+import io.replog.core.NodeRole;
+import io.replog.core.Refusal;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
+import io.replog.http.Api.Answer;
+import io.replog.http.access.AccessSettings;
+import io.replog.http.access.AccessTable;
+import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.access.RequestAuthenticator;
+import io.replog.http.access.TokenRevocation;
+import io.replog.replication.http.PeerHttp;
+import io.replog.trust.Caller;
+import io.replog.trust.MutualTls;
+import io.replog.trust.TestIdentities;
+import io.replog.trust.Tokens;
+import java.io.IOException;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A token with {@code streams=PREFIX} learns nothing outside its prefix. */
+@Timeout(120)
+class PrefixTokenTest {
+  private static final String TOKEN = "token-of-the-application";
+  private static final String OWN = "/v1/stream/caf%C3%A9+/1";
+  private static final String FILE = "app append " + TOKEN + " streams=café+/ # a comment";
+  private static final MutualTls TLS = TestIdentities.tls("ours");
+  private static volatile Tokens tokens;
+
+  @AutoClose private static final Api api = start();
+  private final RecordedStreams streams = new RecordedStreams();
+
+  private static Api start() {
+    return Api.member(new AccessSettings(() -> tokens, TLS, false, false), Duration.ZERO);
+  }
+
+  @BeforeEach
+  void reset() {
+    tokens = Tokens.parse(FILE);
+    api.node.streams = streams;
+  }
+
+  private static Answer send(Api to, String method, String path, String... headers) {
+    return to.send(
+        to.request(path, headers)
+            .header("Authorization", "Bearer " + TOKEN)
+            .header("Content-Type", path.startsWith("/v1/") ? "text/plain" : "application/json")
+            .method(
+                method,
+                method.startsWith("P") ? BodyPublishers.ofString("-1") : BodyPublishers.noBody())
+            .build());
+  }
+
+  @Test
+  void everyRouteRefusesItButThoseOfItsOwnStreams() {
+    for (AccessTable.Rule rule : AccessTable.RULES) {
+      if (rule.permission() != Permission.OPEN && !rule.path().equals("/v1/streams")) {
+        Answer other = send(api, rule.method(), rule.path().replaceAll("\\{[^}]*}", "1"));
+        assertThat(other.status()).as(rule.name()).isEqualTo(403);
+        assertThat(other.body()).contains("names begin with café+/");
+      }
+    }
+    assertThat(streams.requests).isEmpty();
+    assertThat(send(api, "GET", "/health").json())
+        .containsEntry("status", "UP")
+        .doesNotContainKey("details");
+
+    for (AccessTable.Rule rule : AccessTable.RULES) {
+      if (rule.path().contains("{name")) {
+        String path =
+            rule.path().replaceAll("\\{name[^}]*}", "caf%C3%A9+/1").replace("{reader}", "r");
+        assertThat(send(api, rule.method(), path).problem()).as(rule.name()).isEqualTo("not-found");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "caf%C3%A9+",
+        "caf%C3%A9%20/1",
+        "Caf%C3%A9+/1",
+        "caf%25C3%25A9+/1",
+        "other/caf%C3%A9+/1",
+        "caf%C3%A9+/../other",
+        "caf%C3%A9+/%2E%2E%2Fother",
+        "other?/v1/stream/caf%C3%A9+/1"
+      })
+  void noSpellingLeadsToAnotherStream(String name) {
+    for (String method : List.of("GET", "HEAD", "PUT", "POST", "DELETE")) {
+      assertThat(send(api, method, "/v1/stream/" + name).status()).as(method).isIn(400, 403);
+    }
+    for (String method : List.of("PUT", "DELETE")) {
+      assertThat(send(api, method, "/v1/readers/r/" + name).status()).as(method).isIn(400, 403);
+    }
+    assertThat(send(api, "PUT", OWN, "Stream-Forked-From", "/v1/stream/" + name).status())
+        .isIn(400, 403);
+    assertThat(streams.requests).isEmpty();
+  }
+
+  @Test
+  void aStandbyAndTheMasterBothApplyThePrefix() throws Exception {
+    try (Api standby = start()) {
+      standby.node.view = FakeNode.view(NodeRole.STANDBY, List.of());
+      ((RecordedStreams) standby.node.streams)
+          .answer(StreamOutcome.refused(new Refusal.NotMaster("http://127.0.0.1:" + api.port())));
+
+      assertThat(send(standby, "POST", "/v1/stream/other").status()).isEqualTo(403);
+      assertThat(send(standby, "PUT", OWN, "Stream-Forked-From", "/v1/stream/x").status())
+          .isEqualTo(403);
+      assertThat(send(standby, "PUT", "/v1/readers/r%2Fother/caf%C3%A9+/1").status())
+          .isEqualTo(400);
+      assertThat(send(standby, "PUT", OWN, "Stream-Forked-From", OWN + "/a").status())
+          .isEqualTo(404);
+      assertThat(streams.requests).extracting(StreamRequest::name).containsExactly("café+/1");
+    }
+    var headers =
+        RequestAuthenticator.onBehalfOf(new Caller(false, "app", "append", null, "café+/"));
+    for (String path : List.of("/messages", "/v1/stream/other")) {
+      var call =
+          new PeerHttp(TLS)
+              .send(
+                  HttpMethod.GET,
+                  api.request(path).build().uri(),
+                  headers.copy(),
+                  new byte[0],
+                  Duration.ofSeconds(20));
+      assertThat(call.head().get().status().code()).as(path).isEqualTo(403);
+      call.cancel();
+    }
+  }
+
+  @Test
+  void aNewPrefixEndsTheReadsThatTheTokenHasOpen() throws IOException {
+    tokens = Tokens.parse("app append " + TOKEN);
+    try (var tail =
+        api.stream(
+            "/messages", "Accept", "text/event-stream", "Authorization", "Bearer " + TOKEN)) {
+      tokens = Tokens.parse(FILE);
+      api.bean(TokenRevocation.class).closeRevoked();
+
+      assertThatThrownBy(tail::readAllBytes).isInstanceOf(IOException.class);
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "append, streams=, beginning of names",
+    "append, streams=/v1/stream/chat, without /v1/stream/",
+    "read, streams=chat/*, or *",
+    "read, stream=chat/, may end with streams=PREFIX",
+    "operate, streams=chat/, read or append"
+  })
+  void aMistakenPrefixIsRefused(String role, String word, String cause) {
+    assertThatThrownBy(() -> Tokens.parse("app " + role + " " + TOKEN + " " + word))
+        .hasMessageContaining(cause);
+  }
+}

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class KubernetesLifecycle implements ProcessLifecycle {
   private final NodeSettings settings;
   private final NodeSettings.Kubernetes kubernetes;
+  private final NodeTrust trust;
   private final DirectoryHandover handover;
 
   /** Null for a secondary, which does not use the API. */
@@ -36,7 +37,8 @@ final class KubernetesLifecycle implements ProcessLifecycle {
   private final @Nullable ServiceReadiness readiness;
   private volatile @Nullable KubernetesReporter reporter;
 
-  KubernetesLifecycle(NodeSettings settings, NodeSettings.Kubernetes kubernetes) {
+  KubernetesLifecycle(NodeSettings settings, NodeSettings.Kubernetes kubernetes, NodeTrust trust) {
+    this.trust = trust;
     this.settings = settings;
     this.kubernetes = kubernetes;
     this.cluster = settings.kind() == NodeKind.MASTER ? new KubernetesCluster(kubernetes) : null;
@@ -95,7 +97,7 @@ final class KubernetesLifecycle implements ProcessLifecycle {
     if (predecessor != null) {
       context.getBean(ConnectionDrain.class).expectRelay(predecessor.getAddress());
     }
-    reporter = new KubernetesReporter(master, settings);
+    reporter = new KubernetesReporter(master, settings, trust::authorities);
     reporter.start();
   }
 

@@ -24,19 +24,25 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells Kubernetes what a master knows: Events, and which other masters are silent, so that the
- * client Service drops a dead machine at once. It also tells the master on which machines the nodes
- * run. It has its own thread, and no append waits for it.
+ * Tells Kubernetes what a master knows: Events, which master leads, which authorities clients must
+ * trust, and which other masters are silent, so that the client Service drops a dead machine at
+ * once. It also tells the master on which machines the nodes run. It has its own thread, and no
+ * append waits for it.
  */
 final class KubernetesReporter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KubernetesReporter.class);
   private static final Duration TICK = Duration.ofMillis(100);
   private static final Duration REFRESH = Duration.ofSeconds(2);
+
+  /** Repairs labels and authorities that somebody else has changed. */
+  private static final Duration REPUBLISH = Duration.ofSeconds(10);
+
   private static final Duration NO_MASTER_AFTER = Duration.ofSeconds(30);
 
   /** While the API server is absent, later Events are dropped. */
@@ -52,6 +58,7 @@ final class KubernetesReporter implements AutoCloseable {
   private final NodeSettings settings;
   private final NodeSettings.Kubernetes names;
   private final ClusterObjects objects;
+  private final Supplier<String> authorities;
   private volatile List<Pod> masters = List.of();
   private volatile boolean hasReadySecondary;
 
@@ -63,10 +70,20 @@ final class KubernetesReporter implements AutoCloseable {
   private long refreshedAtNanos = System.nanoTime();
   private long ledAtNanos = refreshedAtNanos;
   private long standbyAtNanos = refreshedAtNanos;
+  private long publishedAtNanos = refreshedAtNanos - REPUBLISH.toNanos();
+  private boolean wasLeading;
+
+  /** With several masters, the node id is the name of the pod. A single master may not label. */
+  private boolean isNamedAfterPod;
+
   private boolean hasReportedNoMaster;
   private final Set<String> failing = new HashSet<>();
 
-  KubernetesReporter(MasterNode node, NodeSettings settings) {
+  /**
+   * @param authorities returns the certificates that clients of TLS must trust, as PEM
+   */
+  KubernetesReporter(MasterNode node, NodeSettings settings, Supplier<String> authorities) {
+    this.authorities = authorities;
     this.node = node;
     this.settings = settings;
     this.names = requireNonNull(settings.kubernetes());
@@ -123,6 +140,39 @@ final class KubernetesReporter implements AutoCloseable {
       attempt("machines", this::locateNodes);
       attempt("events", this::sendEvents);
       refreshedAtNanos = System.nanoTime();
+    }
+    publish();
+  }
+
+  private void publish() {
+    boolean leads = node.cluster().role() == NodeRole.MASTER;
+    boolean isNew =
+        !isNamedAfterPod && masters.stream().anyMatch(pod -> pod.name().equals(node.id()));
+    isNamedAfterPod |= isNew;
+    if (!isNew
+        && leads == wasLeading
+        && System.nanoTime() - publishedAtNanos < REPUBLISH.toNanos()) {
+      return;
+    }
+    if (isNamedAfterPod) {
+      attempt("role labels", () -> labelRoles(leads));
+    }
+    if (leads && settings.trust().scheme().equals("https")) {
+      attempt(
+          "authorities",
+          () -> objects.publishAuthorities(names.clientService() + "-trust", authorities.get()));
+    }
+    wasLeading = leads;
+    publishedAtNanos = System.nanoTime();
+  }
+
+  /** A master with a quorum also labels the others, since a dead one cannot. */
+  private void labelRoles(boolean leads) throws IOException {
+    objects.labelRole(node.id(), leads);
+    for (Pod pod : masters) {
+      if (leads && node.cluster().readWrite() && !pod.name().equals(node.id())) {
+        objects.labelRole(pod.name(), false);
+      }
     }
   }
 
@@ -195,7 +245,7 @@ final class KubernetesReporter implements AutoCloseable {
   }
 
   private boolean isSelf(Pod pod) {
-    return pod.address().equals(settings.advertise().getHost());
+    return pod.isHostOf(settings.advertise());
   }
 
   @FunctionalInterface

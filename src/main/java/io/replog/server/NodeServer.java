@@ -1,6 +1,5 @@
 package io.replog.server;
 
-
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.runtime.server.EmbeddedServer;
 import io.replog.config.InvalidSettingException;
@@ -90,7 +89,7 @@ public final class NodeServer {
     this.lifecycle =
         kubernetes == null
             ? new StandaloneLifecycle()
-            : new KubernetesLifecycle(settings, kubernetes);
+            : new KubernetesLifecycle(settings, kubernetes, trust);
   }
 
   /**

@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -141,6 +142,16 @@ final class NodeTrust {
     return tls;
   }
 
+  /** Returns the authorities that this node trusts now, as PEM; empty without TLS. */
+  String authorities() {
+    return identity == null
+        ? ""
+        : Stream.of(identity.get().nodes().getAcceptedIssuers())
+            .map(Certificates::pem)
+            .sorted()
+            .collect(Collectors.joining());
+  }
+
   /** The client for requests to other nodes. */
   PeerHttp peers() {
     return peers;
@@ -182,8 +193,6 @@ final class NodeTrust {
   /** Micronaut properties. */
   Map<String, Object> properties() {
     Map<String, Object> properties = new LinkedHashMap<>();
-    if (tls != null) {}
-
     if (tokens != null) {
       // only clients with a token see who belongs to the cluster; probes see UP or DOWN
       properties.put("endpoints.health.details-visible", "AUTHENTICATED");

@@ -117,11 +117,14 @@ public final class RestoreCommand extends ReplogCommand {
     progress.clear();
     out()
         .printf(
-            "Restored entries %d to %d, hash %s. Start the master with%n  ./replog master --data"
-                + " %s%nand its other settings, and the other nodes on empty directories.%n",
-            mark.firstSequence(),
-            mark.committedSequence(),
-            mark.committedHash(),
-            LaunchCommand.shellQuote(List.of(data.toString())));
+            "Restored entries %d to %d, hash %s.%n",
+            mark.firstSequence(), mark.committedSequence(), mark.committedHash());
+    if (!ifEmpty) { // with this option a script or an init container starts the master next
+      out()
+          .printf(
+              "Start the master with%n  ./replog master --data %s%nand its other settings, and the"
+                  + " other nodes on empty directories.%n",
+              LaunchCommand.shellQuote(List.of(data.toString())));
+    }
   }
 }

@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import io.replog.cluster.kubernetes.KubernetesApi.Answer;
 import io.replog.config.NodeSettings;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -13,8 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The pods and the Events of the cluster. Each call blocks for at most a few seconds, and throws an
- * {@link IOException} if the API server is absent or rejects it. Not thread-safe.
+ * The pods, the Events and the published authorities of the cluster. Each call blocks for at most a
+ * few seconds, and throws an {@link IOException} if the API server is absent or rejects it. Not
+ * thread-safe.
  */
 public final class ClusterObjects {
   /**
@@ -23,7 +25,12 @@ public final class ClusterObjects {
    * @param machine the name of its Kubernetes node
    * @param isReady whether the Service leads to the pod
    */
-  public record Pod(String name, String address, String machine, boolean isReady) {}
+  public record Pod(String name, String address, String machine, boolean isReady) {
+    /** Returns whether the URL has the address of this pod. */
+    public boolean isHostOf(URI url) {
+      return url.getHost().equals(address.contains(":") ? "[" + address + "]" : address);
+    }
+  }
 
   /**
    * The content of a Kubernetes Event.
@@ -72,9 +79,42 @@ public final class ClusterObjects {
     found(api.patchPodStatus(pod, Map.of("conditions", List.of(condition))));
   }
 
+  /** Shows in a label whether the master of this pod leads. */
+  public void labelRole(String pod, boolean isActive) throws IOException {
+    found(api.labelPod(pod, "replog.io/role", isActive ? "active" : "standby"));
+  }
+
+  /**
+   * Keeps certificates as {@code ca.crt} in a ConfigMap, which Kubernetes deletes with the
+   * StatefulSet.
+   */
+  public void publishAuthorities(String configMap, String pem) throws IOException {
+    JsonObject data = new JsonObject();
+    data.addProperty("ca.crt", pem);
+    Answer present = api.configMap(configMap);
+    if (!(present instanceof Answer.Missing)) {
+      JsonObject object = found(present);
+      if (!data.equals(object.get("data"))) {
+        object.add("data", data);
+        found(api.replaceConfigMap(object));
+      }
+      return;
+    }
+    JsonObject metadata = new JsonObject();
+    metadata.addProperty("name", configMap);
+    metadata.addProperty("namespace", settings.namespace());
+    metadata.add("ownerReferences", statefulSet().asOwner());
+    JsonObject object = new JsonObject();
+    object.addProperty("apiVersion", "v1");
+    object.addProperty("kind", "ConfigMap");
+    object.add("metadata", metadata);
+    object.add("data", data);
+    found(api.createConfigMap(object));
+  }
+
   /** Creates an Event of the StatefulSet, which outlives the pods of the masters. */
   public void report(Event event, Instant at) throws IOException {
-    StatefulSet set = new StatefulSet(found(api.statefulSet(settings.statefulSet())));
+    StatefulSet set = statefulSet();
     var object =
         Map.of(
             "apiVersion",
@@ -98,6 +138,10 @@ public final class ClusterObjects {
                 "message", event.message(),
                 "firstTimestamp", timestamp(at),
                 "lastTimestamp", timestamp(at))));
+  }
+
+  private StatefulSet statefulSet() throws IOException {
+    return new StatefulSet(found(api.statefulSet(settings.statefulSet())));
   }
 
   private static void addPods(JsonArray addresses, boolean isReady, List<Pod> pods) {

@@ -116,6 +116,16 @@ final class KubernetesApi {
     return send("PATCH", CORE, "pods/" + pod + "/status", List.of(), Map.of("status", status));
   }
 
+  /** Sets a label through the status, which the masters may patch anyway. */
+  Answer labelPod(String pod, String name, String value) {
+    return send(
+        "PATCH",
+        CORE,
+        "pods/" + pod + "/status",
+        List.of(),
+        Map.of("metadata", Map.of("labels", Map.of(name, value))));
+  }
+
   Answer scale(String statefulSet, int replicas) {
     return send(
         "PATCH",

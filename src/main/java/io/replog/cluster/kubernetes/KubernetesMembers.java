@@ -6,6 +6,7 @@ import io.replog.cluster.MemberListener;
 import io.replog.cluster.MemberSource;
 import io.replog.cluster.kubernetes.KubernetesApi.Answer;
 import io.replog.config.NodeSettings;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -149,9 +150,7 @@ final class KubernetesMembers implements MemberSource, AutoCloseable {
           instances == null
               ? Set.of()
               : instances.stream()
-                  .map(instance -> instance.getURI().toString())
-                  // the framework derives http from the name of the port, even if the port uses TLS
-                  .map(url -> url.replaceFirst("^https?", settings.scheme()))
+                  .map(instance -> url(instance.getURI()))
                   .collect(Collectors.toUnmodifiableSet());
       if (!now.equals(located)) {
         located = now;
@@ -161,6 +160,18 @@ final class KubernetesMembers implements MemberSource, AutoCloseable {
     } catch (RuntimeException e) {
       LOG.warn("cannot refresh the addresses, keeping the known ones", e);
     }
+  }
+
+  /**
+   * The framework derives http from the name of the port, even if the port uses TLS. It also omits
+   * the brackets around an IPv6 address.
+   */
+  private String url(URI discovered) {
+    String authority =
+        discovered
+            .getRawAuthority()
+            .replaceFirst("^([0-9a-fA-F.]*:[0-9a-fA-F:.]*):(\\d+)$", "[$1]:$2");
+    return settings.scheme() + "://" + authority;
   }
 
   @Override

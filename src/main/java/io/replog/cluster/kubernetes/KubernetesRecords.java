@@ -1,6 +1,5 @@
 package io.replog.cluster.kubernetes;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.replog.cluster.ClusterRecord;
 import io.replog.cluster.ClusterRecords;
@@ -93,11 +92,12 @@ final class KubernetesRecords implements ClusterRecords {
     JsonObject metadata = new JsonObject();
     metadata.addProperty("name", settings.record());
     metadata.addProperty("namespace", settings.namespace());
+    protectFromPruning(metadata);
     StatefulSet secondaries = secondaries();
     if (secondaries != null) {
       metadata.add("labels", secondaries.labels());
       if (secondaries.takesDataWithIt()) {
-        metadata.add("ownerReferences", owner(secondaries));
+        metadata.add("ownerReferences", secondaries.asOwner());
       }
     }
     JsonObject configMap = new JsonObject();
@@ -132,19 +132,18 @@ final class KubernetesRecords implements ClusterRecords {
 
   private Answer put(JsonObject object, ClusterRecord next) {
     JsonObject changed = object.deepCopy();
+    protectFromPruning(changed.getAsJsonObject("metadata"));
     changed.add("data", data(next, secondaries()));
     return answer(api.replaceConfigMap(changed));
   }
 
-  private static JsonArray owner(StatefulSet secondaries) {
-    JsonObject reference = new JsonObject();
-    reference.addProperty("apiVersion", "apps/v1");
-    reference.addProperty("kind", "StatefulSet");
-    reference.addProperty("name", secondaries.name());
-    reference.addProperty("uid", secondaries.uid());
-    JsonArray references = new JsonArray();
-    references.add(reference);
-    return references;
+  /** The record has the release's labels, so Argo CD would otherwise prune it. */
+  private static void protectFromPruning(JsonObject metadata) {
+    JsonObject annotations =
+        metadata.get("annotations") instanceof JsonObject present ? present : new JsonObject();
+    annotations.addProperty("argocd.argoproj.io/compare-options", "IgnoreExtraneous");
+    annotations.addProperty("argocd.argoproj.io/sync-options", "Prune=false");
+    metadata.add("annotations", annotations);
   }
 
   /** Returns the StatefulSet, null if it cannot be read. */

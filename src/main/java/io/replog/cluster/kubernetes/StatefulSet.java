@@ -1,5 +1,6 @@
 package io.replog.cluster.kubernetes;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.replog.cluster.Member;
@@ -39,6 +40,18 @@ record StatefulSet(JsonObject object) {
 
   String uid() {
     return object.getAsJsonObject("metadata").get("uid").getAsString();
+  }
+
+  /** The {@code ownerReferences} of an object that Kubernetes deletes with this StatefulSet. */
+  JsonArray asOwner() {
+    JsonObject reference = new JsonObject();
+    reference.addProperty("apiVersion", "apps/v1");
+    reference.addProperty("kind", "StatefulSet");
+    reference.addProperty("name", name());
+    reference.addProperty("uid", uid());
+    JsonArray references = new JsonArray();
+    references.add(reference);
+    return references;
   }
 
   /** A copy of the labels, empty if there are none. */

@@ -47,6 +47,8 @@ public final class ApiServerStub implements AutoCloseable {
   private JsonObject statefulSet = new JsonObject();
   private List<String> addresses = List.of();
   private int addressPort = 8081;
+  private final Map<String, String> masters = new HashMap<>();
+  private final Map<String, String> roles = new HashMap<>();
   private long version = 100;
 
   private record Watch(HttpExchange exchange, OutputStream out) {}
@@ -130,6 +132,29 @@ public final class ApiServerStub implements AutoCloseable {
     for (Watch watch : watches) {
       sendEvent(watch, event);
     }
+  }
+
+  /** Adds a pod to the Service {@code clients}. */
+  public synchronized void master(String pod, String ip) {
+    masters.put(pod, ip);
+  }
+
+  /** The label {@code replog.io/role} by pod. */
+  public synchronized Map<String, String> roles() {
+    return Map.copyOf(roles);
+  }
+
+  private JsonObject clientEndpoints() {
+    return JsonParser.parseString(
+            "{subsets: [{addresses: %s}]}"
+                .formatted(
+                    masters.entrySet().stream()
+                        .map(
+                            pod ->
+                                "{ip: '%s', nodeName: 'machine', targetRef: {name: '%s'}}"
+                                    .formatted(pod.getValue(), pod.getKey()))
+                        .toList()))
+        .getAsJsonObject();
   }
 
   public synchronized @Nullable JsonObject configMap(String name) {
@@ -225,8 +250,23 @@ public final class ApiServerStub implements AutoCloseable {
       send(exchange, 200, statefulSet);
     } else if (path.equals("/api/v1" + NAMESPACE + "/endpoints")) {
       JsonArray items = new JsonArray();
-      items.add(endpoints());
+      boolean ofClients = String.valueOf(exchange.getRequestURI().getQuery()).endsWith("=clients");
+      items.add(ofClients ? clientEndpoints() : endpoints());
       send(exchange, 200, list("EndpointsList", items));
+    } else if (path.endsWith("/events")) {
+      send(exchange, 201, new JsonObject());
+    } else if (path.endsWith("/status")) {
+      JsonObject patch = JsonParser.parseString(body).getAsJsonObject();
+      if (patch.has("metadata")) {
+        roles.put(
+            path.split("/", -1)[6],
+            patch
+                .getAsJsonObject("metadata")
+                .getAsJsonObject("labels")
+                .get("replog.io/role")
+                .getAsString());
+      }
+      send(exchange, 200, patch);
     } else if (path.equals(configs) && method.equals("POST")) {
       JsonObject object = JsonParser.parseString(body).getAsJsonObject();
       String created = object.getAsJsonObject("metadata").get("name").getAsString();

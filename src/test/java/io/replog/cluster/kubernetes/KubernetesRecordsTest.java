@@ -66,10 +66,20 @@ class KubernetesRecordsTest extends ClusterRecordsContract {
   }
 
   @Test
+  void isProtectedFromArgoCdAlsoIfSomebodyElseHasCreatedIt() {
+    stub.put("record", new JsonObject());
+    create();
+    assertThat(stub.configMap("record").getAsJsonObject("metadata").get("annotations").toString())
+        .contains("sync-options\":\"Prune=false", "compare-options\":\"IgnoreExtraneous");
+  }
+
+  @Test
   void hasNoOwnerIfTheDisksAreKept() {
     create();
     JsonObject metadata = stub.configMap("record").getAsJsonObject("metadata");
     assertThat(metadata.getAsJsonObject("labels").get("app").getAsString()).isEqualTo("replog");
+    assertThat(metadata.getAsJsonObject("annotations").has("argocd.argoproj.io/sync-options"))
+        .isTrue();
     assertThat(metadata.has("ownerReferences")).isFalse();
   }
 

@@ -82,6 +82,11 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
+        # the DNS pods of OpenShift
+        - port: 5353
+          protocol: UDP
+        - port: 5353
+          protocol: TCP
 ---
 # Source: replog/templates/master-poddisruptionbudget.yaml
 apiVersion: policy/v1
@@ -183,7 +188,7 @@ rules:
     resources: [statefulsets]
     resourceNames: [replog-secondary]
     verbs: [get]
-  # the cluster record; RBAC cannot limit "create" by name
+  # the cluster record and, with TLS, the authority for clients; RBAC cannot limit "create" by name
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
@@ -328,7 +333,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "dcd016e8b2"
+        replog.io/template: "a87fec7166"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -340,11 +345,11 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
         seccompProfile:
           type: RuntimeDefault
       affinity:
@@ -414,8 +419,9 @@ spec:
             - name: REPLOG_ID
               # with several masters, each pod is a node with its own id and disk
               value: "master-0"
-            - name: REPLOG_ADVERTISE
-              value: http://$(POD_IP):8080
+            - name: REPLOG_ADVERTISED_HOST
+              # not a URL, because only an IPv6 address needs brackets
+              value: $(POD_IP)
             - name: REPLOG_KUBERNETES_REPLACED_WITHIN
               value: 15s
             - name: REPLOG_DELAY
@@ -500,7 +506,8 @@ spec:
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
-      maxUnavailable: 1
+      # No maxUnavailable: 1 is the default, and most API servers drop the field, which Argo CD reports as a difference.
+      partition: 0
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -523,11 +530,11 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
         seccompProfile:
           type: RuntimeDefault
       affinity:

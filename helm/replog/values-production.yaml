@@ -1,4 +1,5 @@
-# On three or more machines, appends go on when any one of them is drained or dies. See docs/production.md.
+# On three or more machines, appends go on when any one of them is drained or dies. See docs/kubernetes.md.
+# The log only grows until you set retention.bytes or retention.age.
 master:
   replicaCount: 2
 # A takeover needs two secondaries, also if one was lost together with the active master.

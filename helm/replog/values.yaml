@@ -104,8 +104,26 @@ archive:
   caConfigMap: ""
   # -- Name of an existing Secret with `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Empty: a web identity (`serviceAccount.annotations`)
   existingSecret: ""
-  # -- Egress rules (NetworkPolicy) with which the secondaries reach the store. Empty: port 443 and the port of `endpoint`, at any address. The chart does not limit the masters' egress
+  # -- Egress rules (NetworkPolicy) with which the secondaries reach the store. Name the port of the store's pods, not that of its Service. Empty: every TCP port at any address. The chart does not limit the masters' egress
   egress: []
+  verify:
+    # -- Schedule of a CronJob that runs `replog archive verify` if `archive.url` names an archive: `0 3 * * 0`. Empty: no CronJob
+    schedule: ""
+    # -- Check only the newest part: `5GiB`. Empty: download and check the whole log
+    newest: ""
+    # -- Resource requests and limits of the job
+    resources:
+      requests:
+        cpu: 100m
+        memory: 256Mi
+      limits:
+        memory: 512Mi
+
+retention:
+  # -- The master trims the oldest segments as long as at least this much log remains: `10GiB`. Without an archive, trimmed entries are gone. Empty: no trimming by size
+  bytes: ""
+  # -- The master trims segments that are this much older than the newest entry: `7d`. Empty: no trimming by age
+  age: ""
 
 restore:
   # -- Archive from which a new release with one master takes its log, with the endpoint and credentials of `archive`. Entries that the archive lacks are lost. Has no effect once the cluster exists
@@ -217,7 +235,7 @@ serviceAccount:
 rbac:
   # -- Create the Role of the masters. Secondaries do not need one
   create: true
-  # -- With standbys, let the masters patch the status of the namespace's pods, to take a dead master out of the Service at once. `false`: Kubernetes does so after about 50 s
+  # -- With standbys, let the masters patch the status of the namespace's pods, to label the active master and to take a dead master out of the Service at once. `false`: no label, and Kubernetes takes a dead master out after about 50 s
   podStatus: true
 
 networkPolicy:
@@ -255,6 +273,16 @@ terminationGracePeriodSeconds: 60
 startupProbe:
   # -- Time limit for reading the log when a pod starts, in s. Kubernetes restarts the pod after it
   failureThreshold: 600
+
+# -- Security context of all pods. Set a member to `null` to omit it; OpenShift needs that for `runAsUser`, `runAsGroup` and `fsGroup`
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
 
 # -- Labels of all objects, also of the pods
 commonLabels: {}

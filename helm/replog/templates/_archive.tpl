@@ -29,18 +29,16 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The egress rules with which a secondary reaches the store, and on port 443 the token service of a web identity. */}}
+{{/*
+The egress rules with which a secondary reaches the store and the source of its credentials. No port is certain: a policy
+sees the port of the store's pod, not that of its Service, and instance roles answer on port 80.
+*/}}
 {{- define "replog.archiveEgress" -}}
 {{- if .Values.archive.egress -}}
 {{- toYaml .Values.archive.egress -}}
 {{- else -}}
-{{- $endpoint := urlParse (.Values.archive.endpoint | default "") -}}
-{{- $port := regexFind ":[0-9]+$" $endpoint.host | trimPrefix ":" | default (ternary "80" "443" (eq $endpoint.scheme "http")) -}}
 - ports:
-    {{- range list "443" $port | uniq }}
-    - port: {{ . }}
-      protocol: TCP
-    {{- end }}
+    - protocol: TCP
 {{- end -}}
 {{- end -}}
 

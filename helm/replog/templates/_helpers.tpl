@@ -44,6 +44,9 @@ app.kubernetes.io/part-of: replog
 {{/* The ConfigMap with the cluster record, which names the founding master. The master creates it, not the chart. */}}
 {{- define "replog.record" -}}{{ include "replog.fullname" . }}-cluster{{- end -}}
 
+{{/* The ConfigMap with ca.crt for clients. The active master creates it, and derives the name from the client Service. */}}
+{{- define "replog.trustBundle" -}}{{ include "replog.fullname" . }}-trust{{- end -}}
+
 {{- define "replog.master.serviceAccount" -}}
 {{- if .Values.serviceAccount.name -}}
 {{- .Values.serviceAccount.name -}}
@@ -112,6 +115,13 @@ default
 {{- end -}}
 {{- if and .Values.rbac.create (not .Values.serviceAccount.create) (eq (.Values.serviceAccount.name | default "default") "default") -}}
 {{- fail "serviceAccount.name: name the masters' ServiceAccount, because serviceAccount.create is false. Its Role would otherwise apply to all pods of the namespace that name no account" -}}
+{{- end -}}
+{{- range $name, $value := .Values.retention -}}
+{{- range $.Values.extraEnv -}}
+{{- if and $value (eq .name (printf "REPLOG_RETENTION_%s" (upper $name))) -}}
+{{- fail (printf "retention.%s: extraEnv also sets %s; remove one of them" $name .name) -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- $copies := add1 (int .Values.secondaries.replicaCount) -}}
 {{- $default := toString .Values.writeConcern.default -}}
@@ -345,15 +355,25 @@ subPathExpr selects the key file by the node's id, so a pod sees only its own ke
 {{- end -}}
 {{- end -}}
 
-{{/* Complies with the restricted Pod Security Standard; the root file system is read-only. */}}
+{{/*
+The defaults comply with the restricted Pod Security Standard. After --reuse-values from a chart before 0.3.0, the values
+lack these defaults, as they lack archive.verify.resources; so this template repeats them.
+*/}}
 {{- define "replog.podSecurityContext" -}}
-runAsNonRoot: true
-runAsUser: 10001
-runAsGroup: 10001
-fsGroup: 10001
-fsGroupChangePolicy: OnRootMismatch
-seccompProfile:
-  type: RuntimeDefault
+{{- $context := dict -}}
+{{- if not ((.Values.archive).verify).resources -}}
+{{- $context = dict "runAsNonRoot" true "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
+{{- end -}}
+{{- range $name, $value := .Values.podSecurityContext -}}
+{{- $_ := set $context $name $value -}}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $context $name }}{{ end -}}
+{{- end -}}
+{{- toYaml $context -}}
+{{- end -}}
+
+{{/* A size as replog reads it. Also takes a number, and Kubernetes' 10Gi for 10GiB. */}}
+{{- define "replog.size" -}}
+{{- regexReplaceAll "i$" (ternary (int64 .) . (kindIs "float64" .) | toString) "iB" -}}
 {{- end -}}
 
 {{- define "replog.securityContext" -}}
@@ -402,6 +422,14 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
   value: {{ .Values.quorumAppend.enabled | quote }}
 - name: REPLOG_FAULTS_ENABLED
   value: {{ .Values.faults.enabled | quote }}
+{{- with (.Values.retention).bytes }}
+- name: REPLOG_RETENTION_BYTES
+  value: {{ include "replog.size" . | quote }}
+{{- end }}
+{{- with (.Values.retention).age }}
+- name: REPLOG_RETENTION_AGE
+  value: {{ quote . }}
+{{- end }}
 {{- with .Values.http.origins }}
 - name: REPLOG_HTTP_ORIGINS
   value: {{ join "," . | quote }}

@@ -112,8 +112,9 @@ spec:
             - name: REPLOG_ID
               # with several masters, each pod is a node with its own id and disk
               value: {{ ternary "master-0" "$(POD_NAME)" $single | quote }}
-            - name: REPLOG_ADVERTISE
-              value: {{ include "replog.scheme" . }}://$(POD_IP):8080
+            - name: REPLOG_ADVERTISED_HOST
+              # not a URL, because only an IPv6 address needs brackets
+              value: $(POD_IP)
             {{- if $claim }}
             - name: REPLOG_KUBERNETES_REPLACED_WITHIN
               value: {{ printf "%ds" (min 15 (max 1 (sub (int .Values.terminationGracePeriodSeconds) 15))) }}

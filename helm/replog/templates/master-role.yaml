@@ -17,19 +17,19 @@ rules:
     resources: [statefulsets]
     resourceNames: [{{ include "replog.secondary" . }}]
     verbs: [get]
-  # the cluster record; RBAC cannot limit "create" by name
+  # the cluster record and, with TLS, the authority for clients; RBAC cannot limit "create" by name
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [{{ include "replog.record" . }}]
+    resourceNames: [{{ include "replog.record" . }}{{ if include "replog.tls" . }}, {{ include "replog.trustBundle" . }}{{ end }}]
     verbs: [get, update]
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
   {{- if and (gt (int .Values.master.replicaCount) 1) (ne (toString .Values.rbac.podStatus) "false") }}
-  # marks a silent master as not ready; the pods of a Deployment have no fixed names
+  # labels the masters with their roles, and marks a silent one as not ready; the pods of a Deployment have no fixed names
   - apiGroups: [""]
     resources: [pods/status]
     verbs: [patch]

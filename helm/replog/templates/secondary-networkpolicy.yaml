@@ -39,6 +39,11 @@ spec:
           protocol: UDP
         - port: 53
           protocol: TCP
+        # the DNS pods of OpenShift
+        - port: 5353
+          protocol: UDP
+        - port: 5353
+          protocol: TCP
     {{- if hasPrefix "s3:" ((.Values.archive).url | default "") }}
     {{- include "replog.archiveEgress" . | nindent 4 }}
     {{- end }}

@@ -24,7 +24,8 @@ spec:
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
-      maxUnavailable: 1
+      # No maxUnavailable: 1 is the default, and most API servers drop the field, which Argo CD reports as a difference.
+      partition: 0
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: {{ .Values.persistence.retention.whenDeleted }}
     whenScaled: {{ .Values.persistence.retention.whenScaled }}

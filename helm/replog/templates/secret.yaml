@@ -1,7 +1,8 @@
 {{- if include "replog.ownSecret" . }}
 {{- $name := include "replog.secret" . -}}
 {{- $live := dict -}}
-{{- if .Release.IsUpgrade }}{{ $live = lookup "v1" "Secret" .Release.Namespace $name }}{{ end }}
+{{- /* a restore keeps a saved Secret, so that the tokens and the authority of the clients stay valid */ -}}
+{{- if or .Release.IsUpgrade (.Values.restore).url }}{{ $live = lookup "v1" "Secret" .Release.Namespace $name }}{{ end }}
 {{- $managed := dig "metadata" "annotations" "meta.helm.sh/release-name" "" $live }}
 {{- if or (not $live) $managed }}
 # Each install makes this Secret, as a hook: then no upgrade or rollback changes it. In a release that has it as an object
@@ -25,6 +26,8 @@ data:
 {{- else }}
 {{- $token := randAlphaNum 40 }}
 {{- $metrics := randAlphaNum 40 }}
+{{- $append := randAlphaNum 40 }}
+{{- $read := randAlphaNum 40 }}
 stringData:
   # nodes derive their certificate authority from this secret and authenticate each other with it
   cluster-secret: {{ randAlphaNum 48 }}
@@ -32,8 +35,12 @@ stringData:
   tokens: |
     admin operate {{ $token }}
     metrics metrics {{ $metrics }}
+    writer append {{ $append }}
+    reader read {{ $read }}
   client-token: {{ $token }}
   metrics-token: {{ $metrics }}
+  append-token: {{ $append }}
+  read-token: {{ $read }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -32,7 +32,7 @@ spec:
         # Prometheus connects to the pods' IP addresses; their certificate is valid for the Service's name
         serverName: {{ include "replog.fullname" $ }}
         {{- else }}
-        # the nodes issue their own certificates, and no Secret contains the CA certificate
+        # the nodes issue their own certificates; their authority is published only once a master leads
         insecureSkipVerify: true
         {{- end }}
       {{- end }}

@@ -27,6 +27,10 @@ final class Chart {
   private static final String SECRET_IS_A_HOOK =
       "  annotations:\n    helm.sh/hook: pre-install,pre-upgrade\n";
 
+  /** Unlike {@code helm template}, the library would send the lookup to the user's cluster. */
+  private static final String LOOKS_UP_FOR_A_RESTORE =
+      "or .Release.IsUpgrade (.Values.restore).url";
+
   /** The library renders no hooks. */
   private static final Path WITHOUT_HOOKS = copy();
 
@@ -85,14 +89,17 @@ final class Chart {
     return new Helm(WITHOUT_HOOKS);
   }
 
-  /** Copies the chart without the annotations that make the Secret a hook. */
+  /**
+   * Copies the chart without the annotations that make the Secret a hook, and without lookups at an
+   * installation.
+   */
   private static Path copy() {
     try (Stream<Path> files = Files.walk(HOME)) {
       Path copy = Files.createTempDirectory(Path.of("target"), "chart").resolve("replog");
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         Path target = copy.resolve(HOME.relativize(file));
         Files.createDirectories(target.getParent());
-        String text = Files.readString(file);
+        String text = Files.readString(file).replace(LOOKS_UP_FOR_A_RESTORE, ".Release.IsUpgrade");
         Files.writeString(
             target, file.endsWith("secret.yaml") ? text.replace(SECRET_IS_A_HOOK, "") : text);
       }

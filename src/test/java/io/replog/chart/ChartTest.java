@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests the objects that the chart renders for typical values. */
 class ChartTest {
   private static final String VALUE_SETS = "io.replog.chart.Chart#valueSets";
-  private static final Path ARCHIVE = Path.of("src", "test", "resources", "archive-values.yaml");
+  static final Path ARCHIVE = Path.of("src", "test", "resources", "archive-values.yaml");
 
   @Test
   void helmLintFindsNoFault() {
@@ -85,7 +85,7 @@ class ChartTest {
             });
   }
 
-  private static void assertRestricted(Manifest container) {
+  static void assertRestricted(Manifest container) {
     assertThat(container.text("securityContext.allowPrivilegeEscalation")).isEqualTo("false");
     assertThat(container.text("securityContext.readOnlyRootFilesystem")).isEqualTo("true");
     assertThat(container.at("securityContext.capabilities.drop")).isEqualTo(List.of("ALL"));
@@ -221,7 +221,8 @@ class ChartTest {
                   .contains("secretRef={name=s3}");
             });
     assertThat(Chart.one(objects, "NetworkPolicy", "replog-secondary").text("spec.egress"))
-        .contains("port=443", "port=8333");
+        .as("every TCP port, since the store's pods may have another one than its Service")
+        .endsWith("{ports=[{protocol=TCP}]}]");
   }
 
   @Test
@@ -346,7 +347,8 @@ class ChartTest {
         Files.writeString(
             directory.resolve("values.yaml"),
             """
-            {archive: null, restore: null, rbac: {podStatus: null},
+            {archive: null, restore: null, retention: null, podSecurityContext: null,
+             rbac: {podStatus: null},
              ingress: null, httpRoute: null, commonLabels: null, affinity: null, extraVolumes: null,
              extraVolumeMounts: null, persistence: {annotations: null}, http: {hosts: [a]}}
             """,
@@ -401,7 +403,7 @@ class ChartTest {
             .fields());
   }
 
-  private static Map<String, String> env(Manifest workload) {
+  static Map<String, String> env(Manifest workload) {
     return workload.podSpecs().getFirst().parts("containers").getFirst().parts("env").stream()
         .collect(
             Collectors.toMap(

@@ -43,7 +43,14 @@ class ChartTrustTest {
                   .containsEntry("REPLOG_URL", "https://replog-read:8080");
               assertThat(pod.parts("hostAliases").getFirst().fields())
                   .isEqualTo(Map.of("ip", "127.0.0.1", "hostnames", List.of("replog-read")));
-              assertThat(environment.get("REPLOG_ADVERTISE")).startsWith("https://");
+              if (pod.text("containers")
+                  .contains("args=[master]")) { // derives https from its certificate
+                assertThat(environment)
+                    .containsEntry("REPLOG_ADVERTISED_HOST", "$(POD_IP)")
+                    .doesNotContainKeys("REPLOG_ADVERTISE", "REPLOG_TLS_REQUIRED");
+              } else {
+                assertThat(environment.get("REPLOG_ADVERTISE")).startsWith("https://");
+              }
               assertThat(pod.parts("containers").getFirst().parts("volumeMounts"))
                   .filteredOn(mount -> mount.text("mountPath").startsWith("/etc/replog/"))
                   .hasSize(2)
@@ -136,10 +143,12 @@ class ChartTrustTest {
     Manifest secret = Chart.one(objects, "Secret", "replog-security");
     assertThat(secret.text("stringData.tokens"))
         .isEqualTo(
-            "admin operate %s\nmetrics metrics %s\n"
+            "admin operate %s\nmetrics metrics %s\nwriter append %s\nreader read %s\n"
                 .formatted(
                     secret.text("stringData.client-token"),
-                    secret.text("stringData.metrics-token")));
+                    secret.text("stringData.metrics-token"),
+                    secret.text("stringData.append-token"),
+                    secret.text("stringData.read-token")));
     assertThat(pods(objects))
         .hasSize(2)
         .allSatisfy(

@@ -70,6 +70,10 @@ class ChartValuesTest {
           networkPolicy: {clients: [{namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: Exists}]}}]} | security.allowAnonymous
           networkPolicy: {clients: [{namespaceSelector: {matchExpressions: [{key: a, operator: DoesNotExist}]}}]} | security.allowAnonymous
           networkPolicy: {clients: [{namespaceSelector: {matchExpressions: [{key: a, operator: NotIn, values: [b]}]}}]} | security.allowAnonymous
+          retention: {bytes: 10GB}                  | /retention/bytes
+          retention: {age: 7}                       | /retention/age
+          {retention: {age: 7d}, extraEnv: [{name: REPLOG_RETENTION_AGE, value: 1d}]} | extraEnv also sets REPLOG_RETENTION_AGE
+          archive: {verify: {schedule: daily}}      | /archive/verify/schedule
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas
           networkPolicy: {clients: [{namespaceSelector: {}, podSelector: {matchLabels: {a: b}}}]} | security.allowAnonymous

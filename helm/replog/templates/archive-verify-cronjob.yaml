@@ -1,0 +1,81 @@
+{{- $verify := (.Values.archive).verify -}}
+{{- if and ($verify).schedule (not (has (.Values.archive.url | default "") (list "" "none"))) -}}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ include "replog.fullname" . }}-verify
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "replog.labels" . | nindent 4 }}
+    app.kubernetes.io/component: verify
+spec:
+  schedule: {{ quote $verify.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      # one more try, because the store may have been away
+      backoffLimit: 1
+      template:
+        metadata:
+          labels:
+            {{- include "replog.podLabels" . | nindent 12 }}
+            app.kubernetes.io/component: verify
+        spec:
+          restartPolicy: Never
+          # for the web identity, with which the secondaries read the archive
+          serviceAccountName: {{ include "replog.secondary.serviceAccount" . }}
+          automountServiceAccountToken: false
+          enableServiceLinks: false
+          nodeSelector: {{ toJson .Values.secondaries.nodeSelector }}
+          tolerations: {{ toJson .Values.secondaries.tolerations }}
+          imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+          securityContext:
+            {{- include "replog.podSecurityContext" . | nindent 12 }}
+          containers:
+            - name: verify
+              image: {{ include "replog.image" . | quote }}
+              imagePullPolicy: {{ .Values.image.pullPolicy }}
+              args:
+                - archive
+                - verify
+                - {{ quote .Values.archive.url }}
+                {{- with $verify.newest }}
+                - --newest={{ include "replog.size" . }}
+                {{- end }}
+              env:
+                {{- include "replog.archiveEnv" . | trim | nindent 16 }}
+                {{- with .Values.extraEnv }}
+                {{- toYaml . | nindent 16 }}
+                {{- end }}
+              {{- with .Values.archive.existingSecret }}
+              envFrom:
+                - secretRef:
+                    name: {{ quote . }}
+              {{- end }}
+              terminationMessagePolicy: FallbackToLogsOnError
+              {{- with $verify.resources }}
+              resources:
+                {{- toYaml . | nindent 16 }}
+              {{- end }}
+              securityContext:
+                {{- include "replog.securityContext" . | nindent 16 }}
+              volumeMounts:
+                - name: tmp
+                  mountPath: /tmp
+                {{- with include "replog.archiveMounts" . }}
+                {{- . | nindent 16 }}
+                {{- end }}
+                {{- with .Values.extraVolumeMounts }}
+                {{- toYaml . | nindent 16 }}
+                {{- end }}
+          volumes:
+            - name: tmp
+              emptyDir:
+                sizeLimit: 64Mi
+            {{- with include "replog.archiveVolumes" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
+            {{- with .Values.extraVolumes }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+{{- end }}

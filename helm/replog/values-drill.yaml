@@ -1,0 +1,48 @@
+# Turns the values of a release into those of a restore drill beside it. See "Drill" in docs/production.md.
+# The copy must not write to the archive: later restores would find two histories.
+archive:
+  url: ""
+# One master is enough.
+master:
+  replicaCount: 1
+secondaries:
+  replicaCount: 0
+  autoscaling:
+    enabled: false
+writeConcern:
+  default: all
+persistence:
+  retention:
+    whenDeleted: Delete
+# The copy has names and credentials of its own.
+fullnameOverride: ""
+serviceAccount:
+  create: true
+  name: ""
+rbac:
+  create: true
+security:
+  enabled: true
+auth:
+  existingSecret: ""
+tls:
+  existingSecret: ""
+  caSecret: ""
+  certManager: false
+evidence:
+  existingSecret: ""
+  ringConfigMap: ""
+# It gets no traffic, and raises no alerts.
+service:
+  type: ClusterIP
+ingress:
+  enabled: false
+httpRoute:
+  parentRefs: []
+metrics:
+  serviceMonitor:
+    enabled: false
+  prometheusRule:
+    enabled: false
+  grafanaDashboard:
+    enabled: false

@@ -1,0 +1,133 @@
+package io.replog.chart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the values for retention, checks of the archive, drills, OpenShift and Argo CD. */
+class ChartOperationsTest {
+  @TempDir Path directory;
+
+  private List<Manifest> objects(String values) throws IOException {
+    return Chart.objects(Files.writeString(directory.resolve("values.yaml"), values));
+  }
+
+  private static List<Map<String, Object>> securityContexts(List<Manifest> objects) {
+    return objects.stream()
+        .flatMap(object -> object.podSpecs().stream())
+        .map(pod -> pod.part("securityContext").fields())
+        .toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10GiB, 10GiB", "10Gi, 10GiB", "20000000000, 20000000000"})
+  void everyNodeGetsTheRetention(String given, String expected) throws IOException {
+    assertThat(objects("retention: {bytes: %s, age: 7d}".formatted(given)))
+        .filteredOn(object -> object.has("spec.template"))
+        .hasSize(2)
+        .allSatisfy(
+            workload ->
+                assertThat(ChartTest.env(workload))
+                    .containsEntry("REPLOG_RETENTION_BYTES", expected)
+                    .containsEntry("REPLOG_RETENTION_AGE", "7d"));
+  }
+
+  @Test
+  void membersOfThePodSecurityContextCanBeNull() throws IOException {
+    assertThat(
+            securityContexts(
+                objects("podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}")))
+        .hasSize(2)
+        .allSatisfy(
+            context ->
+                assertThat(context)
+                    .containsOnlyKeys("runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"));
+    assertThat(securityContexts(objects("podSecurityContext: null")))
+        .containsExactly(Map.of(), Map.of());
+  }
+
+  @Test
+  void theValuesOfAnEarlierChartGiveTheSameSecurityContext() throws IOException {
+    assertThat(securityContexts(objects("{archive: {verify: null}, podSecurityContext: null}")))
+        .isEqualTo(securityContexts(Chart.objects(Map.of())));
+  }
+
+  @Test
+  void secondariesReachTheDnsPodsOfOpenShiftAndNothingElseWithoutAnArchive() {
+    assertThat(
+            Chart.one(Chart.objects(Map.of()), "NetworkPolicy", "replog-secondary")
+                .parts("spec.egress"))
+        .hasSize(2)
+        .last()
+        .satisfies(
+            rule ->
+                assertThat(rule.parts("ports"))
+                    .extracting(port -> port.text("protocol") + port.text("port"))
+                    .containsExactly("UDP53", "TCP53", "UDP5353", "TCP5353"));
+  }
+
+  @Test
+  void theStatefulSetHasNoFieldThatTheApiServerDrops() {
+    assertThat(
+            Chart.one(Chart.objects(Map.of()), "StatefulSet", "replog-secondary")
+                .at("spec.updateStrategy.rollingUpdate"))
+        .isEqualTo(Map.of("partition", 0));
+  }
+
+  @Test
+  void aScheduleAddsAJobThatChecksTheArchiveWithItsCredentials() throws IOException {
+    Manifest job =
+        Chart.one(
+            objects(
+                """
+                archive: {url: 's3://a/b', existingSecret: s3, caConfigMap: ca, verify: {schedule: '0 3 * * 0', newest: 5Gi}}
+                """),
+            "CronJob",
+            "replog-verify");
+    Manifest pod = job.part("spec.jobTemplate.spec.template.spec");
+    Manifest container = pod.parts("containers").getFirst();
+
+    assertThat(job.text("spec.schedule")).isEqualTo("0 3 * * 0");
+    assertThat(container.at("args"))
+        .isEqualTo(List.of("archive", "verify", "s3://a/b", "--newest=5GiB"));
+    assertThat(container.text("envFrom")).contains("name=s3");
+    assertThat(container.text("env")).contains("AWS_CA_BUNDLE");
+    assertThat(container.text("volumeMounts")).contains("archive-ca");
+    assertThat(pod.text("volumes")).contains("archive-ca");
+    ChartTest.assertRestricted(container);
+    assertThat(objects("archive: {url: none, verify: {schedule: '@daily'}}"))
+        .noneMatch(object -> object.kind().equals("CronJob"));
+  }
+
+  @Test
+  void withTlsTheMastersMayKeepTheAuthorityInAConfigMap() {
+    assertThat(Chart.one(Chart.objects(Chart.PRODUCTION), "Role", "replog-master").text("rules"))
+        .contains("resourceNames=[replog-cluster, replog-trust]");
+  }
+
+  @Test
+  void aDrillRestoresWithoutWritingToTheArchive() {
+    String text =
+        Chart.helm()
+            .template()
+            .withName("drill")
+            .withValuesFile(Chart.PRODUCTION)
+            .withValuesFile(ChartTest.ARCHIVE)
+            .withValuesFile(Chart.HOME.resolve("values-drill.yaml"))
+            .call();
+
+    assertThat(text)
+        .contains("- restore", "s3://logs/orders", "AWS_ENDPOINT_URL_S3")
+        .doesNotContain("REPLOG_ARCHIVE_URL");
+    assertThat(Chart.parsed(text))
+        .allSatisfy(object -> assertThat(object.name()).startsWith("drill-"));
+  }
+}

@@ -2,12 +2,15 @@
 # The clients of k8s/e2e. They run in a pod of the replog image, and need no JVM, whose start would count as a pause.
 # With TOKEN in the environment they use TLS, and trust any certificate.
 #
-#   load.bash appends ADDRESS           appends without end, over a kept connection and over a new one for each request
-#   load.bash get ADDRESS PATH ACCEPT   prints a response
+#   load.bash appends ADDRESS READ_ADDRESS   appends without end, over a kept connection and over a new one for each request
+#   load.bash reads ADDRESS COUNT            reads each append at once, on new connections; prints what is missing
+#   load.bash get ADDRESS PATH ACCEPT        prints a response
 #
 # A line of "appends" has the time, the message, and its sequence or "failed". After a failure the client repeats the
-# append with the same key.
-readonly address=$2 connect_seconds=1 answer_seconds=3
+# append with the same key. Once /tmp/streams exists, a producer also appends 0, 1, 2, ... to a stream, and a reader at each
+# address follows it. Their lines begin with "stream".
+readonly connect_seconds=1 answer_seconds=3 stream=/v1/stream/load
+address=$2 process=''
 headers=$'Host: replog\r\n'
 [ -z "${TOKEN:-}" ] || headers+="Authorization: Bearer $TOKEN"$'\r\n'
 export LC_ALL=C
@@ -42,39 +45,120 @@ close() {
   process=''
 }
 
-append() { # MESSAGE
-  local body="{\"message\":\"$1\",\"w\":\"majority\"}" length=0 request
-  printf -v request 'POST /messages HTTP/1.1\r\n%sIdempotency-Key: %s\r\nContent-Type: application/json\r\n' "$headers" "$1"
-  cat >&4 2>/dev/null <<<"${request}Content-Length: $((${#body} + 1))"$'\r\n\r\n'"$body" # printf would send each line alone
+receive() { # ARGUMENTS OF READ
+  # shellcheck disable=SC2229 # the last argument names the variable
+  read -r -t $answer_seconds -u 5 "$@" || { answer="no answer (read: $?)" && return 1; }
+}
+
+# Sets status, offset and answer. A body ends with a newline.
+request() { # METHOD PATH HEADERS BODY
+  local text length=0 chunked='' part=''
+  printf -v text '%s %s HTTP/1.1\r\n%s%bContent-Length: %d\r\n\r\n%s' "$1" "$2" "$headers" "$3" ${#4} "$4"
+  cat >&4 2>/dev/null <<<"${text%$'\n'}" # printf would send each line alone
   while true; do
-    read -r -t $answer_seconds -u 5 line || { answer="no answer (read: $?)" && return 1; }
+    receive line || return
     case ${line,,} in
+      http/1.?\ *) status=${line:9:3} ;;
       content-length:*) length=${line//[!0-9]/} ;;
+      'transfer-encoding: chunked'*) chunked=true ;;
+      stream-next-offset:*) offset=${line#*: } offset=${offset%$'\r'} ;;
       'connection: close'*) keep=new ;;
       $'\r') break ;;
     esac
   done
-  read -r -t $answer_seconds -u 5 -N "$length" answer && [[ $answer =~ \"sequence\":([0-9]+).*\"satisfied\":true ]]
-}
-
-client() { # kept|new PAUSE
-  local n=1 begun=$EPOCHSECONDS process='' keep
-  while sleep "$2"; do
-    keep=$1
-    if [ -n "$process" ] && read -r -t 0 -u 5; then close; fi # the server has closed the idle connection
-    if { [ -n "$process" ] || open "$1"; } && append "$1-$begun-$n"; then
-      echo "$EPOCHREALTIME $1-$begun-$((n++)) ${BASH_REMATCH[1]}"
-    else
-      echo "$EPOCHREALTIME $1-$begun-$n failed ${answer//[$'\r\n']/ }"
-      keep=new
-    fi
-    [ "$keep" = kept ] || close
+  answer=''
+  [ "$length" -eq 0 ] || receive -N "$length" answer || return
+  while [ -n "$chunked" ]; do
+    receive line || return
+    [[ $line =~ ^[0-9a-fA-F]+$'\r'$ ]] || return
+    length=$((16#${line%$'\r'}))
+    receive -N $((length + 2)) part || return
+    answer+=${part%$'\r\n'}
+    [ $length -gt 0 ] || break
   done
 }
 
-if [ "$1" = get ]; then
-  printf 'GET %s HTTP/1.0\r\n%sAccept: %s\r\n\r\n' "$3" "$headers" "$4" | connection
-else
-  client kept 0.1 &
-  client new 0.2
-fi
+call() { # CLIENT kept|new ARGUMENTS OF REQUEST
+  local keep=$2 code=0
+  if [ -n "$process" ] && read -r -t 0 -u 5; then close; fi # the server has closed the idle connection
+  if ! { { [ -n "$process" ] || open "$1"; } && request "${@:3}"; }; then code=1 keep=new; fi
+  [ "$keep" = kept ] || close
+  return $code
+}
+
+append() { # CLIENT kept|new MESSAGE
+  call "$1" "$2" POST /messages "Idempotency-Key: $3\r\nContent-Type: application/json\r\n" \
+    "{\"message\":\"$3\",\"w\":\"majority\"}"$'\n' && [[ $answer =~ \"sequence\":([0-9]+).*\"satisfied\":true ]]
+}
+
+client() { # kept|new PAUSE
+  local n=1 begun=$EPOCHSECONDS
+  while sleep "$2"; do
+    if append "$1" "$1" "$1-$begun-$n"; then
+      echo "$EPOCHREALTIME $1-$begun-$((n++)) ${BASH_REMATCH[1]}"
+    else
+      echo "$EPOCHREALTIME $1-$begun-$n failed ${answer//[$'\r\n']/ }"
+      close
+    fi
+  done
+}
+
+producer() {
+  local n=0 type='Content-Type: text/plain\r\n'
+  until [ -e /tmp/streams ]; do sleep 0.5; done
+  until call producer new PUT $stream "$type" '' && [[ $status == 20[01] ]]; do sleep 0.3; done
+  reader replog "$address" &
+  reader replog-read "$1" &
+  while sleep 0.3; do
+    if call producer kept POST $stream "${type}Producer-Id: load\r\nProducer-Epoch: 0\r\nProducer-Seq: $n\r\n" "$n"$'\n' &&
+      [[ $status == 20[04] ]]; then
+      echo "stream produced $((n++))"
+    else
+      echo "stream failed $n ${answer//[$'\r\n']/ }"
+      close
+    fi
+  done
+}
+
+reader() { # NAME ADDRESS
+  local address=$2 from=-1
+  while sleep 0.5; do
+    call "$1" kept GET "$stream?offset=$from&live=long-poll" '' '' || continue
+    case $status in
+      200)
+        # short lines, because a pipe may split a long one around the line of another client
+        for item in $answer; do echo "stream $1 $item"; done
+        from=$offset
+        ;;
+      404 | 410) echo "stream $1 status-$status" ;;
+      *) close ;;
+    esac
+  done
+}
+
+reads() { # COUNT
+  local n message sequence query shown=0
+  for ((n = 1; n <= $1; n++)); do
+    message=read-$EPOCHSECONDS-$n
+    append reads new "$message" || { echo "$message failed: $answer" && continue; }
+    sequence=${BASH_REMATCH[1]}
+    for query in '' '&concern=linearizable'; do
+      if call reads new GET "/messages?from=$sequence&limit=1$query" '' '' && [[ $answer == *\""$message"\"* ]]; then
+        shown=$((shown + 1))
+      else
+        echo "$message is missing$query: $answer"
+      fi
+    done
+  done
+  echo "$shown reads showed their message"
+}
+
+case $1 in
+  get) printf 'GET %s HTTP/1.0\r\n%sAccept: %s\r\n\r\n' "$3" "$headers" "$4" | connection ;;
+  reads) reads "$3" ;;
+  appends)
+    producer "$3" &
+    client kept 0.1 &
+    client new 0.2
+    ;;
+esac

@@ -243,6 +243,10 @@ paths:
             In place of from: begin with the first entry whose timestamp is not before this time, as
             RFC 3339 (2026-11-22T10:00:00Z) or as milliseconds since 1970 UTC
           schema: {type: string}
+        - name: last
+          in: query
+          description: In place of from, begin with this many of the last entries
+          schema: {type: integer, format: int64, minimum: 0}
         - {name: limit, in: query, schema: {type: integer, format: int64, minimum: 1}}
         - name: concern
           in: query
@@ -424,6 +428,36 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "410": {$ref: "#/components/responses/Trimmed"}
         "503": {$ref: "#/components/responses/NotNow"}
+  /v1/streams:
+    get:
+      tags: [streams]
+      operationId: listStreams
+      summary: List streams by name, with their sizes and readers
+      description: A token with a prefix gets only the streams that it reaches.
+      parameters:
+        - {name: prefix, in: query, schema: {type: string}}
+        - {name: after, in: query, description: The value of next in the last page, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+      responses:
+        "200":
+          description: A page of about 1 MiB at most
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/StreamList"}
+              examples:
+                chat:
+                  value:
+                    streams:
+                      - name: chat/42
+                        contentType: application/json
+                        appends: 6
+                        bytes: 812
+                        offset: 0000000000000006-27e6437b
+                        closed: false
+                        readers: [{name: mailer, offset: 0000000000000004-0a1b2c3d, lag: 2}]
+                    next: chat/42
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "503": {$ref: "#/components/responses/NotNow"}
   /v1/stream/{name}:
     get:
       tags: [streams]
@@ -436,8 +470,12 @@ paths:
         - {$ref: "#/components/parameters/StreamName"}
         - name: offset
           in: query
-          description: A value of Stream-Next-Offset, -1 for the beginning, or now for the end. A live read needs it
+          description: A value of Stream-Next-Offset, -1 for the beginning, or now for the end. A live read needs it, or last
           schema: {type: string, default: "-1"}
+        - name: last
+          in: query
+          description: Begin with this many of the last appends. An offset other than -1 takes precedence
+          schema: {type: integer, format: int64, minimum: 0}
         - name: live
           in: query
           description: Wait for the next append, or get server-sent events for 60 s
@@ -605,6 +643,24 @@ paths:
         "504": {$ref: "#/components/responses/UnknownOutcome"}
         "507": {$ref: "#/components/responses/DiskFull"}
   /v1/readers/{reader}/{name}:
+    get:
+      tags: [streams]
+      operationId: readPosition
+      summary: The stored position of a reader
+      parameters:
+        - {name: reader, in: path, required: true, schema: {type: string}}
+        - {$ref: "#/components/parameters/StreamName"}
+      responses:
+        "200":
+          description: The offset, or -1 for a new reader
+          content:
+            text/plain:
+              schema: {type: string}
+              example: 0000000000000004-0a1b2c3d
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "503": {$ref: "#/components/responses/NotNow"}
     put:
       tags: [streams]
       operationId: storePosition
@@ -1456,6 +1512,35 @@ components:
         copies: {type: array, items: {$ref: "#/components/schemas/Copy"}}
         messages: {type: array, items: {type: string}}
       additionalProperties: false
+    StreamList:
+      type: object
+      required: [streams, next]
+      properties:
+        streams:
+          type: array
+          items:
+            type: object
+            required: [name, contentType, appends, bytes, offset, closed, readers]
+            properties:
+              name: {type: string}
+              contentType: {type: string}
+              appends: {type: integer, format: int64}
+              bytes: {type: integer, format: int64}
+              offset: {type: string, description: The end of the stream}
+              closed: {type: boolean}
+              ttlSeconds: {type: integer, format: int64}
+              expiresAt: {type: string}
+              retention: {type: string, enum: [log]}
+              readers:
+                type: array
+                items:
+                  type: object
+                  required: [name, offset, lag]
+                  properties:
+                    name: {type: string}
+                    offset: {type: string}
+                    lag: {type: integer, format: int64, description: The appends after the offset}
+        next: {type: [string, "null"], description: For the parameter after; null on the last page}
     Page:
       type: object
       required: [messages, from, next, cursor, last, committed]

@@ -165,6 +165,27 @@ class ArchiveReadTest {
     }
   }
 
+  @Test
+  void lastCountsBackFromWhatTheConcernShowsAndIntoTheArchive() {
+    archiver.trim(3, _ -> {}, Assertions::fail);
+    trimLocalLog();
+    api.node.append("g");
+    api.node.appendUncommitted("h");
+
+    assertThat(api.get("/messages?last=3").json())
+        .containsEntry("messages", List.of("f", "g", "h"));
+    assertThat(api.get("/messages?last=1&concern=linearizable").body()).contains("[\"g\"]");
+    assertThat(api.get("/messages?last=99&limit=1").json()).containsEntry("from", 3);
+    assertThat(api.get("/messages?last=0&wait=1").json())
+        .containsEntry("from", 9)
+        .containsEntry("messages", List.of());
+    assertThat(api.get("/messages?last=1", "Accept", LINES).body()).hasLineCount(1);
+    assertThat(api.get("/messages?last=2&limit=1", "Accept", EVENTS).body()).contains("\"g\"");
+    assertThat(api.get("/messages?last=2&limit=1", "Accept", EVENTS, "Last-Event-ID", "7").body())
+        .contains("\"h\"");
+    assertThat(api.get("/messages?last=2&from=7").body()).contains("400", "only one of");
+  }
+
   private void trimLocalLog() {
     long timestamp = api.node.log().lastTimestamp();
     api.node.log().restartAt(new LogStart(7, api.node.log().lastHash(), 1, timestamp));

@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.RowChange;
 import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
@@ -15,9 +17,7 @@ import io.replog.core.stream.StreamTable;
 import io.replog.core.stream.StreamTable.Applied;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,7 +31,7 @@ final class ScriptedStreams implements StreamApi {
   final AtomicInteger followed = new AtomicInteger();
   final List<Waiting> waiting = new CopyOnWriteArrayList<>();
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
-  private final Map<String, StreamRow> rows = new HashMap<>();
+  private final StreamTable rows = new StreamTable(1);
   private final FakeNode node;
   private int ids;
 
@@ -63,6 +63,16 @@ final class ScriptedStreams implements StreamApi {
     change(frame -> frame.update(rows.get(name), new RowChange(true, null, null, 0, null)));
   }
 
+  void store(String name, String reader, String offset) {
+    var position = new StreamRow.Reader(reader, Offset.parse(offset));
+    change(frame -> frame.update(rows.get(name), new RowChange(false, null, null, 0, position)));
+  }
+
+  /** Tells the listeners that the node has discarded its table. */
+  void reset() {
+    listeners.forEach(Listener::reset);
+  }
+
   void delete(String name) {
     change(frame -> frame.delete(name));
   }
@@ -73,15 +83,10 @@ final class ScriptedStreams implements StreamApi {
     var _ =
         node.outcome.apply(
             new AppendRequest(
-                frame.payloads(), new WriteConcern.Copies(1), true, null, null, null));
-    frame
-        .rows()
-        .forEach(
-            (name, after) -> {
-              StreamRow before = rows.put(name, after);
-              listeners.forEach(
-                  listener -> listener.changed(new Applied(name, before, after, null)));
-            });
+                frame.payloads(), new WriteConcern.Copies(1), true, null, null, StreamEntry.KEY));
+    for (Applied change : rows.apply(node.log().frameAt(appliedSequence()).orElseThrow())) {
+      listeners.forEach(listener -> listener.changed(change));
+    }
     answerLookups();
   }
 
@@ -102,14 +107,14 @@ final class ScriptedStreams implements StreamApi {
   }
 
   @Override
-  public Cancellable list(long atLeast, Consumer<Listing> onResult) {
-    onResult.accept(new Listing(new StreamTable(0).snapshot(), atLeast));
-    return () -> {};
+  public Stats stats() {
+    return new Stats(0, 0, 1 << 20, null);
   }
 
   @Override
-  public Stats stats() {
-    return new Stats(0, 0, 1 << 20, null);
+  public synchronized Cancellable list(long atLeast, Consumer<Listing> onResult) {
+    onResult.accept(new Listing(rows.snapshot(), appliedSequence()));
+    return () -> {};
   }
 
   @Override

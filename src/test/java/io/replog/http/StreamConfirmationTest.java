@@ -115,6 +115,18 @@ class StreamConfirmationTest {
   }
 
   @Test
+  void aConfirmationIsVoidOnceTheNodeHasDiscardedItsTable() {
+    written.create("s", "text/plain");
+    var read = later("");
+    await().until(() -> copied.waiting.size() == 1);
+
+    copied.reset();
+    copied.create("other", "text/plain");
+
+    assertThat(read.join().problem()).isEqualTo("behind");
+  }
+
+  @Test
   void aLiveReadWaitsForTheNextMaster() {
     written.create("s", "text/plain");
     copied.create("s", "text/plain");

@@ -9,6 +9,7 @@ import io.replog.archive.ArchiveNote;
 import io.replog.archive.MemoryStore;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
+import io.replog.core.stream.StreamSettings;
 import io.replog.http.Api.Answer;
 import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.OpenResponses;
@@ -200,6 +201,52 @@ class StreamReadTest {
     assertThat(first.header("Stream-Up-To-Date")).isNull();
     assertThat(first.body() + api.get(PATH + "?offset=" + first.header(NEXT)).body())
         .isEqualTo("a".repeat(40) + "b");
+  }
+
+  @Test
+  void lastBeginsWithTheLastAppendsUntilTheClientHasAPosition() {
+    streams.create("s", "application/json");
+    assertThat(api.get(PATH + "?last=2").body()).isEqualTo("[]");
+    List<String> offsets =
+        Stream.of("1", "2", "[3,4]", "5").map(text -> streams.append("s", text)).toList();
+    streams.close("s");
+
+    assertThat(api.get(PATH + "?last=0").body()).isEqualTo("[]");
+    assertThat(api.get(PATH + "?last=9").body()).isEqualTo("[1,2,3,4,5]");
+    for (String mode : MODES) {
+      assertThat(api.get(PATH + "?last=2" + mode).body()).contains("[3,4,5]");
+      assertThat(api.get(PATH + "?last=2&offset=-1" + mode).body()).contains("[3,4,5]");
+      assertThat(api.get(PATH + "?last=2&offset=" + offsets.get(2) + mode).body()).contains("[5]");
+    }
+    assertThat(api.get(PATH + "?last=-1").body()).contains("400", "last");
+  }
+
+  @Test
+  void onlyAStreamThatAgesWithTheLogBeginsWithItsOldestRemainingAppend() {
+    streams.create("s", new StreamSettings("text/plain", null, null, true, null));
+    streams.create("s/whole", "text/plain");
+    String lost = streams.append("s", "a");
+    streams.append("s/whole", "a");
+    for (int i = 0; i < 11; i++) {
+      streams.append("s", "b");
+    }
+    String end = streams.append("s", "c");
+    long next = api.node.log().lastSequence() + 1;
+    api.node.log().restartAt(new LogStart(next, api.node.log().lastHash(), 1, 1));
+    assertThat(api.get(PATH).body()).isEmpty();
+    assertThat(api.get(PATH).header(NEXT)).isEqualTo(end);
+    for (String text : List.of("d", "e", "f", "g", "h")) {
+      streams.append("s", text);
+      streams.append("s/whole", text);
+    }
+
+    for (String start : List.of("offset=-1", "last=7", "offset=" + end)) {
+      assertThat(api.get(PATH + "?" + start).body()).isEqualTo("defgh");
+    }
+    for (String rest : List.of("?offset=" + lost, "/whole", "/whole?last=6")) {
+      assertThat(api.get(PATH + rest).problem()).isEqualTo("gone");
+    }
+    assertThat(api.get(PATH + "/whole?last=5").body()).isEqualTo("defgh");
   }
 
   private int waiters() {

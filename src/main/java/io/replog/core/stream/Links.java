@@ -67,7 +67,20 @@ public final class Links<E extends Exception> {
   public static <E extends Exception> Page page(
       StreamRow row, Offset from, int maxAppends, long maxBytes, Lookup<E> log)
       throws UnreadableStreamException, E {
-    return new Links<>(row, log).page(from, maxAppends, maxBytes);
+    Links<E> links = new Links<>(row, log);
+    return links.page(links.after(from), maxAppends, maxBytes);
+  }
+
+  /**
+   * Like {@link #page}, for the first page of the last appends. A stream that is trimmed with the
+   * log may begin later: with its oldest remaining append.
+   */
+  public static <E extends Exception> Page lastPage(
+      StreamRow row, long last, int maxAppends, long maxBytes, Lookup<E> log)
+      throws UnreadableStreamException, E {
+    Links<E> links = new Links<>(row, log);
+    return links.page(
+        links.oldestFrom(Math.max(0, row.end().n() - last) + 1), maxAppends, maxBytes);
   }
 
   /**
@@ -81,21 +94,21 @@ public final class Links<E extends Exception> {
     return new Links<>(source, log).forkPoint(at, subOffset);
   }
 
-  private Page page(Offset from, int maxAppends, long maxBytes)
+  private Page page(@Nullable Loaded first, int maxAppends, long maxBytes)
       throws UnreadableStreamException, E {
-    Loaded first = after(from);
     if (first == null) {
       return new Page(List.of(), row.end());
     }
+    long before = first.append().end().n() - 1;
     long limit = maxBytes + first.append().bytes() - first.body().length();
-    long count = Math.min(maxAppends, row.end().n() - from.n());
-    while (count > 1 && bytesUpTo(from.n() + count) > limit) {
+    long count = Math.min(maxAppends, row.end().n() - before);
+    while (count > 1 && bytesUpTo(before + count) > limit) {
       count /= 2;
     }
     List<byte[]> appends = new ArrayList<>();
     Offset next = first.append().end();
-    long sequence = count == 1 ? 0 : find(from.n() + count);
-    for (long n = from.n() + count; n > from.n() + 1; n--) {
+    long sequence = count == 1 ? 0 : find(before + count);
+    for (long n = before + count; n > before + 1; n--) {
       Loaded loaded = load(sequence, n);
       next = appends.isEmpty() ? loaded.append().end() : next;
       appends.add(loaded.body().data());
@@ -143,6 +156,25 @@ public final class Links<E extends Exception> {
           "the offset " + offset + " belongs to other data: the stream was recreated or restored");
     }
     return next;
+  }
+
+  /** Returns append {@code n}, or searches the oldest later one that retention has left. */
+  private @Nullable Loaded oldestFrom(long n) throws UnreadableStreamException, E {
+    Loaded oldest = null;
+    long low = n;
+    long high = row.end().n();
+    for (long tried = n; low <= high; tried = (low + high) / 2) {
+      try {
+        oldest = load(find(tried), tried);
+        high = tried - 1;
+      } catch (UnreadableStreamException e) {
+        if (e.reason() != Reason.TRIMMED || !row.settings().trimmedWithLog()) {
+          throw e;
+        }
+        low = tried + 1;
+      }
+    }
+    return oldest;
   }
 
   private long bytesUpTo(long n) throws UnreadableStreamException, E {

@@ -68,6 +68,8 @@ public final class AccessTable {
           rule("GET", "/messages/{sequence}/receipt", Permission.READ),
           rule("GET", "/hash/{sequence}", Permission.READ),
           rule("GET", "/v1/stream/{name}", Permission.READ),
+          rule("GET", "/v1/streams", Permission.READ),
+          rule("GET", "/v1/readers/{reader}/{name}", Permission.READ),
           rule("GET", "/cluster", Permission.READ),
           rule("GET", "/cluster/events", Permission.READ),
           rule("GET", "/cluster/verify", Permission.READ),

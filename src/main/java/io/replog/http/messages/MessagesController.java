@@ -60,8 +60,27 @@ final class MessagesController {
     ClientConnection connection = ClientConnection.of(request);
     ReadQuery query =
         format == MessageFormat.EVENTS ? ReadQuery.ofTail(request) : ReadQuery.ofList(request);
+    Long last = query.last();
+    if (last != null) {
+      return barrier.read(
+          query.atLeast() == null ? query.withoutWaiting() : query,
+          connection,
+          bounds ->
+              log.startNear(bounds.last() - last + 1, query, connection)
+                  .thenCompose(started -> respondWithLast(started, format, bounds, connection)));
+    }
     return log.start(query, connection)
         .thenCompose(started -> respond(started, format, connection));
+  }
+
+  /** A list ends where its count began, unless it has to wait for its first entry. */
+  private CompletableFuture<HttpResponse<?>> respondWithLast(
+      ReadQuery query, MessageFormat format, Bounds bounds, ClientConnection connection) {
+    boolean waits = query.from() > bounds.last() && query.maxWait().isPositive();
+    return (format == MessageFormat.EVENTS || waits
+            ? respond(query, format, connection)
+            : list(query, null, format, bounds, connection))
+        .thenApply(response -> response);
   }
 
   private CompletableFuture<? extends HttpResponse<?>> respond(

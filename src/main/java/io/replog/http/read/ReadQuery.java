@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param atLeast sequence that the log must have reached for a response; null for none
  * @param after cursor to continue after; null if the client named a sequence
  * @param since time of the first entry, in milliseconds since 1970 UTC; null for none
+ * @param last number of entries before the end with which to begin; null for another start
  */
 public record ReadQuery(
     long from,
@@ -31,12 +32,13 @@ public record ReadQuery(
     Duration maxWait,
     @Nullable Long atLeast,
     @Nullable Cursor after,
-    @Nullable Long since) {
+    @Nullable Long since,
+    @Nullable Long last) {
   private static final long FROM_START = 0;
   private static final List<String> PARAMETERS =
-      List.of("from", "after", "since", "limit", "concern", "wait", "atLeast");
+      List.of("from", "after", "since", "last", "limit", "concern", "wait", "atLeast");
   private static final List<String> TAIL_PARAMETERS =
-      List.of("from", "after", "since", "limit", "concern");
+      List.of("from", "after", "since", "last", "limit", "concern");
   private static final String LAST_EVENT_ID = "Last-Event-ID";
 
   /** Parses the query of a list. */
@@ -50,7 +52,8 @@ public record ReadQuery(
         query.maxWait("wait", 0),
         query.has("atLeast") ? query.wholeNumber("atLeast", 1, Long.MAX_VALUE, 1) : null,
         after,
-        since(query));
+        since(query),
+        last(query));
   }
 
   /**
@@ -62,9 +65,11 @@ public record ReadQuery(
     Cursor after = after(query);
     long from = from(query);
     Long since = since(query);
+    Long last = last(query);
     String lastEventId = request.getHeaders().get(LAST_EVENT_ID);
     if (lastEventId != null && !lastEventId.isEmpty()) {
       since = null;
+      last = null;
       after = Cursor.parse(lastEventId);
       from =
           after == null
@@ -79,7 +84,8 @@ public record ReadQuery(
         Duration.ZERO,
         null,
         after,
-        since);
+        since,
+        last);
   }
 
   private static long from(QueryParameters query) {
@@ -107,6 +113,17 @@ public record ReadQuery(
         .toEpochMilli();
   }
 
+  private static @Nullable Long last(QueryParameters query) {
+    if (!query.has("last")) {
+      return null;
+    }
+    if (query.has("from") || query.has("after") || query.has("since")) {
+      throw ProblemException.invalid(
+          "give only one of \"from\", \"after\", \"since\" and \"last\"");
+    }
+    return query.wholeNumber("last", 0, Long.MAX_VALUE, 0);
+  }
+
   /** Returns this query with the actual first sequence instead of 0. */
   ReadQuery startingAt(LogStart start) {
     return at(Math.max(from, start.sequence()), maxWait);
@@ -123,14 +140,14 @@ public record ReadQuery(
   /** Returns a query that waits until an entry with the cursor's sequence is committed. */
   public ReadQuery waitingForCommit(Cursor cursor) {
     return new ReadQuery(
-        cursor.sequence(), limit, ReadConcern.MAJORITY, maxWait, null, cursor, since);
+        cursor.sequence(), limit, ReadConcern.MAJORITY, maxWait, null, cursor, since, last);
   }
 
   /**
    * Returns this query with the sequence that a search has found, and the rest of its waiting time.
    */
   public ReadQuery at(long sequence, Duration wait) {
-    return new ReadQuery(sequence, limit, concern, wait, atLeast, after, since);
+    return new ReadQuery(sequence, limit, concern, wait, atLeast, after, since, last);
   }
 
   /** Returns this query without a waiting time. */

@@ -57,6 +57,15 @@ public final class ReadableLog {
         : beforeLocalLog(client, () -> startSince(query));
   }
 
+  /** Like {@link #start}, at a sequence, or at the first entry if the log begins after it. */
+  public CompletableFuture<ReadQuery> startNear(
+      long sequence, ReadQuery query, ClientConnection client) {
+    CompletableFuture<Long> first =
+        sequence >= node.log().firstSequence() ? completedFuture(sequence) : firstSequence(client);
+    return first.thenCompose(
+        at -> start(query.at(Math.max(sequence, at), query.maxWait()), client));
+  }
+
   /**
    * Completes on the client's event loop if an entry is not before the log. Fetches an archived
    * entry before the response begins, so that a failure becomes its status.

@@ -3,10 +3,13 @@ package io.replog.http.stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micronaut.http.HttpResponse;
+import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamTable;
 import io.replog.http.forward.Forwarder;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.problem.ProblemException;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.api.ClusterView;
@@ -14,11 +17,14 @@ import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.StreamApi;
 import jakarta.inject.Singleton;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,7 +36,10 @@ import org.jspecify.annotations.Nullable;
  * Reads share one such request, but only if it was sent after they arrived. Thread-safe.
  */
 @Singleton
-public final class Confirmation {
+public final class Confirmation implements StreamApi.Listener {
+  /** Pause before a read without confirmation tries again. */
+  static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+
   /** Longest wait for the committed sequence, and until this node has applied it. */
   private static final Duration LIMIT = Duration.ofSeconds(3);
 
@@ -48,8 +57,25 @@ public final class Confirmation {
    *
    * @param row null if the table has no such stream
    * @param doubt null if the row is confirmed; otherwise the response in place of "no more data"
+   * @param resets how often the node had discarded its table before the confirmation
    */
-  public record View(@Nullable StreamRow row, @Nullable Problem doubt) {}
+  public record View(@Nullable StreamRow row, @Nullable Problem doubt, int resets) {
+    /**
+     * Returns the row of a confirmed view.
+     *
+     * @throws ProblemException 404, or 410 for a deleted source of forks
+     */
+    StreamRow existing(String name) {
+      if (row == null) {
+        throw new ProblemException(
+            Problem.notFound("there is no stream " + StreamName.toPath(name)));
+      } else if (row.gone()) {
+        throw new ProblemException(
+            new Problem(Kind.GONE, "the stream " + StreamName.toPath(name) + " is deleted"));
+      }
+      return row;
+    }
+  }
 
   /** The committed sequence, or why it is unknown. */
   private record Index(long sequence, @Nullable Problem doubt) {
@@ -63,15 +89,23 @@ public final class Confirmation {
   private Set<Consumer<Index>> next = new LinkedHashSet<>();
   private boolean isAsking;
 
+  /**
+   * A reset voids earlier confirmations: the new log can reach their sequence before the entry that
+   * restates a stream.
+   */
+  private final AtomicInteger resets = new AtomicInteger();
+
   Confirmation(Node node, Forwarder forwarder) {
     this.node = node;
     this.forwarder = forwarder;
+    var _ = node.streams().onChange(this);
   }
 
   /** Completes on any thread; perhaps never, once the response has ended. */
   public CompletableFuture<View> lookUp(
       String name, AsyncResponse pending, ClientConnection connection) {
     CompletableFuture<View> view = new CompletableFuture<>();
+    int before = resets.get();
     Consumer<Index> read =
         index -> {
           if (!view.isDone()) {
@@ -80,12 +114,42 @@ public final class Confirmation {
                     .lookUp(
                         name,
                         index.sequence(),
-                        found -> view.complete(new View(found.row(), index.doubt()))));
+                        found ->
+                            view.complete(
+                                new View(
+                                    found.row(),
+                                    resets.get() == before ? index.doubt() : LATE,
+                                    before))));
           }
         };
     pending.closeWhenDone(connection.schedule(LIMIT, () -> read.accept(Index.unknown(LATE))));
     pending.closeWhenDone(join(read));
     return view;
+  }
+
+  /**
+   * Returns the whole table, at least as new as a confirmed view. Waits for the node's thread.
+   *
+   * @throws ProblemException 503, if the view no longer holds
+   */
+  StreamTable.Snapshot snapshot(View view) {
+    CompletableFuture<StreamApi.@Nullable Listing> pending = new CompletableFuture<>();
+    try (var _ = node.streams().list(0, pending::complete)) {
+      StreamApi.Listing listing =
+          pending.completeOnTimeout(null, LIMIT.toMillis(), TimeUnit.MILLISECONDS).join();
+      if (listing == null || resets.get() != view.resets()) {
+        throw new ProblemException(LATE);
+      }
+      return listing.table();
+    }
+  }
+
+  @Override
+  public void changed(StreamTable.Applied change) {}
+
+  @Override
+  public void reset() {
+    resets.incrementAndGet();
   }
 
   private Cancellable join(Consumer<Index> read) {

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
+import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
@@ -60,29 +61,35 @@ final class StreamEvents implements ChunkSource {
   /** Bytes of the page that were sent already. */
   private int sentBytes;
 
+  /** Whether the page has its memory. The first one has it from the start. */
+  private boolean isReserved = true;
+
+  /** The offset after the last page that was sent, or after the first one. */
   private Offset offset;
+
   private boolean isLast;
 
   /**
    * @param isConfirmed false to send only the data of this row, and never to call it the end
+   * @throws ProblemException 503, if slow clients leave no memory for the first page
    */
   StreamEvents(
       StreamReads reads,
       StreamQuery query,
       StreamRow row,
-      Offset from,
       Page firstPage,
       boolean isConfirmed,
       ClientConnection client) {
     this.reads = reads;
     this.query = query;
     this.first = row;
-    this.offset = from;
+    this.offset = firstPage.next();
     this.page = CompletableFuture.completedFuture(firstPage);
     this.isConfirmed = isConfirmed;
     this.client = client;
     this.fanOut = reads.tails().fanOut(client);
     this.memory = reads.buffered().memory().newShare();
+    memory.require(firstPage.body().length);
   }
 
   /** Returns whether the events carry the data as base64. */
@@ -146,9 +153,9 @@ final class StreamEvents implements ChunkSource {
   /** Returns the next chunk of a page's events. */
   private byte[] send(Page next, StreamRow row) {
     byte[] body = next.body();
-    if (sentBytes == 0
-        && body.length > MemoryBudget.MIN_CHUNK_BYTES
-        && !memory.tryReserve(body.length)) {
+    isReserved =
+        isReserved || body.length <= MemoryBudget.MIN_CHUNK_BYTES || memory.tryReserve(body.length);
+    if (!isReserved) {
       CompletableFuture<Offset> pause = new CompletableFuture<>();
       var _ = client.schedule(PAUSE_FOR_MEMORY, () -> pause.complete(offset));
       await(pause.thenCompose(from -> reads.pages().readShared(row, from)));
@@ -171,6 +178,7 @@ final class StreamEvents implements ChunkSource {
     page = null;
     sentBytes = 0;
     offset = next.next();
+    isReserved = false;
     memory.setUsed(0);
     return withControl(out, row);
   }

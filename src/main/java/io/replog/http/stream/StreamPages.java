@@ -58,14 +58,16 @@ final class StreamPages {
   }
 
   /**
-   * Reads the appends after an offset. Pages get shorter while slow clients use much memory.
+   * Reads the first page of a request. Pages get shorter while slow clients use much memory.
    *
+   * @param from null to begin with the {@code last} appends
    * @param isWanted false once the client has disconnected; the result then never completes
    */
-  CompletableFuture<Page> read(StreamRow row, Offset from, BooleanSupplier isWanted) {
+  CompletableFuture<Page> read(
+      StreamRow row, @Nullable Offset from, long last, BooleanSupplier isWanted) {
     int chunks = Links.PAGE_BYTES / MemoryBudget.MAX_CHUNK_BYTES;
     return log.walk(
-        payloads -> page(row, from, chunks * memory.maxChunkBytes(), payloads), isWanted);
+        payloads -> page(row, from, last, chunks * memory.maxChunkBytes(), payloads), isWanted);
   }
 
   /**
@@ -84,7 +86,8 @@ final class StreamPages {
       if (result != null) {
         return result;
       }
-      result = log.walk(payloads -> page(row, from, memory.maxChunkBytes(), payloads), () -> true);
+      result =
+          log.walk(payloads -> page(row, from, 0, memory.maxChunkBytes(), payloads), () -> true);
       reading.put(start, result);
     }
     return result.whenComplete((page, _) -> share(start, page));
@@ -102,10 +105,15 @@ final class StreamPages {
     }
   }
 
-  private static Page page(StreamRow row, Offset from, int maxBytes, Payloads payloads) {
+  private static Page page(
+      StreamRow row, @Nullable Offset from, long last, int maxBytes, Payloads payloads) {
     int maxAppends = payloads.isSlow() ? ARCHIVE_APPENDS : Links.PAGE_APPENDS;
     try {
-      Links.Page page = Links.page(row, from, maxAppends, maxBytes, payloads::at);
+      Links.Page page =
+          from == null || from.equals(Offset.BEGINNING)
+              ? Links.lastPage(
+                  row, from == null ? last : Long.MAX_VALUE, maxAppends, maxBytes, payloads::at)
+              : Links.page(row, from, maxAppends, maxBytes, payloads::at);
       return new Page(
           StreamBody.join(page.appends(), row.isJson()), page.appends().isEmpty(), page.next());
     } catch (UnreadableStreamException e) {

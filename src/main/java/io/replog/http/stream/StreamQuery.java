@@ -4,6 +4,7 @@ import io.micronaut.http.HttpMethod;
 import io.micronaut.http.HttpRequest;
 import io.replog.core.stream.Offset;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.QueryParameters;
 import io.replog.http.request.StreamPath;
 import java.time.Instant;
 import java.util.List;
@@ -14,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  * A request to read a stream. The protocol lets clients add parameters, so unknown ones are
  * ignored.
  *
- * @param offset null for the end of the stream ({@code now})
+ * @param offset null to begin {@code last} appends before the end of the stream
+ * @param last 0 for the offset {@code now}
  * @param minCursor a cursor above the client's, or 0 if the time alone gives one
  */
-record StreamQuery(String name, Mode mode, @Nullable Offset offset, long minCursor) {
+record StreamQuery(String name, Mode mode, @Nullable Offset offset, long last, long minCursor) {
   // The protocol's cursor counts these intervals.
   private static final long CURSOR_ORIGIN = Instant.parse("2024-10-09T00:00:00Z").getEpochSecond();
   private static final int CURSOR_SECONDS = 20;
@@ -33,7 +35,7 @@ record StreamQuery(String name, Mode mode, @Nullable Offset offset, long minCurs
   static StreamQuery of(HttpRequest<?> request) {
     String name = StreamPath.name(request.getUri().getRawPath());
     if (request.getMethod() == HttpMethod.HEAD) {
-      return new StreamQuery(name, Mode.METADATA, null, 0);
+      return new StreamQuery(name, Mode.METADATA, null, 0, 0);
     }
     Mode mode =
         switch (parameter(request, "live")) {
@@ -43,11 +45,22 @@ record StreamQuery(String name, Mode mode, @Nullable Offset offset, long minCurs
           default -> throw ProblemException.invalid("parameter \"live\" must be long-poll or sse");
         };
     String offset = parameter(request, "offset");
+    long minCursor = minCursor(parameter(request, "cursor"));
+    String last = parameter(request, "last");
+    // a client keeps the parameters of its URL, and adds -1 at first and then its position
+    if (last != null && (offset == null || offset.equals("-1"))) {
+      return new StreamQuery(
+          name,
+          mode,
+          null,
+          QueryParameters.parse("parameter \"last\"", last, 0, Long.MAX_VALUE),
+          minCursor);
+    }
     if (offset == null && mode != Mode.PAGE) {
       throw ProblemException.invalid(
           "a live read needs the parameter \"offset\": -1, now or a value of Stream-Next-Offset");
     }
-    return new StreamQuery(name, mode, offset(offset), minCursor(parameter(request, "cursor")));
+    return new StreamQuery(name, mode, offset(offset), 0, minCursor);
   }
 
   boolean isLive() {

@@ -6,7 +6,6 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.stream.Offset;
-import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
@@ -33,15 +32,13 @@ import org.jspecify.annotations.Nullable;
  * Confirmation} only sends data. If it has none, it tries again while it may wait, and then fails.
  */
 final class StreamRead {
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
-
   private final StreamReads reads;
   private final StreamQuery query;
   private final List<String> knownTags;
   private final ClientConnection client;
   private final AsyncResponse pending;
 
-  /** Null until the first confirmed row has said where {@code now} is. */
+  /** Null if the query counts from the end, until a long poll begins to wait. */
   private @Nullable Offset from;
 
   private boolean mayWait;
@@ -76,38 +73,38 @@ final class StreamRead {
   }
 
   private void read(View view) {
-    StreamRow row = view.row();
+    StreamRow known = view.row();
     Problem doubt = view.doubt();
-    if (doubt != null && (row == null || row.gone() || from == null || from.n() >= row.end().n())) {
+    if (doubt != null && (known == null || known.gone() || from == null)) {
       retry(doubt);
-    } else if (row == null) {
-      pending.answer(Problem.notFound("there is no stream " + shownName())::response);
-    } else if (row.gone()) {
-      pending.answer(new Problem(Kind.GONE, "the stream " + shownName() + " is deleted")::response);
-    } else if (query.mode() == Mode.METADATA) {
+      return;
+    }
+    StreamRow row = view.existing(query.name());
+    if (query.mode() == Mode.METADATA) {
       pending.answer(() -> metadata(row));
     } else {
       reads.renewals().renew(row);
-      Offset start = from == null ? row.end() : from;
-      from = start;
       then(
-          reads.pages().read(row, start, () -> !pending.isAnswered()),
+          reads.pages().read(row, from, query.last(), () -> !pending.isAnswered()),
           doubt,
-          page -> respond(row, start, page, doubt == null));
+          page -> respond(row, page, doubt));
     }
   }
 
   private void retry(Problem doubt) {
     if (mayWait) {
-      pending.closeWhenDone(client.schedule(RETRY_PAUSE, this::lookUp));
+      pending.closeWhenDone(client.schedule(Confirmation.RETRY_PAUSE, this::lookUp));
     } else {
       pending.answer(doubt::response);
     }
   }
 
-  private void respond(StreamRow row, Offset start, Page page, boolean isConfirmed) {
-    if (query.mode() == Mode.EVENTS) {
-      pending.answer(() -> events(row, start, page, isConfirmed));
+  private void respond(StreamRow row, Page page, @Nullable Problem doubt) {
+    boolean isConfirmed = doubt == null;
+    if (doubt != null && page.isEmpty()) {
+      retry(doubt);
+    } else if (query.mode() == Mode.EVENTS) {
+      pending.answer(() -> events(row, page, isConfirmed));
     } else if (query.mode() == Mode.LONG_POLL && page.isEmpty()) {
       Executor fanOut = reads.tails().fanOut(client);
       waiter = reads.waiters().add(row, client, () -> fanOut.execute(() -> poll(page.next())));
@@ -115,7 +112,7 @@ final class StreamRead {
       from = page.next();
       poll(page.next());
     } else {
-      pending.answer(() -> data(row, start, page, isConfirmed));
+      pending.answer(() -> data(row, page, isConfirmed));
     }
   }
 
@@ -138,7 +135,7 @@ final class StreamRead {
       then(
           reads.pages().readShared(row, start),
           null,
-          page -> pending.answer(() -> data(stream.row(), start, page, true)));
+          page -> pending.answer(() -> data(stream.row(), page, true)));
     } else if (isOver && !row.closed()) {
       stream.close();
       lookUp();
@@ -191,13 +188,17 @@ final class StreamRead {
   }
 
   /** Names can be reused, so a cache must ask again each time. */
-  private HttpResponse<?> data(StreamRow row, Offset start, Page page, boolean isConfirmed) {
+  private HttpResponse<?> data(StreamRow row, Page page, boolean isConfirmed) {
     boolean isAtEnd = isConfirmed && page.next().equals(row.end());
     boolean isNow = query.offset() == null;
     // a cache keeps the headers that a 304 omits, so the tag covers them
     String tag =
-        "\"%x:%s:%s%s\""
-            .formatted(row.id(), start, page.next(), !isAtEnd ? "" : row.closed() ? ":c" : ":u");
+        "\"%x:%d:%s%s\""
+            .formatted(
+                row.id(),
+                page.body().length,
+                page.next(),
+                !isAtEnd ? "" : row.closed() ? ":c" : ":u");
     boolean isKnown =
         !isNow && knownTags.stream().anyMatch(tags -> tags.contains(tag) || tags.equals("*"));
     MutableHttpResponse<?> response =
@@ -240,18 +241,20 @@ final class StreamRead {
     return response;
   }
 
-  private HttpResponse<?> events(StreamRow row, Offset start, Page page, boolean isConfirmed) {
-    var events = new StreamEvents(reads, query, row, start, page, isConfirmed, client);
-    MutableHttpResponse<?> response = reads.tails().events(events, client);
+  private HttpResponse<?> events(StreamRow row, Page page, boolean isConfirmed) {
+    var events = new StreamEvents(reads, query, row, page, isConfirmed, client);
+    MutableHttpResponse<?> response;
+    try {
+      response = reads.tails().events(events, client);
+    } catch (ProblemException tooMany) {
+      events.closed();
+      throw tooMany;
+    }
     // the protocol's clients compare the type exactly, and look for no-cache
     response.getHeaders().set(HttpHeaders.CONTENT_TYPE, MediaType.TEXT_EVENT_STREAM);
     response.getHeaders().set(HttpHeaders.CACHE_CONTROL, "no-cache, no-store");
     return StreamEvents.isBinary(row)
         ? response.header("Stream-SSE-Data-Encoding", "base64")
         : response;
-  }
-
-  private String shownName() {
-    return StreamName.toPath(query.name());
   }
 }

@@ -65,7 +65,7 @@ class StreamPagesTest {
 
       StringBuilder read = new StringBuilder();
       for (Offset from = Offset.BEGINNING; !from.equals(row.end()); ) {
-        Page page = pages.read(row, from, () -> true).join();
+        Page page = pages.read(row, from, 0, () -> true).join();
         assertThat(longReads.get() == 0 || from.n() >= 1000).isTrue();
         read.append(new String(page.body(), UTF_8));
         from = page.next();

@@ -1,0 +1,95 @@
+package io.replog.http.stream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamSettings;
+import io.replog.http.problem.Json;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One page of {@code GET /v1/streams}. It takes rows in any order, and keeps those with the lowest
+ * names, as many as its limit and 1 MiB allow. It omits the source of a fork, which the client's
+ * token may not reach.
+ */
+final class StreamList {
+  private static final int MAX_BYTES = 1 << 20;
+
+  private final int limit;
+  private final TreeMap<String, byte[]> kept = new TreeMap<>();
+  private long keptBytes;
+
+  /** The lowest name that belongs to a later page. */
+  private @Nullable String firstOmitted;
+
+  StreamList(int limit) {
+    this.limit = limit;
+  }
+
+  void add(StreamRow row) {
+    if (firstOmitted != null && row.name().compareTo(firstOmitted) > 0) {
+      return;
+    }
+    byte[] object = Json.bytes(json -> write(json, row));
+    kept.put(row.name(), object);
+    keptBytes += object.length;
+    while (kept.size() > limit || (keptBytes > MAX_BYTES && kept.size() > 1)) {
+      Map.Entry<String, byte[]> last = kept.pollLastEntry();
+      keptBytes -= last.getValue().length;
+      firstOmitted = last.getKey();
+    }
+  }
+
+  byte[] json() {
+    return Json.bytes(
+        json -> {
+          json.writeStartObject();
+          json.writeArrayFieldStart("streams");
+          for (byte[] object : kept.values()) {
+            json.writeRawValue(new String(object, UTF_8));
+          }
+          json.writeEndArray();
+          json.writeStringField("next", firstOmitted == null ? null : kept.lastKey());
+          json.writeEndObject();
+        });
+  }
+
+  private static void write(JsonGenerator json, StreamRow row) throws IOException {
+    StreamSettings settings = row.settings();
+    json.writeStartObject();
+    json.writeStringField("name", row.name());
+    json.writeStringField("contentType", settings.contentType());
+    json.writeNumberField("appends", row.end().n());
+    json.writeNumberField("bytes", row.tail().bytes());
+    json.writeStringField("offset", row.end().toString());
+    json.writeBooleanField("closed", row.closed());
+    if (settings.ttlSeconds() != null) {
+      json.writeNumberField("ttlSeconds", settings.ttlSeconds());
+    }
+    if (settings.expiresAtMillis() != null) {
+      json.writeStringField(
+          "expiresAt", Instant.ofEpochMilli(settings.expiresAtMillis()).toString());
+    }
+    if (settings.trimmedWithLog()) {
+      json.writeStringField("retention", "log");
+    }
+    json.writeArrayFieldStart("readers");
+    for (StreamRow.Reader reader : row.readers()) {
+      Offset offset = requireNonNull(reader.offset());
+      json.writeStartObject();
+      json.writeStringField("name", reader.name());
+      json.writeStringField("offset", offset.toString());
+      json.writeNumberField("lag", row.end().n() - offset.n());
+      json.writeEndObject();
+    }
+    json.writeEndArray();
+    json.writeEndObject();
+  }
+}

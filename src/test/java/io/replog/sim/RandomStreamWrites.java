@@ -23,12 +23,14 @@ final class RandomStreamWrites {
 
   private final RandomGenerator random;
   private final boolean usuallyJson;
+  private final boolean trimmedWithLog;
   private final List<String> offsets = new ArrayList<>(List.of(StreamModel.BEGINNING));
   private int bodies;
 
   RandomStreamWrites(RandomGenerator random) {
     this.random = random;
     this.usuallyJson = random.nextBoolean();
+    this.trimmedWithLog = random.nextBoolean();
   }
 
   String name() {
@@ -72,7 +74,8 @@ final class RandomStreamWrites {
           random.nextBoolean() ? body(json) : null,
           oneIn(20),
           name.equals(EXPIRING) ? Long.valueOf(1 + random.nextInt(2)) : null,
-          forks ? fork(source, original) : null);
+          forks ? fork(source, original) : null,
+          trimmedWithLog && random.nextBoolean());
     }
     if (!name.equals(EXPIRING) && oneIn(stream != null && stream.closed() ? 2 : 6)) {
       return new Delete(name);
@@ -85,7 +88,8 @@ final class RandomStreamWrites {
         close && random.nextBoolean() ? null : body(json),
         close,
         random.nextBoolean() ? producer(stream) : null,
-        oneIn(5) ? String.valueOf(1000 + bodies + random.nextInt(20)) : null);
+        oneIn(5) ? String.valueOf(1000 + bodies + random.nextInt(20)) : null,
+        oneIn(3) ? (stream == null || oneIn(5) ? offset(stream) : stream.end()) : null);
   }
 
   private ForkAt fork(String name, @Nullable Plain source) {

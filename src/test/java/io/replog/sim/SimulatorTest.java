@@ -117,7 +117,8 @@ class SimulatorTest {
         .contains("Created new", "Created old", "Appended new", "Appended old", "Deleted", "fork")
         .contains("NotFound", "Gone", "Closed", "Conflict", "WrongContentType", "Invalid")
         .contains("StaleEpoch", "StaleSeq", "ProducerGap", "SourceNotFound", "Refused", "Unknown")
-        .contains("expiry", "confirmed lookup", "page of a trimmed log", "refused page");
+        .contains("expiry", "confirmed lookup", "page of a trimmed log", "refused page")
+        .contains("WrongOffset", "ReaderStored", "table file");
   }
 
   private static Simulation.Outcome runWithoutViolation(long seed, Profile profile) {

@@ -3,16 +3,21 @@ package io.replog.sim;
 import io.replog.core.AppendOutcome;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamTable;
 import io.replog.node.api.MasterApi.ReadPermit;
+import io.replog.node.api.StreamApi;
 import io.replog.node.api.StreamApi.Lookup;
 import io.replog.sim.StreamWrite.Numbered;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +42,7 @@ final class StreamClients {
   private final RandomStreamWrites writes;
   private final Set<Owed> owed = new LinkedHashSet<>();
   private final Map<String, Long> counts = new TreeMap<>();
+  private final Set<String> processed = new HashSet<>();
   private boolean stopped;
 
   StreamClients(
@@ -80,6 +86,9 @@ final class StreamClients {
   void audit() {
     for (SimNode node : cluster.nodes()) {
       node.read(() -> checks.checkReplay(node));
+      if (node.disk().paths().contains("streams")) {
+        count("table file");
+      }
       for (String name : RandomStreamWrites.NAMES) {
         if (node.up()) {
           Owed read = new Owed(node, node.incarnation(), "the read of " + name);
@@ -89,7 +98,8 @@ final class StreamClients {
                 owed.remove(read);
                 readPages(node, lookup, StreamModel.BEGINNING, 1000);
               };
-          lookUp(node, name, node.committed(), history.lastChange(), readAll);
+          long newest = history.lastChange();
+          lookUp(node, name, node.committed(), () -> newest, readAll);
         }
       }
     }
@@ -179,7 +189,8 @@ final class StreamClients {
 
   /** Sends a request that never writes, and whose answer tells whether the stream exists. */
   private void askDeposedMasters(String name, SimNode answering) {
-    var probe = new StreamWrite.Append(name, false, null, true, new Numbered("gap", 0, 1), null);
+    var probe =
+        new StreamWrite.Append(name, false, null, true, new Numbered("gap", 0, 1), null, null);
     for (SimNode master : cluster.masters()) {
       if (master != answering && master.activeEpoch() > 0) {
         send(probe, master, ATTEMPTS);
@@ -197,6 +208,7 @@ final class StreamClients {
               .formatted(
                   a.isDuplicate() ? "old" : "new", a.next(), a.closed(), numbered(a.producer()));
       case StreamOutcome.Closed closed -> "Closed " + closed.next();
+      case StreamOutcome.WrongOffset wrong -> "WrongOffset " + wrong.actual();
       case StreamOutcome.StaleEpoch stale -> "StaleEpoch " + stale.current();
       case StreamOutcome.ProducerGap gap -> "ProducerGap " + gap.expected();
       default -> outcome.getClass().getSimpleName();
@@ -229,35 +241,100 @@ final class StreamClients {
   private void read(String name) {
     SimNode node = any(cluster.nodes());
     String offset = writes.offset(history.now().live(name));
-    Consumer<Lookup> readOn = lookup -> readPages(node, lookup, offset, 1 + random.nextInt(4));
+    Consumer<Lookup> readOn =
+        random.nextInt(3) == 0
+            ? lookup -> work(node, lookup)
+            : lookup -> readPages(node, lookup, offset, 1 + random.nextInt(4));
     SimNode master = chooseMaster();
     if (random.nextBoolean()) {
-      lookUp(node, name, 0, null, readOn);
-    } else if (master.up()) {
+      lookUp(node, name, 0, () -> null, readOn);
+    } else if (master.up() && node.up()) {
       long newest = history.lastChange();
+      BooleanSupplier isVoid = watchForReset(node);
       renew(master, name);
       master
           .node()
           .readIndex(
               permit -> {
                 if (permit instanceof ReadPermit.Granted(long committed)) {
-                  later(3_000_000, () -> lookUp(node, name, committed, newest, readOn));
+                  later(
+                      3_000_000,
+                      () ->
+                          lookUp(
+                              node,
+                              name,
+                              committed,
+                              () -> isVoid.getAsBoolean() ? null : newest,
+                              readOn));
                 }
               });
     }
   }
 
+  /** A confirmation is void once the node has discarded its table, or has restarted. */
+  private static BooleanSupplier watchForReset(SimNode node) {
+    long incarnation = node.incarnation();
+    boolean[] wasReset = {false};
+    var watch =
+        node.node()
+            .streams()
+            .onChange(
+                new StreamApi.Listener() {
+                  @Override
+                  public void changed(StreamTable.Applied change) {}
+
+                  @Override
+                  public void reset() {
+                    wasReset[0] = true;
+                  }
+                });
+    return () -> {
+      watch.close();
+      return wasReset[0] || !isRunning(node, incarnation);
+    };
+  }
+
   private void lookUp(
-      SimNode node, String name, long atLeast, @Nullable Long newest, Consumer<Lookup> then) {
+      SimNode node,
+      String name,
+      long atLeast,
+      Supplier<@Nullable Long> confirmed,
+      Consumer<Lookup> then) {
     if (node.up()) {
       Consumer<Lookup> onResult =
           lookup -> {
             invariants.beforeAnswer(node);
+            Long newest = confirmed.get();
             checks.checkLookup(node, name, lookup, newest);
             count(newest == null ? "lookup" : "confirmed lookup");
             asReader(node, () -> then.accept(lookup));
           };
       node.node().streams().lookUp(name, atLeast, onResult);
+    }
+  }
+
+  /**
+   * Processes one page after the stored position, like a worker that is often killed before it
+   * stores the next one. Checks first that workers have processed everything before that position.
+   */
+  private void work(SimNode node, Lookup lookup) {
+    if (lookup.row() == null || lookup.row().gone()) {
+      return;
+    }
+    String name = lookup.row().name();
+    StreamModel.Plain stream = history.at(lookup.appliedSequence()).live(name);
+    String stored = StreamInvariants.positionOf(lookup.row());
+    String from = stored == null ? StreamModel.BEGINNING : stored;
+    List<String> appends = stream.offsets().subList(1, stream.offsets().size());
+    if (!processed.containsAll(appends.subList(0, Math.max(0, stream.indexOf(from))))) {
+      throw new Violation("S1", "the worker has missed an append before " + from + " in " + name);
+    }
+    String next = checks.checkPage(node, lookup, from, 2);
+    if (next != null) {
+      processed.addAll(appends.subList(stream.indexOf(from), stream.indexOf(next)));
+      if (!stopped && random.nextInt(3) > 0) {
+        later(3_000_000, () -> send(new StreamWrite.Store(name, next, from), chooseMaster(), 1));
+      }
     }
   }
 

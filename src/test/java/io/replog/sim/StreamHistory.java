@@ -113,17 +113,21 @@ final class StreamHistory {
   /** Checks a final answer. An attempt without one may take effect at any later time. */
   void answered(Attempt attempt, String answer) {
     List<Version> during = versions.subList(attempt.firstVersion, versions.size());
-    for (int i = attempt.firstVersion + 1; i < versions.size(); i++) {
-      Version version = versions.get(i);
-      if (version.causes().contains(attempt)
-          && version.model().answerAfter(attempt.write).equals(answer)) {
-        versions.set(i, new Version(version.sequence(), version.model(), new ArrayList<>(), false));
-        wroteNothingElse(attempt);
-        return;
-      }
+    List<Version> written =
+        during.stream()
+            .filter(version -> version.causes().contains(attempt))
+            .filter(version -> version.model().answerAfter(attempt.write).equals(answer))
+            .toList();
+    // a reader's answer does not tell whether it has written, nor a deletion's which stream it met
+    if (written.size() == 1 && !(attempt.write instanceof StreamWrite.Store)) {
+      written.getFirst().causes().clear();
+      wroteNothingElse(attempt);
     }
-    if (during.stream()
-        .noneMatch(v -> v.model().answersWithoutWrite(attempt.write).contains(answer))) {
+    if (!written.isEmpty()) {
+      open.remove(attempt);
+      return;
+    }
+    if (during.stream().noneMatch(v -> v.model().allows(attempt.write, answer))) {
       throw new Violation(
           answer.contains(" new ") ? "S1" : "S3",
           "%s is answered with %s, but the committed log gives %s"
@@ -196,7 +200,7 @@ final class StreamHistory {
     }
     Plain stream = now().live(name);
     boolean deletes = stream != null && (first.is("delete") || first.has("gone"));
-    if (!deletes && !first.is("create") && !first.is("append") && !isClosing(first)) {
+    if (!deletes && !first.is("create") && !first.is("append") && !isAskedUpdate(first)) {
       return;
     }
     List<Attempt> causes = new ArrayList<>(open);
@@ -234,15 +238,17 @@ final class StreamHistory {
         Plain source = version.model().live(c.fork().source());
         if (source != null && source.end().equals(text.offset())) {
           var at = new StreamWrite.ForkAt(c.fork().source(), source.end(), 0);
-          return new Create(c.name(), c.json(), c.body(), c.closed(), c.ttlSeconds(), at);
+          return new Create(
+              c.name(), c.json(), c.body(), c.closed(), c.ttlSeconds(), at, c.trimmedWithLog());
         }
       }
     }
     return attempt.write;
   }
 
-  private static boolean isClosing(StreamText text) {
-    return text.is("update") && text.has("closed");
+  /** Any other update records a read. */
+  private static boolean isAskedUpdate(StreamText text) {
+    return text.is("update") && (text.has("closed") || text.has("reader"));
   }
 
   /** Returns true if the model accepts the request now, and the entries say what it asks for. */
@@ -250,7 +256,7 @@ final class StreamHistory {
     StreamText first = texts.getFirst();
     List<String> bodies = texts.stream().filter(t -> t.is("append")).map(StreamText::body).toList();
     boolean closes = texts.stream().anyMatch(text -> text.has("closed"));
-    if (!now().answersWithoutWrite(write).isEmpty() || !now().bodiesOf(write).equals(bodies)) {
+    if (!now().accepts(write) || !now().bodiesOf(write).equals(bodies)) {
       return false;
     }
     return switch (write) {
@@ -260,6 +266,9 @@ final class StreamHistory {
               && append.close() == closes
               && Objects.equals(append.seq(), first.fields().get("seq"))
               && Objects.equals(producerOf(append), first.fields().get("producer"));
+      case StreamWrite.Store store ->
+          (StreamWrite.READER + "," + StreamModel.stored(store.offset()))
+              .equals(first.fields().get("reader"));
       case Delete _ -> first.is("delete") || first.is("state");
     };
   }
@@ -277,6 +286,7 @@ final class StreamHistory {
                     || now().live(fork.source()).indexOf(text.offset())
                         == expected.offsets().size());
     return sameOrigin
+        && expected.created().trimmedWithLog() == text.has("retention")
         && StreamWrite.type(create.json()).equals(text.fields().get("type"))
         && String.valueOf(expected.offsets().size()).equals(text.fields().get("n"))
         && String.valueOf(expected.created().ttlSeconds())

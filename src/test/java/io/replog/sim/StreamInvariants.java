@@ -36,7 +36,9 @@ final class StreamInvariants {
               if (start > history.anchorOf(name)) {
                 throw new Violation("S5", node.id() + " has trimmed the anchor of " + name);
               }
-              if (!stream.gone() && start > history.firstOf(name)) {
+              if (!stream.gone()
+                  && !stream.created().trimmedWithLog()
+                  && start > history.firstOf(name)) {
                 throw new Violation("S6", node.id() + " has trimmed the beginning of " + name);
               }
             });
@@ -95,7 +97,10 @@ final class StreamInvariants {
       boolean right =
           switch (e.reason()) {
             case WRONG_OFFSET -> from < 0;
-            case TRIMMED -> !isStillLive(row);
+            case TRIMMED ->
+                !isStillLive(row)
+                    || (stream.created().trimmedWithLog()
+                        && row.tail().first() < node.node().log().firstSequence());
             case WRONG_SUB_OFFSET, BROKEN_LINK -> false;
           };
       if (!right) {
@@ -160,7 +165,9 @@ final class StreamInvariants {
         stream.gone(),
         forks,
         stream.seq(),
-        stream.producers());
+        stream.producers(),
+        stream.reader(),
+        stream.created().trimmedWithLog());
   }
 
   private static String describe(StreamRow row) {
@@ -175,11 +182,18 @@ final class StreamInvariants {
         row.gone(),
         row.forks(),
         row.seq(),
-        producers);
+        producers,
+        positionOf(row),
+        row.settings().trimmedWithLog());
+  }
+
+  /** Returns the stored position of the only reader, or null. */
+  static @Nullable String positionOf(StreamRow row) {
+    return row.readers().isEmpty() ? null : String.valueOf(row.readers().getFirst().offset());
   }
 
   private static String describe(@Nullable Object... values) {
-    return "end=%s bytes=%s json=%s ttl=%s closed=%s gone=%s forks=%s seq=%s producers=%s"
+    return "end=%s bytes=%s json=%s ttl=%s closed=%s gone=%s forks=%s seq=%s producers=%s reader=%s log=%s"
         .formatted(values);
   }
 }

@@ -5,6 +5,7 @@ import io.replog.sim.StreamWrite.Create;
 import io.replog.sim.StreamWrite.Delete;
 import io.replog.sim.StreamWrite.ForkAt;
 import io.replog.sim.StreamWrite.Numbered;
+import io.replog.sim.StreamWrite.Store;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,11 +26,14 @@ record StreamModel(Map<String, Plain> streams) {
   /** The offset from which every stream can be read. */
   static final String BEGINNING = "-1";
 
+  private static final String ZEROS = "0000000000000000-00000000";
+
   /**
    * One stream.
    *
-   * @param created the request that created it, with the TTL that it got
+   * @param created the request that created it, with the TTL and the retention that it got
    * @param offsets the offset before each body, and that after the last one
+   * @param reader the stored position of the reader, or null
    */
   record Plain(
       Create created,
@@ -38,7 +42,12 @@ record StreamModel(Map<String, Plain> streams) {
       boolean closed,
       Map<String, Numbered> producers,
       @Nullable String seq,
+      @Nullable String reader,
       boolean gone) {
+
+    Plain with(@Nullable String newReader, boolean newGone) {
+      return new Plain(created, bodies, offsets, closed, producers, seq, newReader, newGone);
+    }
 
     String end() {
       return offsets.getLast();
@@ -48,7 +57,7 @@ record StreamModel(Map<String, Plain> streams) {
     int indexOf(@Nullable String offset) {
       return offset == null
           ? bodies.size()
-          : offset.equals(BEGINNING) ? 0 : offsets.indexOf(offset);
+          : stored(offset).equals(ZEROS) ? 0 : offsets.indexOf(offset);
     }
   }
 
@@ -65,6 +74,24 @@ record StreamModel(Map<String, Plain> streams) {
         .count();
   }
 
+  /**
+   * Returns whether a request may take effect. A master cannot check a reader's offset once the log
+   * has lost that part of the stream.
+   */
+  boolean accepts(StreamWrite write) {
+    Set<String> answers = answersWithoutWrite(write);
+    return answers.isEmpty()
+        || (write instanceof Store && answers.contains("Invalid") && mayBeTrimmed(write.name()));
+  }
+
+  /** Returns whether the answer is right for a request that has written nothing. */
+  boolean allows(StreamWrite write, String answer) {
+    boolean forksTrimmed =
+        write instanceof Create c && c.fork() != null && mayBeTrimmed(c.fork().source());
+    return answersWithoutWrite(write).contains(answer)
+        || (forksTrimmed && answer.equals("Conflict"));
+  }
+
   /** Returns the right answers to a request that must write nothing; none if it must write. */
   Set<String> answersWithoutWrite(StreamWrite write) {
     Plain stream = streams.get(write.name());
@@ -74,7 +101,10 @@ record StreamModel(Map<String, Plain> streams) {
     if (stream == null || stream.gone()) {
       return Set.of(stream == null ? "NotFound" : "Gone");
     }
-    String answer = write instanceof Append append ? answer(append, stream) : null;
+    String answer =
+        write instanceof Append append
+            ? answer(append, stream)
+            : write instanceof Store store ? answer(store, stream) : null;
     return answer == null ? Set.of() : Set.of(answer);
   }
 
@@ -84,6 +114,7 @@ record StreamModel(Map<String, Plain> streams) {
     return switch (write) {
       case Create _ -> "Created new " + stream.end() + " " + stream.closed();
       case Append append -> appended("new", stream, append.producer());
+      case Store _ -> "ReaderStored";
       case Delete _ -> "Deleted";
     };
   }
@@ -96,7 +127,7 @@ record StreamModel(Map<String, Plain> streams) {
         yield Stream.of(partial, create.body()).filter(b -> b != null && !b.isEmpty()).toList();
       }
       case Append append -> Stream.ofNullable(append.body()).toList();
-      case Delete _ -> List.of();
+      case Store _, Delete _ -> List.of();
     };
   }
 
@@ -114,21 +145,18 @@ record StreamModel(Map<String, Plain> streams) {
         switch (write) {
           case Create create -> created(create, offsets);
           case Append append -> after(old, append, offsets);
-          case Delete _ ->
-              new Plain(
-                  old.created(),
-                  old.bodies(),
-                  old.offsets(),
-                  old.closed(),
-                  old.producers(),
-                  old.seq(),
-                  true);
+          case Store store -> old.with(stored(store.offset()), false);
+          case Delete _ -> old.with(old.reader(), true);
         });
     StreamModel model = new StreamModel(next);
     while (next.entrySet().removeIf(e -> e.getValue().gone() && model.forksOf(e.getKey()) == 0)) {
       // the removal of a fork may free its source
     }
     return model;
+  }
+
+  private boolean mayBeTrimmed(String name) {
+    return live(name) != null && live(name).created().trimmedWithLog();
   }
 
   private Set<String> answers(Create create, @Nullable Plain existing) {
@@ -154,6 +182,7 @@ record StreamModel(Map<String, Plain> streams) {
               && first.json() == create.json()
               && existing.closed() == create.closed()
               && Objects.equals(first.ttlSeconds(), ttlOf(create))
+              && first.trimmedWithLog() == isTrimmedWithLog(create)
               && (fork == null
                   ? first.fork() == null
                   : first.fork() != null && first.fork().source().equals(fork.source()));
@@ -173,8 +202,9 @@ record StreamModel(Map<String, Plain> streams) {
   private static @Nullable String answer(Append append, Plain stream) {
     Numbered asked = append.producer();
     Numbered last = asked == null ? null : stream.producers().get(asked.id());
+    boolean matches = append.ifMatch() == null || isSame(append.ifMatch(), stream.end());
     if (stream.closed()) {
-      boolean repeated = asked == null ? append.body() == null : asked.equals(last);
+      boolean repeated = asked == null ? append.body() == null && matches : asked.equals(last);
       return repeated ? appended("old", stream, last) : "Closed " + stream.end();
     }
     if (append.body() != null && append.json() != stream.created().json()) {
@@ -192,9 +222,34 @@ record StreamModel(Map<String, Plain> streams) {
             : "ProducerGap " + expected;
       }
     }
+    if (!matches) {
+      return "WrongOffset " + stream.end();
+    }
     boolean stale =
         append.seq() != null && stream.seq() != null && append.seq().compareTo(stream.seq()) <= 0;
     return stale ? "StaleSeq" : null;
+  }
+
+  private static @Nullable String answer(Store store, Plain stream) {
+    String position = stream.reader() == null ? ZEROS : stream.reader();
+    if (!isSame(store.ifMatch(), position)) {
+      return "WrongOffset " + position;
+    }
+    if (stored(store.offset()).equals(stream.reader())) {
+      return "ReaderStored";
+    }
+    return stream.indexOf(store.offset()) < 0 ? "Invalid" : null;
+  }
+
+  static String stored(String offset) {
+    return offset.equals(BEGINNING) ? ZEROS : offset;
+  }
+
+  /** The beginning of every stream matches the offset at which one stream begins. */
+  private static boolean isSame(String asked, String actual) {
+    String one = stored(asked);
+    return one.equals(actual)
+        || (one.regionMatches(0, actual, 0, 16) && (one.equals(ZEROS) || actual.equals(ZEROS)));
   }
 
   private static String appended(String age, Plain stream, @Nullable Numbered producer) {
@@ -227,17 +282,30 @@ record StreamModel(Map<String, Plain> streams) {
         : source.created().ttlSeconds();
   }
 
+  private boolean isTrimmedWithLog(Create create) {
+    Plain source = create.fork() == null ? null : streams.get(create.fork().source());
+    return create.trimmedWithLog() || (source != null && source.created().trimmedWithLog());
+  }
+
   private Plain created(Create create, List<String> offsets) {
     ForkAt fork = create.fork();
     Plain source = fork == null ? null : streams.get(fork.source());
     int inherited = source == null ? 0 : source.indexOf(fork.offset());
     return new Plain(
-        new Create(create.name(), create.json(), null, create.closed(), ttlOf(create), fork),
+        new Create(
+            create.name(),
+            create.json(),
+            null,
+            create.closed(),
+            ttlOf(create),
+            fork,
+            isTrimmedWithLog(create)),
         concat(
             source == null ? List.of() : source.bodies().subList(0, inherited), bodiesOf(create)),
         concat(source == null ? List.of() : source.offsets().subList(0, inherited), offsets),
         create.closed(),
         Map.of(),
+        null,
         null,
         false);
   }
@@ -254,6 +322,7 @@ record StreamModel(Map<String, Plain> streams) {
         append.close(),
         producers,
         append.seq() == null ? old.seq() : append.seq(),
+        old.reader(),
         false);
   }
 

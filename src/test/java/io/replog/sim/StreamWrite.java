@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * contains a comma.
  */
 sealed interface StreamWrite {
+  String READER = "worker";
+
   String name();
 
   record Create(
@@ -23,7 +25,8 @@ sealed interface StreamWrite {
       @Nullable String body,
       boolean closed,
       @Nullable Long ttlSeconds,
-      @Nullable ForkAt fork)
+      @Nullable ForkAt fork,
+      boolean trimmedWithLog)
       implements StreamWrite {}
 
   record Append(
@@ -32,8 +35,12 @@ sealed interface StreamWrite {
       @Nullable String body,
       boolean close,
       @Nullable Numbered producer,
-      @Nullable String seq)
+      @Nullable String seq,
+      @Nullable String ifMatch)
       implements StreamWrite {}
+
+  /** Stores the position of the stream's only reader. */
+  record Store(String name, String offset, String ifMatch) implements StreamWrite {}
 
   record Delete(String name) implements StreamWrite {}
 
@@ -58,14 +65,18 @@ sealed interface StreamWrite {
                   c.closed(),
                   c.ttlSeconds(),
                   null,
-                  c.fork() == null ? null : fork(c.fork()));
+                  c.fork() == null ? null : fork(c.fork()),
+                  c.trimmedWithLog());
           case Append a ->
               new StreamRequest.Append(
                   type(a.json()),
                   body(a.body(), a.json()),
                   a.close(),
                   a.producer() == null ? null : producer(a.producer()),
-                  a.seq());
+                  a.seq(),
+                  offset(a.ifMatch()));
+          case Store s ->
+              new StreamRequest.StoreReader(READER, offset(s.offset()), offset(s.ifMatch()));
           case Delete _ -> new StreamRequest.Delete();
         };
     return new StreamRequest(name(), action, timeout, null);
@@ -82,8 +93,11 @@ sealed interface StreamWrite {
   }
 
   private static StreamRequest.ForkOf fork(ForkAt at) {
-    return new StreamRequest.ForkOf(
-        at.source(), at.offset() == null ? null : Offset.parse(at.offset()), at.subOffset());
+    return new StreamRequest.ForkOf(at.source(), offset(at.offset()), at.subOffset());
+  }
+
+  private static @Nullable Offset offset(@Nullable String text) {
+    return text == null ? null : Offset.parse(text);
   }
 
   private static Producer producer(Numbered numbered) {

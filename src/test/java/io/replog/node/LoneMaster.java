@@ -1,6 +1,8 @@
 package io.replog.node;
 
 import io.replog.Records;
+import io.replog.archive.Archive;
+import io.replog.archive.ObjectStore;
 import io.replog.config.NodeSettings;
 import io.replog.config.Settings;
 import io.replog.node.api.Faults;
@@ -12,14 +14,17 @@ import io.replog.node.membership.ClusterEnvironment;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.SimDisk;
 import io.replog.storage.log.LogOptions;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** A real master without secondaries, whose turns, time and fsyncs the test controls. */
 final class LoneMaster implements NodeLoop {
@@ -32,12 +37,13 @@ final class LoneMaster implements NodeLoop {
   Long retainedBytes;
   long wallOffsetMillis = 1_700_000_000_000L;
 
-  private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final ArrayDeque<Runnable> endOfTurn = new ArrayDeque<>();
   private final PriorityQueue<Timed> timers =
       new PriorityQueue<>(Comparator.comparingLong(Timed::nanos).thenComparingLong(Timed::number));
   private final List<Runnable> heldSyncs = new ArrayList<>();
   private final SplittableRandom random = new SplittableRandom(1);
+  private Path archiveDirectory;
   private boolean holdsSyncs;
   private long nanos;
   private long timersMade;
@@ -85,6 +91,18 @@ final class LoneMaster implements NodeLoop {
             Faults.NONE,
             ClusterEnvironment.NONE,
             EvidenceKeys.NONE);
+    if (archiveDirectory != null) {
+      ObjectStore store = ObjectStore.of(archiveDirectory.toUri());
+      var uploads =
+          new Archive.Options("test", store, Duration.ofSeconds(1), 1 << 16, this::execute);
+      node.requireArchive(new Archive(uploads, node.log(), node.localLog::state));
+    }
+  }
+
+  /** Restarts the node with an archive, whose uploads run in the node's turns. */
+  void archiveTo(Path directory) {
+    archiveDirectory = directory;
+    start(true, null);
   }
 
   /** While no fsync runs, nothing commits. */

@@ -34,6 +34,7 @@ import io.replog.node.api.Faults;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.StreamApi;
 import io.replog.storage.StreamTableFile;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -44,6 +45,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The streams of one master, at the moments that a random run of the simulator seldom hits. */
 class StreamNodeTest {
@@ -222,6 +224,30 @@ class StreamNodeTest {
   }
 
   @Test
+  void withAnArchiveTheRetentionPassesALiveStreamWhoseOldOffsetsStayUsable(@TempDir Path archive)
+      throws InterruptedException {
+    master.retainedBytes = 2L * LoneMaster.SEGMENT_BYTES;
+    master.archiveTo(archive);
+    write("s", put("ab"));
+    Offset early = row("s").end();
+    write("s", append("cd"));
+    fillSegments();
+    fillSegments();
+    master.pass(Duration.ofSeconds(31));
+
+    assertThat(master.node.log().firstSequence()).isGreaterThan(10);
+    assertThat(master.node.streams().stats().hold()).isNull();
+    assertThat(trim().heldBy()).contains("stream s needs");
+    assertThat(await(send("f", fork("s", early, 1)))).isInstanceOf(Created.class);
+    assertThat(row("f").tail().bytes()).isEqualTo(3);
+    assertThat(await(send("s", new StreamRequest.StoreReader("r", early, null))))
+        .isEqualTo(new StreamOutcome.ReaderStored());
+    Offset wrong = new Offset(1, early.sum() + 1);
+    assertThat(await(send("s", new StreamRequest.StoreReader("r", wrong, null))))
+        .isInstanceOf(StreamOutcome.Invalid.class);
+  }
+
+  @Test
   void aStateEntryKeepsAnAppendThatIsNotCommittedYet() {
     write("s", new Create(TEXT, body(""), false, null, null, null, true));
     fillSegments();
@@ -382,6 +408,15 @@ class StreamNodeTest {
   private StreamOutcome write(String name, Action action) {
     var outcome = send(name, action);
     master.settle();
+    return outcome.get();
+  }
+
+  /** Waits for the archive's own threads. */
+  private StreamOutcome await(AtomicReference<StreamOutcome> outcome) throws InterruptedException {
+    for (int i = 0; i < 6000 && outcome.get() == null; i++) {
+      Thread.sleep(5);
+      master.settle();
+    }
     return outcome.get();
   }
 

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 
 /**
  * Packs a row into one array for {@link StreamTable}, because a million rows as records would make
- * a full garbage collection outlast the election timeout. The array begins with the name. It is
- * never stored, so this form may change.
+ * a full garbage collection outlast the election timeout. The array begins with the name. The file
+ * {@code streams} stores these arrays, so a change of this form needs a new version of that file.
  */
 final class RowCodec {
   private static final int CLOSED = 1;

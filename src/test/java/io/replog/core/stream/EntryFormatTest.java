@@ -9,6 +9,7 @@ import io.replog.core.stream.StreamSettings.Fork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -30,11 +31,7 @@ class EntryFormatTest {
     for (int i = 0; i < messagesBefore; i++) {
       log.add(null, List.of(new byte[0]));
     }
-    List<byte[]> payloads = sample().stream().map(text -> text.getBytes(UTF_8)).toList();
-    while (log.entries.size() - messagesBefore < payloads.size()) {
-      int at = log.entries.size() - messagesBefore;
-      log.add("", payloads.subList(at, at + StreamEntry.frameLength(payloads.get(at))));
-    }
+    addSample();
     assertThat(log.table.size()).isEqualTo(3);
     assertThat(read("chat/42")).asString(UTF_8).isEqualTo("[{\"text\":\"Hi\"},2,3,4,5]");
     assertThat(read("chat/42 ü")).asString(UTF_8).isEqualTo("[{\"text\":\"Hi\"},2]");
@@ -92,6 +89,32 @@ class EntryFormatTest {
 
     List<String> written = log.entries.stream().map(Entry::message).toList();
     assertThat(sample()).startsWith(written.toArray(String[]::new));
+  }
+
+  /** A node would misread the file {@code streams} if rows changed within one version of it. */
+  @Test
+  void packsRowsAsTheFirstVersionOfTheTableFileDoes() throws IOException {
+    addSample();
+    assertThat(
+            Stream.of("chat/42", "chat/42 ü")
+                .map(log.table::get)
+                .map(RowCodec::encode)
+                .map(HexFormat.of()::formatHex))
+        .containsExactly(
+            "07636861742f34324b0c5eed1234106170706c69636174696f6e2f6a736f6e901c049447314912050203"
+                + "612c3101057765622d31010001066d61696c65720000000000840701",
+            "0a636861742f343220c3bc340600000007106170706c69636174696f6e2f6a736f6e80a0f1c2b13407"
+                + "636861742f3432010678bbe10102c72dffcf0e070200000000");
+  }
+
+  private void addSample() throws IOException {
+    List<byte[]> payloads = sample().stream().map(EntryFormatTest::bytes).toList();
+    int at = 0;
+    while (at < payloads.size()) {
+      int end = at + StreamEntry.frameLength(payloads.get(at));
+      log.add("", payloads.subList(at, end));
+      at = end;
+    }
   }
 
   /** Each entry of the file ends with a line break, and shows U+001E as ␞. */

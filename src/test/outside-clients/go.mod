@@ -1,0 +1,5 @@
+module replog/streamclients
+
+go 1.23
+
+require github.com/durable-streams/durable-streams/packages/client-go v0.2.0

@@ -41,7 +41,7 @@
     <aws.version>2.59.7</aws.version>
     <jline.version>3.30.6</jline.version>
     <chart.js.version>4.5.1</chart.js.version>
-    <swagger-ui.version>5.32.0</swagger-ui.version>
+    <swagger-ui.version>5.32.13</swagger-ui.version>
     <playwright.version>1.62.0</playwright.version>
     <axe.version>4.11.0</axe.version>
     <swagger-parser.version>2.1.48</swagger-parser.version>
@@ -412,12 +412,13 @@
       <artifactId>snakeyaml</artifactId>
     </dependency>
 
-    <!-- JavaScript libraries of the web pages. The build unpacks one file of chart.js and two of Swagger UI into the jar. -->
+    <!-- JavaScript libraries of the web pages. The build unpacks one file of chart.js and two of Swagger UI into the jar.
+         The scope puts them into the SBOM. -->
     <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>chart.js</artifactId>
       <version>${chart.js.version}</version>
-      <scope>provided</scope>
+      <scope>runtime</scope>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
@@ -429,7 +430,7 @@
       <groupId>org.webjars</groupId>
       <artifactId>swagger-ui</artifactId>
       <version>${swagger-ui.version}</version>
-      <scope>provided</scope>
+      <scope>runtime</scope>
     </dependency>
 
     <dependency>
@@ -691,6 +692,12 @@
             <configuration>
               <finalName>replog</finalName>
               <createDependencyReducedPom>false</createDependencyReducedPom>
+              <artifactSet>
+                <excludes>
+                  <exclude>org.webjars:*</exclude>
+                  <exclude>org.webjars.npm:*</exclude>
+                </excludes>
+              </artifactSet>
               <filters>
                 <filter>
                   <artifact>*:*</artifact>

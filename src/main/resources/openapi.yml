@@ -1,3 +1,5 @@
+# x-parameters and x-content continue parameters and content with what would break generated clients: a parameter
+# named body, and media types whose schemas a generator would mix with that of JSON. Descriptions repeat them.
 # The HTTP API, as every node serves it. OpenApiTest holds it against the running server: paths and
 # methods both ways, the names of the problems, and examples and real answers against the schemas.
 openapi: 3.1.0
@@ -81,7 +83,10 @@ paths:
       tags: [log]
       operationId: append
       summary: Append one message or a batch
-      description: A master appends, a standby passes it on to the active master.
+      description: >-
+        A master appends, a standby passes it on to the active master. For senders whose body is no append
+        request, the query parameter body=raw stores the body as one message, body=array each element of a
+        JSON array, and body=lines each line.
       parameters: &appendParameters
         - name: w
           in: query
@@ -92,12 +97,6 @@ paths:
         - {name: j, in: query, schema: {type: boolean}}
         - {name: timeoutMs, in: query, schema: {type: integer, minimum: 0, maximum: 86400000}}
         - {name: expectedSequence, in: query, schema: {type: integer, format: int64, minimum: 1}}
-        - name: body
-          in: query
-          description: >-
-            For senders whose body is no append request, whatever its media type. raw stores the body as
-            one message, array each element of a JSON array, and lines each line
-          schema: {type: string, enum: [raw, array, lines]}
         - name: status
           in: query
           description: 200 answers 200 in place of 201, for clients that take no other status
@@ -118,8 +117,18 @@ paths:
             return=representation adds the whole list. With return=minimal a 201 has only the sequence members of its
             schema, so a generated client that checks required members must not send it
           schema: {type: string}
+      x-parameters: &bodyParameter
+        - name: body
+          in: query
+          description: >-
+            For senders whose body is no append request, whatever its media type. raw stores the body as
+            one message, array each element of a JSON array, and lines each line
+          schema: {type: string, enum: [raw, array, lines]}
       requestBody: &appendBody
         required: true
+        description: >-
+          Also application/*+json, which is stored as one message, and what curl -d sends, which counts as
+          JSON if it begins with a brace, else as text.
         content:
           application/json:
             schema: {$ref: "#/components/schemas/Append"}
@@ -132,6 +141,7 @@ paths:
           application/x-ndjson:
             schema: {type: string, description: Each line is a message of a batch}
             example: "{\"level\":\"info\"}\n{\"level\":\"warn\"}\n"
+        x-content:
           application/*+json:
             schema: {description: "The body is one message, as it came, for example a CloudEvent"}
             example: {specversion: "1.0", id: "1", source: /orders, type: created}
@@ -198,6 +208,7 @@ paths:
                     satisfied: false
                     committed: true
                     copies: [{node: master-0, stored: true, durable: true, ms: 0.5}]
+        "204": {description: "With body=array, the array was empty, and nothing was appended"}
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "412":
           description: expectedSequence is not the next one
@@ -284,6 +295,7 @@ paths:
                     cursor: 2-1f3a09bc
                     last: 2
                     committed: 2
+          x-content:
             application/x-ndjson: {schema: {$ref: "#/components/schemas/Record"}}
             text/event-stream: {schema: {$ref: "#/components/schemas/Record"}}
         "400": {$ref: "#/components/responses/InvalidRequest"}
@@ -313,6 +325,7 @@ paths:
       operationId: appendToRoot
       summary: The same as POST /messages
       parameters: *appendParameters
+      x-parameters: *bodyParameter
       requestBody: *appendBody
       responses: *appendResponses
   /messages/{sequence}:
@@ -549,7 +562,7 @@ paths:
           in: header
           description: The stream expires after this many seconds without a read or a write
           schema: {type: integer, format: int64, minimum: 0, maximum: 3153600000}
-        - {name: Stream-Expires-At, in: header, description: Excludes Stream-TTL, schema: {type: string, format: date-time}}
+        - {name: Stream-Expires-At, in: header, description: A time as in RFC 3339. Excludes Stream-TTL, schema: {type: string}}
         - &streamClosed {name: Stream-Closed, in: header, description: true closes the stream after this body, schema: {type: boolean}}
         - {name: Replog-Retention, in: header, description: The stream and its forks lose their oldest appends with the log, schema: {type: string, enum: [log]}}
         - {name: Stream-Forked-From, in: header, description: "The path of the fork's source, such as /v1/stream/chat/42", schema: {type: string}}
@@ -561,7 +574,7 @@ paths:
       requestBody: &streamBody
         content:
           application/json:
-            schema: {description: "One message, or an array of messages"}
+            schema: {$ref: "#/components/schemas/StreamMessage"}
             example: {text: Hi}
           application/octet-stream:
             schema: {type: string, format: binary}
@@ -1033,7 +1046,7 @@ paths:
         - {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 5000, default: 0}}
       responses:
         "200":
-          description: A list, or one record a line
+          description: A list, or one record a line (application/x-ndjson)
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Page"}
@@ -1046,6 +1059,7 @@ paths:
                     cursor: 2-1f3a09bc
                     last: 2
                     committed: 2
+          x-content:
             application/x-ndjson: {schema: {$ref: "#/components/schemas/Record"}}
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -1488,6 +1502,10 @@ components:
           maxLength: 200
           description: The idempotency key, in place of the header
       additionalProperties: false
+    StreamMessage:
+      type: object
+      description: One message. The node also takes any other JSON value, and each element of an array as a message
+      additionalProperties: true
     Copy:
       type: object
       required: [node, stored, durable]

@@ -86,6 +86,7 @@ class ReleasedNamesTest {
             method.getValue() instanceof List<?> shared ? shared : operation.get("parameters"),
             "",
             of(route));
+        addMembers(api, operation.get("x-parameters"), "", of(route));
         addMembers(api, operation.get("requestBody"), "", of(route));
         map(operation.get("responses"))
             .forEach(
@@ -124,7 +125,7 @@ class ReleasedNamesTest {
                 case "properties", "headers" ->
                     map(value)
                         .forEach((name, inner) -> addMembers(root, inner, at + "." + name, found));
-                case "content" ->
+                case "content", "x-content" ->
                     map(value)
                         .forEach(
                             (type, inner) -> {

@@ -127,6 +127,24 @@ class ScriptTest {
   }
 
   @Test
+  void aFailedTrainingIsRepeatedTwiceAndThenReported() throws Exception {
+    Path jdk = install();
+    program("src/image/train", "echo run >>\"${0%/*}/runs\"; exit 1\n");
+    ProcessBuilder start = script(jdk, "master");
+    start.environment().put("REPLOG_COLLECT_CLASSES", "true");
+
+    for (int attempt = 0; attempt < 3; attempt++) {
+      assertThat(output(start, 0)).doesNotContain("class cache");
+      Awaitility.await()
+          .atMost(Duration.ofSeconds(30))
+          .until(() -> !Files.exists(cacheBeingMade()));
+    }
+
+    assertThat(output(start, 0)).contains("class cache has failed three times", "replog.aot.log");
+    assertThat(directory.resolve("src/image/runs")).hasContent("run\nrun\nrun");
+  }
+
+  @Test
   void noFileOfTheWorkingDirectoryBecomesAnOptionOfTheJvm() throws Exception {
     Path jdk = install();
     Files.createFile(directory.resolve("-Xlog:gc,planted=off"));

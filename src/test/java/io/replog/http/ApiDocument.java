@@ -2,6 +2,7 @@ package io.replog.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.swagger.v3.core.util.Json;
 import io.swagger.v3.oas.models.OpenAPI;
 import io.swagger.v3.oas.models.Operation;
 import io.swagger.v3.oas.models.PathItem;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.yaml.snakeyaml.Yaml;
 
 /** Checks responses against the OpenAPI document that a server serves. */
 final class ApiDocument {
@@ -35,10 +37,33 @@ final class ApiDocument {
     Api.Answer answer = api.get("/openapi.yml");
     assertThat(answer.status()).isEqualTo(200);
     assertThat(answer.type()).startsWith("application/yaml");
-    SwaggerParseResult result = new OpenAPIV3Parser().readContents(answer.body(), null, null);
+    assertThat(new OpenAPIV3Parser().readContents(answer.body(), null, null).getMessages())
+        .isEmpty();
+    String whole = Json.pretty(withExtensions(new Yaml().load(answer.body())));
+    SwaggerParseResult result = new OpenAPIV3Parser().readContents(whole, null, null);
     assertThat(result.getMessages()).isEmpty();
     assertThat(result.getOpenAPI().getOpenapi()).isEqualTo("3.1.0");
     return new ApiDocument(result.getOpenAPI());
+  }
+
+  /** Moves what the document hides from generators of clients to its usual place. */
+  private static Object withExtensions(Object part) {
+    if (!(part instanceof Map<?, ?> members)) {
+      return part;
+    }
+    Map<Object, Object> whole = new LinkedHashMap<>();
+    members.forEach((name, value) -> whole.put(name, withExtensions(value)));
+    if (whole.remove("x-parameters") instanceof List<?> more) {
+      whole.put(
+          "parameters",
+          Stream.of((List<?>) whole.get("parameters"), more).flatMap(List::stream).toList());
+    }
+    if (whole.remove("x-content") instanceof Map<?, ?> more) {
+      Map<Object, Object> content = new LinkedHashMap<>((Map<?, ?>) whole.get("content"));
+      content.putAll(more);
+      whole.put("content", content);
+    }
+    return whole;
   }
 
   Map<String, PathItem> paths() {

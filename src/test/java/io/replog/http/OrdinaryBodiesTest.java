@@ -115,6 +115,13 @@ class OrdinaryBodiesTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"'', 204", "&status=200, 200"})
+  void anEmptyArraySucceedsWithoutAnAppend(String query, int status) {
+    assertThat(post("?body=array" + query, JSON, bytes(" [ ]")).status()).isEqualTo(status);
+    assertThat(api.node.appends).isEmpty();
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "; charset=ISO-8859-1, ISO-8859-1",
     ";charset=cp1252, windows-1252",
@@ -160,7 +167,6 @@ class OrdinaryBodiesTest {
         Arguments.of("", JSON, bytes("{`message`:`a`]"), 400, "expected '}'"),
         Arguments.of("", JSON, bytes("{`message`:`a`,`w`:1,`W`:2}"), 400, "twice"),
         Arguments.of("?body=array", JSON, bytes("{}"), 400, "a JSON array"),
-        Arguments.of("?body=array", JSON, bytes("[]"), 400, "at least one element"),
         Arguments.of("?body=array", JSON, bytes("[1,2"), 400, "ends within"),
         Arguments.of("?body=array", JSON, bytes("[1][2]"), 400, "after the JSON array"),
         Arguments.of("?body=lines", "", "ok\n\ncafé\n".getBytes(ISO_8859_1), 400, "line 3 "),

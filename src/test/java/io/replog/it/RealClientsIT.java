@@ -3,6 +3,8 @@ package io.replog.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.ColorScheme;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -25,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Real programs append with no other configuration than a URL and a token. A test is skipped if its
- * program is missing; {@code .ci/run} installs all of them from Debian's packages.
+ * program is missing; {@code .ci/run} installs all of them.
  */
 class RealClientsIT {
   private static final String TOKEN = "token-of-an-ordinary-client";
@@ -46,6 +48,15 @@ class RealClientsIT {
           exchange.getResponseHeaders().add("Content-Type", "text/html");
           exchange.sendResponseHeaders(200, -1);
           exchange.close();
+        });
+    pages.createContext(
+        "/replog.mjs",
+        exchange -> {
+          try (exchange) {
+            exchange.getResponseHeaders().add("Content-Type", "text/javascript");
+            exchange.sendResponseHeaders(200, 0);
+            Files.copy(Path.of("docs/recipes/replog.mjs"), exchange.getResponseBody());
+          }
         });
     pages.start();
     Path files = Files.createDirectories(processes.newDirectory("trust"));
@@ -115,6 +126,51 @@ class RealClientsIT {
   }
 
   @Test
+  void aClientFromOpenapiPythonClient() {
+    generateAndRun(
+        """
+        openapi-python-client generate --path openapi.yml --output-path gen --meta none 2>warnings
+        if grep 'will not be generated' warnings; then exit 1; fi
+        python -m compileall -q gen
+        python -c\
+        """,
+        """
+        import json, os
+        from gen import AuthenticatedClient
+        from gen.api.log import append, read
+        from gen.api.streams import append_to_stream, create_stream, read_stream
+        from gen.models import Append, StreamMessage
+        client = AuthenticatedClient(os.environ["URL"].removesuffix("/messages"), os.environ["TOKEN"])
+        sequence = append.sync(client=client, body=Append(message="generated ü", w=1)).sequence
+        assert read.sync(client=client, from_=sequence).messages == ["generated ü"]
+        assert create_stream.sync_detailed("generated/python", client=client, body=StreamMessage.from_dict({"n": 1})).status_code == 201
+        assert append_to_stream.sync_detailed("generated/python", client=client, body=StreamMessage.from_dict({"n": 2})).status_code == 204
+        assert json.loads(read_stream.sync_detailed("generated/python", client=client).content) == [{"n": 1}, {"n": 2}]
+        """);
+  }
+
+  @Test
+  void aClientFromOpenapiTypescript() {
+    generateAndRun(
+        """
+        openapi-typescript openapi.yml --output api.d.ts
+        printf %s "$ARGUMENT" >client.ts
+        tsc --strict --skipLibCheck --target es2022 --module nodenext client.ts
+        node client.js\
+        """,
+        """
+        import createClient from "openapi-fetch";
+        import type {paths} from "./api.js";
+        declare const process: {env: Record<string, string>};
+        const {URL: url, TOKEN} = process.env;
+        const api = createClient<paths>({baseUrl: new URL(url).origin, headers: {Authorization: `Bearer ${TOKEN}`}});
+        const appended = await api.POST("/messages", {body: {message: "typed ü", w: 1}});
+        const page = await api.GET("/messages", {params: {query: {from: appended.data?.sequence}}});
+        if (page.data?.messages.join() !== "typed ü") throw new Error(JSON.stringify([appended, page]));
+        """);
+  }
+
+  @Test
   void onlyAPageOfAnAllowedOriginAppends() {
     String append =
         """
@@ -146,19 +202,61 @@ class RealClientsIT {
   }
 
   @Test
+  void theRecipeForBrowsersFollowsWithATokenAndOutlastsA502() {
+    run("curl -sSf -u web:$TOKEN $URL -d", "for the browser");
+    try (Chromium browser = Chromium.start()) {
+      Page page = browser.open(page("app"), 800, ColorScheme.LIGHT);
+      page.route(
+          "**/messages?*",
+          route -> route.fulfill(new Route.FulfillOptions().setStatus(502)),
+          new Page.RouteOptions().setTimes(2));
+      Object followed =
+          page.evaluate(
+              """
+              async ([url, token]) => {
+                const {Replog} = await import("/replog.mjs");
+                for await (const {message} of new Replog([url], token, 20_000).follow()) {
+                  if (message.startsWith("for the")) return message;
+                }
+              }
+              """,
+              List.of(node.url().toString(), TOKEN));
+      assertThat(followed).isEqualTo("for the browser");
+    }
+  }
+
+  /** As the JavaScript SDK of CloudEvents sends it. */
+  @Test
+  void aCloudEventWithAHeaderInLatin1() {
+    run(
+        "curl -sSf -u web:$TOKEN $URL -H ce-specversion:1.0 -H ce-id:1 -H ce-type:t -H ce-source:/s"
+            + " -H $'ce-subject: M\\xfcller %C3%A9' -d",
+        "x");
+
+    assertThat(messages()).anyMatch(event -> event.contains("\"subject\":\"Müller é\""));
+  }
+
+  @Test
+  void aPageAppendsThroughTheNginxOfTheManual() throws IOException {
+    String manual = Files.readString(Path.of("docs/proxies.md"));
+    int begin = manual.indexOf("location / {");
+    int port =
+        startNginx(
+            manual
+                .substring(begin, manual.indexOf("```", begin))
+                .replace("http://127.0.0.1:8080", node.url().toString()));
+
+    run(
+        "curl -sSf --retry 9 --retry-connrefused -u web:$TOKEN -H Origin:%1$s %1$s/messages -d"
+            .formatted(TestNode.url(port)),
+        "from the dashboard");
+
+    assertThat(messages()).contains("from the dashboard");
+  }
+
+  @Test
   void curlThroughADefaultNginx() throws IOException {
-    int port = Ports.free();
-    startDaemon(
-        List.of("/usr/sbin/nginx", "-e", "stderr", "-p", directory.toString(), "-c"),
-        """
-        daemon off; master_process off; pid pid; events {}
-        http {
-          access_log off; client_body_temp_path a; proxy_temp_path b;
-          fastcgi_temp_path c; uwsgi_temp_path d; scgi_temp_path e;
-          server { listen 127.0.0.1:%d; location / { proxy_pass %s; } }
-        }
-        """
-            .formatted(port, node.url()));
+    int port = startNginx("location / { proxy_pass " + node.url() + "; }");
     String curl =
         "curl -sSf --retry 9 --retry-connrefused -u web:$TOKEN " + TestNode.url(port) + "/messages";
     String message = "n".repeat(50_000); // so that the node streams the list
@@ -206,12 +304,43 @@ class RealClientsIT {
         "not tested, because this fails: " + check);
   }
 
+  /** Runs the commands beside the node's {@code openapi.yml}, the last one with the program. */
+  private static void generateAndRun(String commands, String program) {
+    requires("test -d target/outside-clients/venv");
+    run(
+        """
+        cd target/outside-clients
+        export PATH="$PWD/venv/bin:$PWD/node_modules/.bin:$PATH"
+        rm -rf generated; mkdir generated; cd generated
+        curl -sSf -u web:$TOKEN -O "${URL%/*}/openapi.yml"
+        """
+            + commands,
+        program);
+  }
+
   private static String run(String command, String argument) {
     var finished =
         processes.shell(
             Map.of("URL", url, "TOKEN", TOKEN, "ARGUMENT", argument), command + " \"$ARGUMENT\"");
-    assertThat(finished.exitCode()).as(finished.err()).isZero();
+    assertThat(finished.exitCode()).as("%s%s", finished.out(), finished.err()).isZero();
     return finished.out();
+  }
+
+  /** Returns the port. */
+  private int startNginx(String location) throws IOException {
+    int port = Ports.free();
+    startDaemon(
+        List.of("/usr/sbin/nginx", "-e", "stderr", "-p", directory.toString(), "-c"),
+        """
+        daemon off; master_process off; pid pid; events {}
+        http {
+          access_log off; client_body_temp_path a; proxy_temp_path b;
+          fastcgi_temp_path c; uwsgi_temp_path d; scgi_temp_path e;
+          server { listen 127.0.0.1:%d; %s }
+        }
+        """
+            .formatted(port, location));
+    return port;
   }
 
   private void startDaemon(List<String> command, String configuration) throws IOException {

@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -56,6 +58,9 @@ public final class ScenarioReader {
   private static final int MAX_STEPS = 1000;
   private static final int MAX_CHARACTERS = 1 << 20;
 
+  /** A space from a web page or a word processor, in an indentation or after a dash or colon. */
+  private static final Pattern FALSE_SPACE = Pattern.compile("(?m)(?:^[ -]*+|:)([\\p{Zs}&&[^ ]])");
+
   private final String source;
   private final double pace;
 
@@ -77,7 +82,20 @@ public final class ScenarioReader {
    * @param pace factor for all delays, waits and expected minimum times; timeouts do not change
    */
   public static Scenario read(String source, String text, double pace) throws BadScriptException {
-    return new ScenarioReader(source, pace).read(text);
+    try {
+      return new ScenarioReader(source, pace).read(text);
+    } catch (BadScriptException e) {
+      Matcher space = FALSE_SPACE.matcher(text);
+      if (!space.find()) {
+        throw e;
+      }
+      int character = space.group(1).charAt(0);
+      throw new BadScriptException(
+          source,
+          (int) text.substring(0, space.end()).lines().count(),
+          "YAML does not take U+%04X %s for a space; replace it (%s)"
+              .formatted(character, Character.getName(character), e.getMessage()));
+    }
   }
 
   private Scenario read(String text) throws BadScriptException {

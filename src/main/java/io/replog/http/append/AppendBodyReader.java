@@ -111,12 +111,7 @@ public final class AppendBodyReader {
         payloads.add(StrictJsonReader.limited(bytes));
       }
       case LINES -> readLines(bytes);
-      case ARRAY -> {
-        StrictJsonReader.elements(bytes, this::addToBatch);
-        if (payloads.isEmpty()) {
-          throw ProblemException.invalid("the array must have at least one element");
-        }
-      }
+      case ARRAY -> StrictJsonReader.elements(bytes, this::addToBatch);
     }
   }
 

@@ -20,6 +20,7 @@ import io.replog.http.request.BodyCollector;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.trust.Caller;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -85,7 +86,11 @@ final class AppendExchange<O> extends Exchange {
     if (part instanceof LastHttpContent) {
       HttpHeaders given = requireNonNull(headers);
       mayForward = endpoint.hold.mayNeedAnotherMaster() && !Forwarder.isForwarded(given);
-      body.finish(bytes -> parse(given, bytes), connection::execute, this::begin, this::fail);
+      body.finish(
+          bytes -> parse(given, bytes),
+          connection::execute,
+          found -> found.ifPresentOrElse(this::begin, this::writeNothing),
+          this::fail);
     }
   }
 
@@ -127,13 +132,23 @@ final class AppendExchange<O> extends Exchange {
     }
   }
 
-  private Submission<O> parse(HttpHeaders given, byte[] bytes) {
+  private Optional<Submission<O>> parse(HttpHeaders given, byte[] bytes) {
     Write.Parsed<O> parsed = write.parse(given, bytes, caller.token());
+    if (parsed == null) {
+      return Optional.empty();
+    }
     ForwardedRequest forwarded = mayForward ? parsed.forwarded().get() : null;
     long copy = forwarded == null ? 0 : forwarded.body().length;
     body.memory().require(parsed.size() + BYTES_PER_MESSAGE * parsed.count() + copy);
-    return new Submission<>(
-        parsed, forwarded != null && forwarded.hasShortHead() ? forwarded : null);
+    return Optional.of(
+        new Submission<>(parsed, forwarded != null && forwarded.hasShortHead() ? forwarded : null));
+  }
+
+  private void writeNothing() {
+    if (!isReleased) {
+      headers = null;
+      answer(CompletableFuture.completedFuture(HttpResponse.noContent()));
+    }
   }
 
   private void begin(Submission<O> submission) {

@@ -82,13 +82,16 @@ final class CloudEvent {
 
   /**
    * The binding allows quoted strings, and percent-encodes. Some senders leave a percent sign as it
-   * is.
+   * is, and some send Latin-1 without encoding it.
    */
   private static String decode(String header, String value) {
     String plain =
         value.length() > 1 && value.startsWith("\"") && value.endsWith("\"")
             ? value.substring(1, value.length() - 1).replaceAll("\\\\(.)", "$1")
             : value;
+    if (!RequestBody.isUtf8(plain.getBytes(ISO_8859_1))) {
+      plain = new String(plain.getBytes(UTF_8), ISO_8859_1);
+    }
     String encoded = plain.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B");
     return AppendHeaders.utf8(header, URLDecoder.decode(encoded, ISO_8859_1));
   }

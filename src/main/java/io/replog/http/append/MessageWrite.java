@@ -55,7 +55,8 @@ final class MessageWrite implements Write<AppendOutcome> {
   }
 
   @Override
-  public Parsed<AppendOutcome> parse(HttpHeaders headers, byte[] body, @Nullable String token) {
+  public @Nullable Parsed<AppendOutcome> parse(
+      HttpHeaders headers, byte[] body, @Nullable String token) {
     byte[] text =
         format == AppendFormat.CLOUD_EVENT
             ? CloudEvent.structured(headers, type, body)
@@ -63,6 +64,9 @@ final class MessageWrite implements Write<AppendOutcome> {
     AppendBody read = AppendBodyReader.read(text, format, options);
     if (isImport() && (key != null || read.key() != null)) {
       throw ProblemException.invalid("import=true takes no idempotency key, but expectedSequence");
+    }
+    if (read.payloads().isEmpty()) {
+      return null;
     }
     AppendRequest request = read.request(defaults, isImport() ? StreamEntry.KEY : key, token);
     return new Parsed<>(
@@ -107,7 +111,7 @@ final class MessageWrite implements Write<AppendOutcome> {
 
   @Override
   public void adapt(MutableHttpResponse<?> response) {
-    if (wantsStatus200 && response.code() == 201) {
+    if (wantsStatus200 && (response.code() == 201 || response.code() == 204)) {
       response.status(HttpStatus.OK);
     }
   }

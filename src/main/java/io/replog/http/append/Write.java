@@ -38,9 +38,10 @@ interface Write<O> {
    * Parses the complete and unpacked body, on any thread.
    *
    * @param token name of the client's token, null if clients need no token
+   * @return null if there is nothing to write
    * @throws ProblemException if the request is not valid
    */
-  Parsed<O> parse(HttpHeaders headers, byte[] body, @Nullable String token);
+  @Nullable Parsed<O> parse(HttpHeaders headers, byte[] body, @Nullable String token);
 
   /** Returns the refusal in an outcome, after which another master may take the write; or null. */
   @Nullable Refusal refusal(O outcome);

@@ -36,6 +36,24 @@ class ScenarioReaderTest {
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(101));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'title:_t|steps:|- say: a', 1",
+    "'title: t|steps:|-_say: a', 3",
+    "'title: t|steps:|- say:_a', 3"
+  })
+  void namesANoBreakSpaceAndItsLine(String script, int line) {
+    assertThatThrownBy(
+            () -> ScenarioReader.read("s", script.replace('_', '\u00a0').replace('|', '\n'), 1))
+        .hasMessageStartingWith("s, line " + line + ": YAML does not take U+00A0 NO-BREAK SPACE");
+  }
+
+  @Test
+  void aNoBreakSpaceInATextStays() throws BadScriptException {
+    assertThat(ScenarioReader.read("s", "title: a:\u00a0b\nsteps:\n- say: c", 1).title())
+        .isEqualTo("a:\u00a0b");
+  }
+
   /** Any copies meet a write concern, and a secondary can fsync before the master does. */
   @ParameterizedTest
   @FieldSource("NAMES")

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The objects {@code streams/AT-FROM}, which tell a partial restore how far back the streams reach.
- * Each says that from entry AT on, no stream needs an entry below FROM, and this stays true. An era
- * has a marker before it has a stream frame, so a log without markers has no streams.
+ * Each says that from entry AT on, no anchor lies below FROM, and this stays true. A replay from
+ * there gives the whole table, and nodes read older appends from the archive. An era has a marker
+ * before it has a stream frame, so a log without markers has no streams.
  *
  * <p>An {@link Uploader} writes the markers, on the upload thread.
  */
@@ -24,12 +25,8 @@ public final class StreamMarkers {
   private @Nullable Marker known;
   private boolean hasWritten;
 
-  /** From entry {@code at} on, no stream needs an entry below {@code from}. */
+  /** From entry {@code at} on, no anchor of a stream lies below {@code from}. */
   public record Marker(long at, long from) {
-    public Marker {
-      from = Math.max(1, from); // an import may have lacked the beginning of a stream
-    }
-
     private String name() {
       return DIRECTORY + ObjectName.number(at) + "-" + ObjectName.number(from);
     }
@@ -87,7 +84,7 @@ public final class StreamMarkers {
   private void write() {
     Marker marker = known;
     if (marker == null) {
-      // retention keeps what the streams need, so the local log's start is a safe bound
+      // no node trims an anchor, so the local log's start is a safe bound
       long first = log.firstSequence();
       marker = new Marker(log.lastSequence(), first);
     }

@@ -25,6 +25,7 @@ import io.replog.cli.recover.RecoverCommand;
 import io.replog.cli.recover.VerifyCommand;
 import io.replog.cli.scenario.DemoCommand;
 import io.replog.cli.scenario.ScenarioCommand;
+import io.replog.cli.stream.StreamCommand;
 import io.replog.cli.terminal.CheckedOutput;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.Failure;
@@ -127,6 +128,7 @@ public final class Commands {
             new Listed("append", "Append a message, or each line of the input", AppendCommand::new),
             new Listed("read", "Print the messages", ReadCommand::new),
             new Listed("tail", "Print the messages, and then each new one", TailCommand::new),
+            new Listed("stream", "Create, append to and read named streams", StreamCommand::new),
             new Listed("client", "Append and list messages at a prompt", ClientCommand::new)));
     all.put(
         "Inspect",

@@ -29,6 +29,13 @@ public record Appended(
    */
   public record Copy(String node, boolean stored, boolean durable, @Nullable Double ms) {}
 
+  /** Returns the result for one message of a batch. Its {@link #json} is still the batch's. */
+  public Appended part(int index) {
+    long sequence = firstSequence + index;
+    return new Appended(
+        sequence, sequence, epoch, journal, satisfied, committed, replayed, copies, json);
+  }
+
   static @Nullable Appended of(Json answer, boolean satisfied, boolean replayed, String json) {
     Long sequence = answer.number("sequence");
     Long first = sequence == null ? answer.number("firstSequence") : sequence;

@@ -12,7 +12,9 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +43,8 @@ public final class ReplogClient implements AutoCloseable {
   private final Credentials credentials;
   private final Transport transport;
   private final Limits limits;
+  private final Map<URI, ReplogClient> others = new HashMap<>();
+  private boolean isClosed;
 
   /**
    * Creates a client for the node at this URL, {@code http://host:port}. The constructor does not
@@ -133,7 +137,52 @@ public final class ReplogClient implements AutoCloseable {
     return appendOnce("/messages?import=true", entries);
   }
 
-  private Appended appendOnce(String path, Append append) throws ClientException {
+  /** Starts a producer of messages with {@link Producer.Options#DEFAULT}. */
+  public Producer<String, Appended> producer() {
+    return producer(Producer.Options.DEFAULT);
+  }
+
+  /** Starts a producer of messages. Close it before this client. */
+  public Producer<String, Appended> producer(Producer.Options options) {
+    return Producer.start(new MessageBatches(this, options), options.bufferBytes());
+  }
+
+  /** Returns the stream of a name, without a request. It need not exist yet. */
+  public NamedStream stream(String name) {
+    return stream(name, Failover.DEFAULT);
+  }
+
+  /** Like {@link #stream(String)}, with other nodes or another patience. */
+  public NamedStream stream(String name, Failover failover) {
+    return new NamedStream(new Retries(this, failover), name);
+  }
+
+  /** Passes the streams whose names begin with a prefix to the consumer, in order. */
+  public void streams(String prefix, Consumer<ListedStream> each) throws ClientException {
+    String path = "/v1/streams?prefix=" + NamedStream.encode(prefix);
+    for (String rest = ""; rest != null; ) {
+      ListedStream.Page page = get(path + rest, ListedStream.Page::of);
+      page.streams().forEach(each);
+      rest = page.next() == null ? null : "&after=" + NamedStream.encode(page.next());
+    }
+  }
+
+  /**
+   * Returns the sequence with which the last entries of the log begin; 0 if it shows none.
+   *
+   * @param count at least 1
+   * @param concern as in {@link Read}
+   */
+  public long startOfLast(long count, @Nullable String concern) throws ClientException {
+    String path =
+        "/messages?last=" + count + "&limit=1" + (concern == null ? "" : "&concern=" + concern);
+    try (RecordStream records = records(path, "application/x-ndjson")) {
+      LogRecord first = records.nextLine();
+      return first == null ? 0 : first.sequence();
+    }
+  }
+
+  Appended appendOnce(String path, Append append) throws ClientException {
     HttpRequest.Builder request = request("POST", path, append.json());
     if (append.keyFitsHeader()) {
       request.header("Idempotency-Key", append.key());
@@ -354,8 +403,23 @@ public final class ReplogClient implements AutoCloseable {
    * their requests nevertheless.
    */
   @Override
-  public void close() {
+  public synchronized void close() {
+    isClosed = true;
+    others.values().forEach(ReplogClient::close);
     transport.close();
+  }
+
+  /** Returns a client for a node that closes with this one. */
+  synchronized ReplogClient shared(URI node) {
+    return node.equals(url()) || isClosed ? this : others.computeIfAbsent(node, this::at);
+  }
+
+  synchronized boolean isClosed() {
+    return isClosed;
+  }
+
+  Transport transport() {
+    return transport;
   }
 
   private <T> T get(String path, BiFunction<Json, String, @Nullable T> reader)

@@ -98,11 +98,17 @@ final class Transport implements AutoCloseable {
    * @throws BadAnswerException if it is longer than 4 MiB
    */
   String body(HttpResponse<InputStream> response) throws LostAnswerException, BadAnswerException {
-    byte[] bytes = read(response, MAX_BODY + 1);
-    if (bytes.length > MAX_BODY) {
-      throw badAnswer(response, "the response is longer than 4 MiB");
+    return new String(bytes(response, MAX_BODY), StandardCharsets.UTF_8);
+  }
+
+  /** Reads the complete body. Fails if it is longer than the limit. */
+  byte[] bytes(HttpResponse<InputStream> response, int maxBytes)
+      throws LostAnswerException, BadAnswerException {
+    byte[] bytes = read(response, maxBytes + 1);
+    if (bytes.length > maxBytes) {
+      throw badAnswer(response, "the response is longer than " + (maxBytes >> 20) + " MiB");
     }
-    return new String(bytes, StandardCharsets.UTF_8);
+    return bytes;
   }
 
   /** Reads the beginning of a body and closes the body. */

@@ -192,7 +192,7 @@ class ArchiveIT {
         : "s3://replog/" + UUID.randomUUID();
   }
 
-  private static Map<String, String> aws(String endpoint) {
+  static Map<String, String> aws(String endpoint) {
     return endpoint == null
         ? Map.of()
         : Map.of(

@@ -4,6 +4,7 @@ import io.replog.cli.terminal.SettingFlags;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.Credentials;
+import io.replog.client.Failover;
 import io.replog.client.Limits;
 import io.replog.client.LostAnswerException;
 import io.replog.client.ReplogClient;
@@ -67,6 +68,11 @@ public final class ConnectionOptions {
 
   public ReplogClient client() {
     return new ReplogClient(url(), credentials());
+  }
+
+  /** Returns how a command goes on over a takeover: with each of its URLs, for half a minute. */
+  public Failover failover() {
+    return new Failover(Duration.ofSeconds(30), Settings.urls(flags.given().get(Property.URL)));
   }
 
   /**

@@ -5,22 +5,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.InputLines;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.Append;
 import io.replog.client.Appended;
 import io.replog.client.ClientException;
-import io.replog.client.LineReader;
 import io.replog.client.LostAnswerException;
 import io.replog.client.ProblemException;
+import io.replog.client.Producer;
 import io.replog.client.ReplogClient;
-import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintWriter;
-import java.nio.charset.CharacterCodingException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -44,7 +46,22 @@ public final class AppendCommand extends ReplogCommand {
   private static final int MAX_LINE = 1 << 20;
   private static final int MAX_KEY = 200;
 
+  /** Lines go one by one up to this one, each with its own key, and later ones in batches. */
+  private static final int SINGLE_LINES = 10;
+
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+
+  /** The key of a failed batch, and its first and last line. */
+  private static final Pattern KEY_OF_BATCH =
+      Pattern.compile("(\\p{XDigit}{8}-[-\\p{XDigit}]{27})@([1-9]\\d{0,17})-(\\d{1,18})");
+
+  private static final Pattern RANGE =
+      Pattern.compile("\"firstSequence\":\\d+,\"lastSequence\":\\d+");
+
   private final InputStream in;
+  private String repeatKey = "";
+  private long confirmed;
+  private int exitCode = ExitCodes.DONE;
 
   @Parameters(
       index = "0",
@@ -61,8 +78,9 @@ public final class AppendCommand extends ReplogCommand {
       paramLabel = "KEY",
       description =
           "Idempotency key: a retry with the same key does not append the message again. Lines of"
-              + " the standard input get keys derived from KEY. Default: a random key, which the"
-              + " command prints if a message may be in the log although it failed.")
+              + " the standard input get keys derived from KEY, and so go one by one, not in"
+              + " batches. Default: a random key, which the command prints if a message may be in"
+              + " the log although it failed.")
   private @Nullable String key;
 
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
@@ -81,14 +99,22 @@ public final class AppendCommand extends ReplogCommand {
   @Override
   public Integer call() throws ClientException {
     check();
-    String base = key == null ? UUID.randomUUID().toString() : key;
+    repeatKey = key == null ? UUID.randomUUID().toString() : key;
     try (ReplogClient client = node.client()) {
-      return text.equals("-") ? appendLines(client, base) : append(client, text, base);
+      if (text.equals("-")) {
+        appendLines(client, new InputLines(in, MAX_LINE));
+      } else {
+        print(append(client, List.of(text), repeatKey), 1);
+      }
+      return exitCode;
     } catch (ClientException e) {
       if (text.equals("-") || isUnknown(e)) {
-        err().println("replog: to repeat the command without a duplicate, add --key " + base);
+        err().println("replog: to repeat the command without a duplicate, add --key " + repeatKey);
       }
       throw e;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CommandFailedException("interrupted; some lines may be in the log");
     }
   }
 
@@ -105,33 +131,23 @@ public final class AppendCommand extends ReplogCommand {
     }
   }
 
-  private int appendLines(ReplogClient client, String base) throws ClientException {
-    LineReader lines = new LineReader(in, MAX_LINE);
-    int worst = ExitCodes.DONE;
-    long number = 0;
-    while (true) {
-      number++;
-      String line;
-      try {
-        line = lines.next();
-      } catch (CharacterCodingException e) {
-        throw new CommandFailedException(
-            "line "
-                + number
-                + " is not UTF-8; this line and all after it were not appended"
-                + (number == 1 ? ". Convert UTF-16 with iconv -f UTF-16 -t UTF-8" : ""));
-      } catch (IOException e) {
-        throw new CommandFailedException("line " + number + ": " + e.getMessage());
+  private void appendLines(ReplogClient client, InputLines lines)
+      throws ClientException, InterruptedException {
+    try {
+      Matcher batch = KEY_OF_BATCH.matcher(repeatKey);
+      if (batch.matches()) {
+        repeatBatch(client, lines, batch);
       }
-      if (line == null) {
-        return worst;
+      for (String line = lines.next(); line != null; line = lines.next()) {
+        print(append(client, List.of(line), keyOfLine(repeatKey, lines.number())), 1);
+        if (key == null && lines.number() == SINGLE_LINES && mayBatch(client, line)) {
+          produce(client, lines);
+          return;
+        }
       }
-      try {
-        worst = Math.max(worst, append(client, line, keyOfLine(base, number)));
-      } catch (ClientException e) {
-        err().println("replog: stopped at line " + number);
-        throw e;
-      }
+    } catch (ClientException e) {
+      err().println("replog: stopped at line " + (confirmed + 1));
+      throw e;
     }
   }
 
@@ -140,25 +156,88 @@ public final class AppendCommand extends ReplogCommand {
     return UUID.nameUUIDFromBytes((number + "-" + base).getBytes(UTF_8)).toString();
   }
 
-  private int append(ReplogClient client, String message, String messageKey)
-      throws ClientException {
-    Appended appended =
-        AppendProgress.append(
-            client,
-            new Append(
-                List.of(message),
-                write.w,
-                write.journal,
-                write.timeoutMs == null ? null : Duration.ofMillis(write.timeoutMs),
-                messageKey),
-            err());
-    PrintWriter out = escapingOut();
-    out.println(
-        output == OutputFormat.json ? appended.json().strip() : AppendedText.describe(appended));
-    if (appended.satisfied()) {
-      return ExitCodes.DONE;
+  /**
+   * With {@code deduplication=content}, the master must see each line alone. Only such a master
+   * recognizes the last line without its key; any other rejects the sequence. Neither appends.
+   */
+  private static boolean mayBatch(ReplogClient client, String lastLine) {
+    try {
+      client.append(new Append(List.of(lastLine), "1", false, PROBE_TIMEOUT, null, 1L));
+      return false;
+    } catch (ClientException e) {
+      // after another failure, single lines are safe, and report it if it lasts
+      return e instanceof ProblemException answer && answer.problem().status() == 412;
     }
-    err().println("replog: " + AppendedText.describeTimeout(appended));
-    return ExitCodes.NOT_IN_TIME;
+  }
+
+  private void produce(ReplogClient client, InputLines lines)
+      throws ClientException, InterruptedException {
+    long buffer = Producer.Options.DEFAULT.bufferBytes();
+    Producer<String, Appended> producer =
+        client.producer(
+            new Producer.Options(write.w, write.journal, timeout(), buffer, node.failover()));
+    try (producer) {
+      try {
+        for (String line = lines.next(); line != null; line = lines.next()) {
+          var _ = producer.send(line).thenAccept(appended -> print(appended, 1));
+        }
+      } catch (CommandFailedException badLine) {
+        producer.flush(); // the failure of an earlier line matters more
+        throw badLine;
+      }
+    } catch (ClientException e) {
+      Producer.Batch failed = Objects.requireNonNull(producer.failedBatch());
+      repeatKey = "%s@%d-%d".formatted(failed.key(), confirmed + 1, confirmed + failed.items());
+      throw e;
+    }
+  }
+
+  /** Skips the lines that an earlier run has appended, and repeats the batch at which it failed. */
+  private void repeatBatch(ReplogClient client, InputLines lines, Matcher batchKey)
+      throws ClientException {
+    confirmed = Long.parseLong(batchKey.group(2)) - 1;
+    List<String> batch = new ArrayList<>();
+    while (lines.number() < Long.parseLong(batchKey.group(3))) {
+      String line = lines.next();
+      if (line == null) {
+        throw new CommandFailedException("--key belongs to a longer input; nothing was appended");
+      }
+      if (lines.number() > confirmed) {
+        batch.add(line);
+      }
+    }
+    if (batch.isEmpty()) {
+      throw usageError("--key has the form of a batch's key, but names no line");
+    }
+    print(append(client, batch, batchKey.group(1)), batch.size());
+  }
+
+  private Appended append(ReplogClient client, List<String> messages, String messageKey)
+      throws ClientException {
+    return AppendProgress.append(
+        client, new Append(messages, write.w, write.journal, timeout(), messageKey), err());
+  }
+
+  private @Nullable Duration timeout() {
+    return write.timeoutMs == null ? null : Duration.ofMillis(write.timeoutMs);
+  }
+
+  /** Prints a line for each message. One thread at a time calls this, in the order of the input. */
+  private synchronized void print(Appended appended, int messages) {
+    for (int i = 0; i < messages; i++) {
+      Appended one = appended.part(i);
+      escapingOut()
+          .println(
+              output == OutputFormat.json
+                  ? RANGE
+                      .matcher(one.json().strip())
+                      .replaceFirst("\"sequence\":" + one.lastSequence())
+                  : AppendedText.describe(one));
+      if (!one.satisfied()) {
+        err().println("replog: " + AppendedText.describeTimeout(one));
+        exitCode = ExitCodes.NOT_IN_TIME;
+      }
+    }
+    confirmed += messages;
   }
 }

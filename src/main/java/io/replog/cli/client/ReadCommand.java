@@ -65,7 +65,12 @@ public final class ReadCommand extends ReplogCommand {
     PrintWriter out = out();
     Read read = new Read(start.from(this), limit, concern == null ? null : concern.name());
     Instant since = start.since(this);
+    Long last = start.last(this);
     try (ReplogClient client = node.client()) {
+      if (last != null) {
+        long count = limit == null ? last : Math.min(limit, last);
+        read = new Read(client.startOfLast(last, read.concern()), count, read.concern());
+      }
       if (output == OutputFormat.json) {
         client.copyTo(read, since, TerminalWriter.escaping(out));
         out.println();

@@ -28,6 +28,20 @@ final class StartOptions {
               + ".")
   private @Nullable String since;
 
+  @Option(names = "--last", paramLabel = "N", description = "Begin with the last N messages.")
+  private @Nullable Long last;
+
+  /** Returns the number of last messages; null if the user gave none. */
+  @Nullable Long last(ReplogCommand command) {
+    if (last != null && (from != null || since != null)) {
+      throw command.usageError("give only one of --from, --since and --last");
+    }
+    if (last != null && last < 1) {
+      throw command.usageError("--last must be 1 or more");
+    }
+    return last;
+  }
+
   /** Returns the first sequence; 0 if the user gave none. */
   long from(ReplogCommand command) {
     if (from != null && from < 1) {

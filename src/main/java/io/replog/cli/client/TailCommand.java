@@ -53,7 +53,11 @@ public final class TailCommand extends ReplogCommand {
     long from = start.from(this);
     Instant since = start.since(this);
     Printer printer = new Printer(out(), escapingErr(), output, new EntryLabels());
+    Long last = start.last(this);
     try (ReplogClient client = node.client()) {
+      if (last != null) {
+        from = client.startOfLast(last, concern.name());
+      }
       if (since == null) {
         client.tail(from, concern.name(), printer);
       } else {

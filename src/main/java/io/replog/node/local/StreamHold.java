@@ -19,7 +19,7 @@ public final class StreamHold {
    */
   public record Limit(long keepFrom, @Nullable String stream) {}
 
-  /** After the entry {@code at}, no stream needs an entry below {@code from}. */
+  /** After the entry {@code at}, no anchor lies below {@code from}. */
   public record Marker(long at, long from) {}
 
   private static final Limit NONE = new Limit(Long.MAX_VALUE, null);
@@ -129,7 +129,7 @@ public final class StreamHold {
   /** Returns the marker for the archive; null during a replay, or if there never was a stream. */
   public @Nullable Marker marker() {
     return applier.advance() && hasHadRow
-        ? new Marker(applier.appliedSequence(), keepFrom())
+        ? new Marker(applier.appliedSequence(), anchors().keepFrom())
         : null;
   }
 

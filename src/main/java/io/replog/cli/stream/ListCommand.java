@@ -1,0 +1,101 @@
+package io.replog.cli.stream;
+
+import io.replog.cli.access.ConnectionOptions;
+import io.replog.cli.terminal.CheckedOutput;
+import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.JsonText;
+import io.replog.cli.terminal.OutputFormat;
+import io.replog.cli.terminal.ReplogCommand;
+import io.replog.cli.terminal.Table;
+import io.replog.client.ClientException;
+import io.replog.client.ListedStream;
+import io.replog.client.ReplogClient;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code replog stream list}. */
+@Command(
+    name = "list",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description = "Lists the streams with their sizes, and how many appends each reader lags.")
+final class ListCommand extends ReplogCommand {
+  /** A table keeps its rows in memory, so a long listing has several. */
+  private static final int TABLE_ROWS = 1000;
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "PREFIX",
+      description = "Only streams whose names begin like this.")
+  private String prefix = "";
+
+  @Mixin private final ConnectionOptions node = new ConnectionOptions();
+
+  @Option(
+      names = "--output",
+      paramLabel = "text|json",
+      description = "text (default); json: one JSON document per stream.")
+  private OutputFormat output = OutputFormat.text;
+
+  @Override
+  public Integer call() throws ClientException {
+    List<ListedStream> rows = new ArrayList<>();
+    try (ReplogClient client = node.client()) {
+      client.streams(
+          prefix,
+          stream -> {
+            if (rows.size() == TABLE_ROWS) {
+              print(rows);
+              rows.clear();
+            }
+            rows.add(stream);
+          });
+    }
+    print(rows);
+    return ExitCodes.DONE;
+  }
+
+  private void print(List<ListedStream> streams) {
+    if (output == OutputFormat.json) {
+      streams.forEach(stream -> escapingOut().println(json(stream)));
+    } else {
+      Table table = new Table("NAME", "TYPE", "APPENDS>", "BYTES>", "STATE", "LAG OF READERS");
+      for (ListedStream stream : streams) {
+        table.row(
+            stream.name(),
+            stream.contentType(),
+            stream.appends(),
+            stream.bytes(),
+            stream.closed() ? "closed" : "open",
+            stream.readers().stream()
+                .map(reader -> reader.name() + " " + reader.lag())
+                .collect(Collectors.joining(", ")));
+      }
+      table.print(out());
+    }
+    CheckedOutput.check(out());
+  }
+
+  private static String json(ListedStream stream) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("name", stream.name());
+    json.put("contentType", stream.contentType());
+    json.put("appends", stream.appends());
+    json.put("bytes", stream.bytes());
+    json.put("offset", stream.offset());
+    json.put("closed", stream.closed());
+    json.put(
+        "readers",
+        stream.readers().stream()
+            .map(one -> Map.of("name", one.name(), "offset", one.offset(), "lag", one.lag()))
+            .toList());
+    return JsonText.of(json);
+  }
+}

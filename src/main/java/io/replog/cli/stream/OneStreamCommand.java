@@ -1,0 +1,57 @@
+package io.replog.cli.stream;
+
+import io.replog.cli.access.ConnectionOptions;
+import io.replog.cli.terminal.CommandFailedException;
+import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.ReplogCommand;
+import io.replog.client.ClientException;
+import io.replog.client.NamedStream;
+import io.replog.client.ReplogClient;
+import io.replog.core.stream.StreamName;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** Superclass of the commands that work on the stream of a name. */
+@Command(mixinStandardHelpOptions = true, sortOptions = false)
+abstract class OneStreamCommand extends ReplogCommand {
+  @ParentCommand private @Nullable StreamCommand parent;
+
+  @Parameters(index = "0", paramLabel = "NAME", description = "The stream, such as chat/42.")
+  private String name = "";
+
+  @Mixin private final ConnectionOptions node = new ConnectionOptions();
+
+  @Override
+  public final Integer call() throws ClientException {
+    try {
+      var _ = StreamName.check(name);
+    } catch (IllegalArgumentException e) {
+      throw usageError(String.valueOf(e.getMessage()));
+    }
+    try (ReplogClient client = node.client()) {
+      run(client.stream(name, node.failover()));
+      return ExitCodes.DONE;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CommandFailedException("interrupted");
+    }
+  }
+
+  abstract void run(NamedStream stream) throws ClientException, InterruptedException;
+
+  final StreamCommand parent() {
+    return Objects.requireNonNull(parent);
+  }
+
+  /** Returns the value of an option, if a header can carry it. */
+  final String headerValue(String option, String value) {
+    if (!value.matches("[!-~][ -~]*")) {
+      throw usageError(option + " is '" + value + "'; it must be printable ASCII, and not empty");
+    }
+    return value;
+  }
+}

@@ -1,0 +1,105 @@
+package io.replog.cli.stream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.replog.cli.terminal.CheckedOutput;
+import io.replog.cli.terminal.CommandFailedException;
+import io.replog.cli.terminal.StandardStreams;
+import io.replog.cli.terminal.TerminalWriter;
+import io.replog.client.ClientException;
+import io.replog.client.NamedStream;
+import io.replog.client.StreamPage;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code replog stream read} and {@code follow}: the bytes of a stream, or a JSON value a line. */
+abstract class ReadCommand extends OneStreamCommand {
+  @Option(
+      names = "--offset",
+      paramLabel = "OFFSET|now",
+      description = "Begin after this offset. Default: the beginning.")
+  @Nullable String offset;
+
+  @Option(names = "--last", paramLabel = "N", description = "Begin with the last N appends.")
+  @Nullable Long last;
+
+  /** The reader of the pipe has closed it. */
+  private static final class ClosedPipe extends RuntimeException {}
+
+  @Override
+  final void run(NamedStream stream) throws ClientException {
+    if (offset != null && last != null) {
+      throw usageError("give either --offset or --last, not both");
+    }
+    if (last != null && last < 0) {
+      throw usageError("--last must be 0 or more");
+    }
+    try {
+      read(stream, Objects.requireNonNullElse(offset, NamedStream.BEGINNING));
+    } catch (ClosedPipe expected) {
+      // as after `head`; the page counts as unread
+    }
+  }
+
+  abstract void read(NamedStream stream, String start) throws ClientException;
+
+  /** Returns true, or throws if the page cannot be written. */
+  final boolean print(StreamPage page) {
+    byte[] bytes = page.data();
+    if (StreamPage.isJson(page.contentType())) {
+      bytes =
+          page.jsonValues().stream()
+              .map(value -> value.replace('\r', ' ').replace('\n', ' ') + "\n")
+              .collect(Collectors.joining())
+              .getBytes(UTF_8);
+    }
+    if (out() instanceof TerminalWriter) {
+      escapingOut().print(new String(bytes, UTF_8));
+      CheckedOutput.check(out());
+      return true;
+    }
+    try {
+      parent().bytesOut.write(bytes);
+      return true;
+    } catch (IOException e) {
+      throw StandardStreams.isPipe(1)
+          ? new ClosedPipe()
+          : new CommandFailedException("write error: " + e.getMessage());
+    }
+  }
+
+  @Command(name = "read", description = "Prints the bytes of a stream, or a JSON value a line.")
+  static final class Once extends ReadCommand {
+    @Override
+    void read(NamedStream stream, String start) throws ClientException {
+      var _ = last == null ? stream.read(start, this::print) : stream.readLast(last, this::print);
+    }
+  }
+
+  @Command(
+      name = "follow",
+      description = "Like read, and then prints new data, until Ctrl-C or the stream is closed.")
+  static final class Follow extends ReadCommand {
+    @Option(
+        names = "--reader",
+        paramLabel = "NAME",
+        description = "Continue at this reader's position, and store it after each printed page.")
+    private @Nullable String reader;
+
+    @Override
+    void read(NamedStream stream, String start) throws ClientException {
+      if (reader == null) {
+        var _ =
+            last == null ? stream.follow(start, this::print) : stream.followLast(last, this::print);
+      } else if (offset == null && last == null) {
+        stream.work(reader, this::print);
+      } else {
+        throw usageError("--reader has its own position; leave out --offset and --last");
+      }
+    }
+  }
+}

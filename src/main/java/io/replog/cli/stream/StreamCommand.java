@@ -1,0 +1,105 @@
+package io.replog.cli.stream;
+
+import io.replog.cli.terminal.ReplogCommand;
+import io.replog.client.ClientException;
+import io.replog.client.NamedStream;
+import io.replog.config.SettingType;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code replog stream}, and those of its commands that neither read nor write data. */
+@Command(
+    name = "stream",
+    description = "Works on named streams. Bytes pass through pipes unchanged.",
+    subcommands = {
+      StreamCommand.Create.class,
+      ListCommand.class,
+      AppendCommand.class,
+      ReadCommand.Once.class,
+      ReadCommand.Follow.class,
+      StreamCommand.Close.class,
+      StreamCommand.Delete.class
+    })
+public final class StreamCommand extends ReplogCommand {
+  final InputStream in;
+
+  /** The standard output, for data that is not text. */
+  final OutputStream bytesOut;
+
+  public StreamCommand() {
+    this(System.in, new FileOutputStream(FileDescriptor.out));
+  }
+
+  public StreamCommand(InputStream in, OutputStream bytesOut) {
+    this.in = in;
+    this.bytesOut = bytesOut;
+  }
+
+  @Override
+  public Integer call() {
+    throw usageError("say what to do: create, list, append, read, follow, close or delete");
+  }
+
+  @Command(name = "create", description = "Creates a stream, unless it exists like this already.")
+  static final class Create extends OneStreamCommand {
+    private static final SettingType<Duration> TTL =
+        SettingType.duration(Duration.ofSeconds(1), Duration.ofDays(36_500));
+
+    /** The names are those of the header {@code Replog-Retention}. */
+    enum Retention {
+      log
+    }
+
+    @Option(
+        names = "--type",
+        paramLabel = "TYPE",
+        description =
+            "The content type. A stream of application/json has JSON values, and any other has"
+                + " bytes. Default: application/octet-stream.")
+    private String type = "application/octet-stream";
+
+    @Option(
+        names = "--ttl",
+        paramLabel = "TIME",
+        description = "Delete the stream when nobody has used it for this long, such as 7d.")
+    private @Nullable String ttl;
+
+    @Option(
+        names = "--retention",
+        paramLabel = "log",
+        description = "Let retention remove the oldest appends. Default: keep all.")
+    private @Nullable Retention retention;
+
+    @Override
+    void run(NamedStream stream) throws ClientException {
+      stream.create(
+          headerValue("--type", type),
+          ttl == null ? null : TTL.require("--ttl", ttl),
+          retention != null);
+    }
+  }
+
+  @Command(name = "close", description = "Ends a stream for good. Its data stays readable.")
+  static final class Close extends OneStreamCommand {
+    @Override
+    void run(NamedStream stream) throws ClientException {
+      escapingOut().println(stream.close());
+    }
+  }
+
+  @Command(
+      name = "delete",
+      description = "Deletes a stream. Its bytes stay in the log until that is trimmed.")
+  static final class Delete extends OneStreamCommand {
+    @Override
+    void run(NamedStream stream) throws ClientException {
+      stream.delete();
+    }
+  }
+}

@@ -1,0 +1,328 @@
+package io.replog.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.replog.client.Retries.Kind;
+import java.io.InputStream;
+import java.net.URLEncoder;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One stream of a cluster. Its calls go on over a takeover, as their {@link Failover} says. They
+ * repeat a write after a lost answer only if that cannot double it. This class is thread-safe.
+ */
+public final class NamedStream {
+  /** The offset before the first append. */
+  public static final String BEGINNING = "-1";
+
+  /** The offset after the last append, at the time of the read. */
+  public static final String NOW = "now";
+
+  private static final String NEXT_OFFSET = "Stream-Next-Offset";
+  private static final String CLOSED = "Stream-Closed";
+  private static final String TYPE = "Content-Type";
+  private static final byte[] NO_BODY = {};
+
+  /** Longer than a long poll by default, and than a node waits for its archive or a majority. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(50);
+
+  /** A page has at least one append. */
+  private static final int MAX_PAGE_BYTES = 16 << 20;
+
+  private final Retries retries;
+  private final String name;
+  private final String path;
+
+  /** The type of a stream, and where it ends. */
+  public record Metadata(String contentType, String endOffset, boolean closed) {}
+
+  /** A response, with its whole body. */
+  private record Answer(StreamPage page, String cursor) {}
+
+  NamedStream(Retries retries, String name) {
+    this.retries = retries;
+    this.name = encode(name).replace("%2F", "/");
+    this.path = "/v1/stream/" + this.name;
+  }
+
+  /** Creates the stream, unless it exists with the same settings. */
+  public void create(String contentType) throws ClientException {
+    create(contentType, null, false);
+  }
+
+  /**
+   * Like {@link #create(String)}.
+   *
+   * @param ttl the stream is deleted when nobody has used it for this long; null for never
+   * @param agesWithLog whether retention may remove the oldest appends of the stream
+   */
+  public void create(String contentType, @Nullable Duration ttl, boolean agesWithLog)
+      throws ClientException {
+    String[] headers = {
+      TYPE,
+      contentType,
+      "Stream-TTL",
+      ttl == null ? "" : Long.toString(ttl.plusNanos(999_999_999).toSeconds()),
+      "Replog-Retention",
+      agesWithLog ? "log" : ""
+    };
+    send(Kind.REPEATABLE_WRITE, "PUT", path, NO_BODY, headers);
+  }
+
+  public Metadata metadata() throws ClientException {
+    // unlike HEAD, this request gets errors with their cause
+    StreamPage end = send(Kind.READ, "GET", path + "?offset=now", NO_BODY).page;
+    return new Metadata(end.contentType(), end.nextOffset(), end.closed());
+  }
+
+  /**
+   * Appends a body as it is, and returns the offset after it.
+   *
+   * @throws LostAnswerException if the outcome is unknown; a {@link #producer} goes on instead
+   */
+  public String append(String contentType, byte[] data) throws ClientException {
+    return send(Kind.SINGLE_WRITE, "POST", path, data, TYPE, contentType).page.nextOffset();
+  }
+
+  /**
+   * Like {@link #append}, if the stream ends at an offset.
+   *
+   * @throws ProblemException with status 412 if it ends elsewhere
+   */
+  public String appendAt(String offset, String contentType, byte[] data) throws ClientException {
+    return send(Kind.SINGLE_WRITE, "POST", path, data, TYPE, contentType, "If-Match", offset)
+        .page
+        .nextOffset();
+  }
+
+  /**
+   * Starts a producer. Its items are bytes, or for a JSON stream one value each. The result of an
+   * item is the offset after its batch.
+   */
+  public Producer<byte[], String> producer(String contentType) {
+    return producer(contentType, Producer.Options.DEFAULT.bufferBytes());
+  }
+
+  /** Like {@link #producer(String)}, with another size of the buffer. */
+  public Producer<byte[], String> producer(String contentType, long bufferBytes) {
+    return Producer.start(new StreamBatches(this, contentType), bufferBytes);
+  }
+
+  /** Ends the stream for good, and returns its last offset. Its data stays readable. */
+  public String close() throws ClientException {
+    return send(Kind.REPEATABLE_WRITE, "POST", path, NO_BODY, CLOSED, "true").page.nextOffset();
+  }
+
+  public void delete() throws ClientException {
+    send(Kind.SINGLE_WRITE, "DELETE", path, NO_BODY);
+  }
+
+  /** Passes the data after an offset to the consumer, and returns the offset of the end. */
+  public String read(String offset, Consumer<StreamPage> each) throws ClientException {
+    return pages("offset=" + encode(offset), false, page -> pass(page, each));
+  }
+
+  /** Like {@link #read}, from the last appends on. The batch of a producer is one append. */
+  public String readLast(long appends, Consumer<StreamPage> each) throws ClientException {
+    return pages("last=" + appends, false, page -> pass(page, each));
+  }
+
+  /**
+   * Like {@link #read}, but then waits for new data, until the stream is closed or the listener
+   * returns false.
+   */
+  public String follow(String offset, Predicate<StreamPage> listener) throws ClientException {
+    return pages("offset=" + encode(offset), true, listener::test);
+  }
+
+  /** Like {@link #follow}, from the last appends on. */
+  public String followLast(long appends, Predicate<StreamPage> listener) throws ClientException {
+    return pages("last=" + appends, true, listener::test);
+  }
+
+  /**
+   * Follows the stream from a reader's stored position, and stores the position after each page
+   * that the handler has returned from. So a worker that is killed gets at most one page again. The
+   * call ends when the stream is closed, or the handler returns false or throws.
+   *
+   * @throws ProblemException with status 412 if somebody else has moved this reader
+   */
+  public void work(String reader, Predicate<StreamPage> handler) throws ClientException {
+    String[] stored = {position(reader)};
+    pages(
+        "offset=" + encode(stored[0]),
+        true,
+        page -> {
+          boolean goesOn = handler.test(page);
+          move(reader, stored[0], page.nextOffset());
+          stored[0] = page.nextOffset();
+          return goesOn;
+        });
+  }
+
+  /** Returns the stored position of a reader, {@link #BEGINNING} for a new one. */
+  public String position(String reader) throws ClientException {
+    return retries.send(Kind.READ, node -> position(node, reader));
+  }
+
+  public void storePosition(String reader, String offset) throws ClientException {
+    send(Kind.REPEATABLE_WRITE, "PUT", path(reader), offset.getBytes(UTF_8), TYPE, "text/plain");
+  }
+
+  public void forgetPosition(String reader) throws ClientException {
+    send(Kind.REPEATABLE_WRITE, "DELETE", path(reader), NO_BODY);
+  }
+
+  /**
+   * Appends as a producer, and returns the offset after the data. Returns null if the stream has
+   * forgotten the producer, and certainly lacks the data.
+   */
+  @Nullable String produce(String contentType, byte[] data, String id, long seq)
+      throws ClientException {
+    String[] headers = {
+      TYPE, contentType, "Producer-Id", id, "Producer-Epoch", "0", "Producer-Seq", "" + seq
+    };
+    boolean[] isForgotten = {false};
+    try {
+      return retries.send(
+          Kind.REPEATABLE_WRITE,
+          node -> {
+            HttpResponse<InputStream> head = request(node, "POST", path, data, headers);
+            isForgotten[0] = seq > 0 && header(head, "Producer-Expected-Seq").equals("0");
+            return answer(node, head).page.nextOffset();
+          });
+    } catch (ProblemException e) {
+      if (isForgotten[0]) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private interface PageHandler {
+    boolean goesOnAfter(StreamPage page) throws ClientException;
+  }
+
+  private static boolean pass(StreamPage page, Consumer<StreamPage> each) {
+    each.accept(page);
+    return true;
+  }
+
+  private String pages(String start, boolean isLive, PageHandler handler) throws ClientException {
+    Answer answer = page(start, null);
+    while (true) {
+      StreamPage page = answer.page;
+      if ((!page.isEmpty() && !handler.goesOnAfter(page))
+          || page.closed()
+          || (page.upToDate() && !isLive)) {
+        return page.nextOffset();
+      }
+      boolean waits = isLive && (page.upToDate() || page.isEmpty());
+      answer = page("offset=" + encode(page.nextOffset()), waits ? answer.cursor : null);
+    }
+  }
+
+  /**
+   * @param cursor of the last answer, to wait for data; null not to wait
+   */
+  private Answer page(String start, @Nullable String cursor) throws ClientException {
+    String target = path + "?" + start;
+    return retries.send(
+        Kind.READ,
+        node -> {
+          if (cursor != null) {
+            try {
+              String live = "&live=long-poll&cursor=" + encode(cursor);
+              return answer(node, request(node, "GET", target + live, NO_BODY));
+            } catch (LostAnswerException e) {
+              // the node's long polls may be longer; a plain read tells whether it hangs
+              if (!(e.getCause() instanceof HttpTimeoutException)) {
+                throw e;
+              }
+            }
+          }
+          return answer(node, request(node, "GET", target, NO_BODY));
+        });
+  }
+
+  private String position(ReplogClient node, String reader) throws ClientException {
+    return answer(node, request(node, "GET", path(reader), NO_BODY)).page.text().strip();
+  }
+
+  private void move(String reader, String from, String to) throws ClientException {
+    String[] headers = {TYPE, "text/plain", "If-Match", from};
+    retries.send(
+        Kind.REPEATABLE_WRITE,
+        node -> {
+          try {
+            return answer(node, request(node, "PUT", path(reader), to.getBytes(UTF_8), headers));
+          } catch (ProblemException e) {
+            // an attempt whose answer was lost may have moved the reader
+            if (e.problem().status() != 412 || !position(node, reader).equals(to)) {
+              throw e;
+            }
+            return to;
+          }
+        });
+  }
+
+  private String path(String reader) {
+    return "/v1/readers/" + encode(reader) + "/" + name;
+  }
+
+  private Answer send(Kind kind, String method, String target, byte[] body, String... headers)
+      throws ClientException {
+    return retries.send(kind, node -> answer(node, request(node, method, target, body, headers)));
+  }
+
+  /** Sends a request, without the headers whose value is empty. */
+  private static HttpResponse<InputStream> request(
+      ReplogClient node, String method, String target, byte[] body, String... headers)
+      throws ClientException {
+    HttpRequest.Builder request =
+        node.transport()
+            .request(target, "*/*")
+            .method(method, HttpRequest.BodyPublishers.ofByteArray(body));
+    for (int i = 0; i < headers.length; i += 2) {
+      if (!headers[i + 1].isEmpty()) {
+        request.header(headers[i], headers[i + 1]);
+      }
+    }
+    return node.transport().send(request, TIMEOUT);
+  }
+
+  private static Answer answer(ReplogClient node, HttpResponse<InputStream> head)
+      throws ClientException {
+    Transport transport = node.transport();
+    if (head.statusCode() / 100 != 2) {
+      throw transport.errorFrom(head);
+    }
+    StreamPage page =
+        new StreamPage(
+            transport.bytes(head, MAX_PAGE_BYTES),
+            header(head, TYPE),
+            header(head, NEXT_OFFSET),
+            header(head, "Stream-Up-To-Date").equals("true"),
+            header(head, CLOSED).equals("true"));
+    if (page.nextOffset().isEmpty()
+        && head.uri().getRawPath().contains("/v1/stream/")
+        && !head.request().method().equals("DELETE")) {
+      throw transport.badAnswer(head, "the response has no " + NEXT_OFFSET);
+    }
+    return new Answer(page, header(head, "Stream-Cursor"));
+  }
+
+  private static String header(HttpResponse<?> response, String header) {
+    return response.headers().firstValue(header).orElse("");
+  }
+
+  static String encode(String text) {
+    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+  }
+}

@@ -1,0 +1,241 @@
+package io.replog.client;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends messages, or the data of a stream, in order and exactly once. One batch is under way at a
+ * time, and what arrives meanwhile forms the next, so a lone item never waits for others. The
+ * producer repeats a batch over a takeover, and the master recognizes the repetition.
+ *
+ * <p>If a batch fails for good, so do all later items, because they would leave a hole in the
+ * order. Futures complete in order on the producer's thread; their callbacks should not block. This
+ * class is thread-safe.
+ *
+ * @param <T> an item
+ * @param <R> the result for one item
+ */
+public final class Producer<T, R> implements AutoCloseable {
+  private static final int BATCH_BYTES = 256 << 10;
+
+  /** The memory of an item beside its content. It also limits a batch to 4,096 items. */
+  private static final int ITEM_BYTES = 64;
+
+  private final Object lock = new Object();
+  private final Target<T, R> target;
+  private final long bufferBytes;
+  private final Thread sender;
+  private final Deque<Pending<T, R>> queue = new ArrayDeque<>();
+  private long bufferedBytes;
+  private long accepted;
+  private long finished;
+  private boolean isClosed;
+  private @Nullable Throwable failure;
+  private @Nullable Batch failedBatch;
+  private boolean isFailureThrown;
+
+  /**
+   * The settings of a producer of messages. A producer of a stream has only a buffer.
+   *
+   * @param w the write concern; null for the node's default. Below {@code majority}, a takeover can
+   *     lose messages that were confirmed
+   * @param journal whether a copy counts only when it is fsynced; null for the node's default
+   * @param timeout after this time a result may be not {@linkplain Appended#satisfied satisfied};
+   *     null to wait for the copies without limit
+   * @param bufferBytes {@link #send} waits while the unconfirmed items take this much memory
+   */
+  public record Options(
+      @Nullable String w,
+      @Nullable Boolean journal,
+      @Nullable Duration timeout,
+      long bufferBytes,
+      Failover failover) {
+    public static final Options DEFAULT =
+        new Options("majority", null, null, 4 << 20, Failover.DEFAULT);
+
+    public Options withFailover(Failover other) {
+      return new Options(w, journal, timeout, bufferBytes, other);
+    }
+  }
+
+  /**
+   * The items of one request.
+   *
+   * @param key for messages, the idempotency key with which the same batch is safe to repeat
+   */
+  public record Batch(String key, int items) {}
+
+  /** Where the items go. Only the producer's thread calls {@link #append}. */
+  interface Target<T, R> {
+    /** Returns an item that nobody changes. Rejects one that would make its whole batch fail. */
+    T check(T item);
+
+    int size(T item);
+
+    /** Returns the result for each index. */
+    IntFunction<R> append(List<T> items, String key) throws ClientException;
+  }
+
+  private record Pending<T, R>(T item, long bytes, CompletableFuture<R> result) {}
+
+  private Producer(Target<T, R> target, long bufferBytes) {
+    this.target = target;
+    this.bufferBytes = bufferBytes;
+    sender = Thread.ofPlatform().name("replog-producer").daemon(true).unstarted(this::run);
+  }
+
+  static <T, R> Producer<T, R> start(Target<T, R> target, long bufferBytes) {
+    Producer<T, R> producer = new Producer<>(target, bufferBytes);
+    producer.sender.start();
+    return producer;
+  }
+
+  /**
+   * Queues an item. Waits while the buffer is full, except in a callback of this producer.
+   *
+   * @throws ClientException if an earlier batch has failed
+   * @throws IllegalArgumentException if no node would take this item; the producer goes on
+   */
+  public CompletableFuture<R> send(T item) throws ClientException, InterruptedException {
+    T checked = target.check(item);
+    long bytes = (long) target.size(checked) + ITEM_BYTES;
+    Pending<T, R> pending = new Pending<>(checked, bytes, new CompletableFuture<>());
+    synchronized (lock) {
+      while (bufferedBytes > 0 && bufferedBytes + bytes > bufferBytes && !isSender()) {
+        lock.wait();
+      }
+      throwFailure();
+      if (isClosed) {
+        throw new IllegalStateException("the producer is closed");
+      }
+      queue.add(pending);
+      bufferedBytes += bytes;
+      accepted++;
+      if (queue.size() == 1) {
+        lock.notifyAll();
+      }
+    }
+    return pending.result;
+  }
+
+  /** Waits until the futures of all items so far are complete. Fails if one of them has failed. */
+  public void flush() throws ClientException, InterruptedException {
+    if (isSender()) {
+      throw new IllegalStateException("a callback cannot wait for its own producer");
+    }
+    synchronized (lock) {
+      for (long wanted = accepted; finished < wanted; ) {
+        lock.wait();
+      }
+      throwFailure();
+    }
+  }
+
+  /** Returns the batch that has failed, or null. No later item was sent. */
+  public @Nullable Batch failedBatch() {
+    synchronized (lock) {
+      return failedBatch;
+    }
+  }
+
+  /**
+   * Sends the remaining items. Fails if a batch has failed and no other call has said so. An
+   * interrupt gives up the remaining items.
+   */
+  @Override
+  public void close() throws ClientException {
+    synchronized (lock) {
+      isClosed = true;
+      lock.notifyAll();
+    }
+    boolean isInterrupted = false;
+    while (sender.isAlive() && !isSender()) {
+      try {
+        sender.join();
+      } catch (InterruptedException e) {
+        isInterrupted = true;
+        sender.interrupt();
+      }
+    }
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+    synchronized (lock) {
+      if (!isFailureThrown) {
+        throwFailure();
+      }
+    }
+  }
+
+  private boolean isSender() {
+    return Thread.currentThread().equals(sender);
+  }
+
+  private void throwFailure() throws ClientException {
+    if (failure != null) {
+      isFailureThrown = true;
+      if (failure instanceof ClientException cause) {
+        throw cause;
+      }
+      throw new IllegalStateException("the producer has failed", failure);
+    }
+  }
+
+  private void run() {
+    List<Pending<T, R>> batch = new ArrayList<>();
+    while (true) {
+      String key = UUID.randomUUID().toString();
+      try {
+        if (!take(batch)) {
+          return;
+        }
+        IntFunction<R> results = target.append(batch.stream().map(Pending::item).toList(), key);
+        for (int i = 0; i < batch.size(); i++) {
+          batch.get(i).result.complete(results.apply(i));
+        }
+        finish(batch);
+      } catch (ClientException | InterruptedException | RuntimeException | Error e) {
+        synchronized (lock) {
+          failure = e;
+          failedBatch = new Batch(key, batch.size());
+          batch.addAll(queue);
+          queue.clear();
+        }
+        batch.forEach(pending -> pending.result.completeExceptionally(e));
+        finish(batch);
+        return;
+      }
+    }
+  }
+
+  /** Waits for the next batch. Returns false if none will come. */
+  private boolean take(List<Pending<T, R>> batch) throws InterruptedException {
+    synchronized (lock) {
+      while (queue.isEmpty() && !isClosed) {
+        lock.wait();
+      }
+      long bytes = 0;
+      while (!queue.isEmpty() && (bytes == 0 || bytes + queue.getFirst().bytes <= BATCH_BYTES)) {
+        bytes += queue.getFirst().bytes;
+        batch.add(queue.removeFirst());
+      }
+      return !batch.isEmpty();
+    }
+  }
+
+  private void finish(List<Pending<T, R>> batch) {
+    synchronized (lock) {
+      finished += batch.size();
+      bufferedBytes -= batch.stream().mapToLong(Pending::bytes).sum();
+      lock.notifyAll();
+    }
+    batch.clear();
+  }
+}

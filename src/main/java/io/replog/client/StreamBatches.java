@@ -1,0 +1,85 @@
+package io.replog.client;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.replog.json.JsonFactories;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntFunction;
+
+/** Appends the batches of a {@link Producer} to a stream, as a producer of the protocol. */
+final class StreamBatches implements Producer.Target<byte[], String> {
+  private final NamedStream stream;
+  private final String contentType;
+  private final boolean isJson;
+  private String producerId = "";
+  private long seq;
+
+  StreamBatches(NamedStream stream, String contentType) {
+    this.stream = stream;
+    this.contentType = contentType;
+    this.isJson = StreamPage.isJson(contentType);
+  }
+
+  @Override
+  public byte[] check(byte[] data) {
+    if (isJson) {
+      checkJson(data);
+    } else if (data.length == 0) {
+      throw new IllegalArgumentException("an append has at least one byte");
+    }
+    return data.clone();
+  }
+
+  @Override
+  public int size(byte[] data) {
+    return data.length;
+  }
+
+  @Override
+  public IntFunction<String> append(List<byte[]> items, String key) throws ClientException {
+    byte[] body = join(items);
+    String offset = seq == 0 ? null : stream.produce(contentType, body, producerId, seq);
+    if (offset == null) { // the stream does not know this producer yet, or has forgotten it
+      producerId = key;
+      seq = 0;
+      offset = stream.produce(contentType, body, producerId, seq);
+    }
+    seq++;
+    String end = Objects.requireNonNull(offset);
+    return index -> end;
+  }
+
+  /** The stream takes each element of an array as a message, also one that is an array itself. */
+  private byte[] join(List<byte[]> items) {
+    ByteArrayOutputStream body = new ByteArrayOutputStream();
+    for (byte[] item : items) {
+      if (isJson) {
+        body.write(body.size() == 0 ? '[' : ',');
+      }
+      body.writeBytes(item);
+    }
+    if (isJson) {
+      body.write(']');
+    }
+    return body.toByteArray();
+  }
+
+  private static void checkJson(byte[] data) {
+    try (JsonParser json =
+        JsonFactories.REMOTE.createParser(
+            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(data)).toString())) {
+      if (json.nextToken() == null || json.skipChildren().nextToken() != null) {
+        throw new IllegalArgumentException("not exactly one JSON value");
+      }
+    } catch (JsonProcessingException e) {
+      throw new IllegalArgumentException("not JSON: " + e.getOriginalMessage(), e);
+    } catch (IOException e) {
+      throw new IllegalArgumentException("not JSON in UTF-8", e);
+    }
+  }
+}

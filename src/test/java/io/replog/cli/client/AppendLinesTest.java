@@ -1,0 +1,89 @@
+package io.replog.cli.client;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.cli.terminal.Failure;
+import io.replog.client.StubNode;
+import java.io.ByteArrayInputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+/** {@code replog append -} with inputs that are long enough for batches, and with UTF-16. */
+class AppendLinesTest {
+  private static final String JSON = "application/json";
+  private static final String PROBLEM = "application/problem+json";
+
+  @AutoClose private final StubNode node = new StubNode();
+  private final StringWriter out = new StringWriter();
+  private final StringWriter err = new StringWriter();
+
+  @Test
+  void theKeyOfAFailedRunRepeatsExactlyTheBatchInDoubt() {
+    // each long line fills a batch
+    byte[] input = ("a\n".repeat(10) + ("b".repeat(200_000) + "\n").repeat(3)).getBytes(UTF_8);
+    confirm(10);
+    node.answers(412, PROBLEM, "{}");
+    confirm(1);
+    node.answers(504, PROBLEM, "{}").answers(507, PROBLEM, "{}");
+    assertThat(append(input)).isEqualTo(1);
+    String inDoubt = node.requests().getLast().header("Idempotency-key");
+    assertThat(err.toString()).contains("stopped at line 12", "--key " + inDoubt + "@12-12");
+    assertThat(out.toString().lines()).hasSize(11);
+
+    node.requests().clear();
+    node.answers(201, JSON, "{\"firstSequence\":11,\"lastSequence\":12}");
+    confirm(1);
+    assertThat(append(input, "--key", inDoubt + "@11-12", "--output", "json")).isZero();
+    assertThat(node.requests()).hasSize(2);
+    assertThat(node.requests().getFirst().header("Idempotency-key")).isEqualTo(inDoubt);
+    assertThat(out.toString()).contains("{\"sequence\":11}", "{\"sequence\":12}");
+  }
+
+  @Test
+  void aMasterThatDeduplicatesContentGetsEachLineAlone() {
+    confirm(10 + 1 + 20);
+    assertThat(append("a\n".repeat(30).getBytes(UTF_8))).isZero();
+    assertThat(node.requests()).hasSize(31).allMatch(one -> one.body().contains("\"message\""));
+    assertThat(node.requests().get(10).body()).contains("\"expectedSequence\":1");
+  }
+
+  @Test
+  void readsUtf16AndNamesTheLineThatIsDamaged() {
+    String text = "ž😀\r\n\nend";
+    for (byte[] input : List.of(text.getBytes(UTF_16), ("\ufeff" + text).getBytes(UTF_16LE))) {
+      node.requests().clear();
+      confirm(3);
+      assertThat(append(input)).isZero();
+      assertThat(node.requests())
+          .map(StubNode.Request::body)
+          .containsExactly("{\"message\":\"ž😀\"}", "{\"message\":\"\"}", "{\"message\":\"end\"}");
+    }
+    confirm(1);
+    assertThat(append(new byte[] {-1, -2, 'a', 0, '\n', 0, 'b', 0, 'c', 0, 'd'})).isEqualTo(1);
+    assertThat(err.toString()).contains("line 2 is not UTF-8, nor UTF-16");
+  }
+
+  private void confirm(int appends) {
+    for (int i = 0; i < appends; i++) {
+      node.answers(201, JSON, "{\"sequence\":1}");
+    }
+  }
+
+  private int append(byte[] input, String... options) {
+    return new CommandLine(new AppendCommand(new ByteArrayInputStream(input)))
+        .setOut(new PrintWriter(out, true))
+        .setErr(new PrintWriter(err, true))
+        .setExecutionExceptionHandler((failure, line, _) -> Failure.report(failure, line.getErr()))
+        .execute(
+            Stream.concat(Stream.of("-", "--url", node.url().toString()), Stream.of(options))
+                .toArray(String[]::new));
+  }
+}

@@ -1,0 +1,184 @@
+package io.replog.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(120)
+class ProducerTest {
+  private static final String JSON = "application/json";
+  private static final String PROBLEM = "application/problem+json";
+  private static final int COUNT = 400;
+
+  @AutoClose private final StubNode node = new StubNode();
+  @AutoClose private final ReplogClient client = new ReplogClient(node.url());
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void everyItemArrivesOnceAndInOrderOverLostAnswersAndTakeovers(long seed) throws Exception {
+    List<String> items = IntStream.range(0, 2 * COUNT).mapToObj(String::valueOf).toList();
+    SplittableRandom random = new SplittableRandom(seed);
+    try (FlakyCluster cluster = new FlakyCluster(seed, 0.4);
+        ReplogClient flaky = new ReplogClient(cluster.url(0))) {
+      Failover failover = Failover.to(cluster.url(1));
+      List<CompletableFuture<Appended>> results = new ArrayList<>();
+      try (var messages = flaky.producer(Producer.Options.DEFAULT.withFailover(failover));
+          var values = flaky.stream("s", failover).producer(JSON)) {
+        for (int i = 0; i < items.size(); i++) {
+          if (i < COUNT) {
+            results.add(messages.send(items.get(i)));
+          } else {
+            var _ = values.send(items.get(i).getBytes(UTF_8));
+          }
+          if (i == COUNT - 1 || random.nextInt(25) == 0) {
+            messages.flush();
+            values.flush();
+          }
+        }
+      }
+
+      synchronized (cluster) {
+        assertThat(cluster.log).isEqualTo(items);
+        assertThat(cluster.batches).isLessThan(COUNT);
+        assertThat(cluster.seen).hasSizeGreaterThan(4);
+      }
+      for (int i = 0; i < COUNT; i++) {
+        assertThat(results.get(i).getNow(null).lastSequence()).isEqualTo(i + 1);
+      }
+    }
+  }
+
+  @Test
+  void aFullBufferPushesBackAndWhatWaitedFormsOneBatch() throws Exception {
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    node.answersOnce(due, 201, JSON, "{\"sequence\":1}");
+    node.answers(201, JSON, "{\"firstSequence\":2,\"lastSequence\":3}");
+    node.answers(201, JSON, "{\"sequence\":4}");
+    try (var producer =
+        client.producer(new Producer.Options("all", null, null, 3 * 65, Failover.DEFAULT))) {
+      var _ = producer.send("a");
+      while (node.requests().isEmpty()) {
+        Thread.sleep(1);
+      }
+      var _ = producer.send("b");
+      var third = producer.send("c");
+      var fourth = new FutureTask<>(() -> producer.send("d".repeat(100)));
+      Thread sender = Thread.ofPlatform().start(fourth);
+      while (sender.getState() != Thread.State.WAITING && sender.isAlive()) {
+        Thread.sleep(1);
+      }
+      assertThat(fourth).isNotDone();
+      due.complete(null);
+      assertThat(third.get().lastSequence()).isEqualTo(3);
+      assertThat(fourth.get().get().lastSequence()).isEqualTo(4);
+    }
+    assertThat(node.requests().get(1).body()).contains("[\"b\",\"c\"]", "\"w\":\"all\"");
+  }
+
+  @Test
+  void aRejectedBatchFailsAllLaterItemsAndSaysIfItMayBeInTheLog() throws Exception {
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    node.answersOnce(due, 504, PROBLEM, "{}").answers(507, PROBLEM, "{\"title\":\"No room\"}");
+    var producer = client.producer();
+    var first = producer.send("a");
+    var second = producer.send("b".repeat(300_000));
+    due.complete(null);
+
+    assertThatThrownBy(producer::flush)
+        .isInstanceOf(LostAnswerException.class)
+        .hasMessageContaining("No room");
+    assertThat(List.of(first, second)).allMatch(CompletableFuture::isCompletedExceptionally);
+    assertThatThrownBy(() -> producer.send("c")).isInstanceOf(LostAnswerException.class);
+    producer.close();
+    assertThat(node.requests()).hasSize(2);
+    assertThat(producer.failedBatch())
+        .isEqualTo(new Producer.Batch(node.requests().getFirst().header("Idempotency-key"), 1));
+  }
+
+  @Test
+  void closeReportsAWrongUrlAtOnceAndALastingFailureAfterThePatience() throws Exception {
+    URI nobody;
+    try (StubNode gone = new StubNode()) {
+      nobody = gone.url();
+    }
+    try (ReplogClient wrong = new ReplogClient(nobody)) {
+      var producer = wrong.producer();
+      var _ = producer.send("a");
+      assertThatThrownBy(producer::close).isInstanceOf(UnreachableException.class);
+    }
+    node.answersTo("/messages", 503, PROBLEM, "{}");
+    var producer =
+        client.producer(
+            Producer.Options.DEFAULT.withFailover(new Failover(Duration.ofMillis(50), List.of())));
+    var _ = producer.send("a");
+    assertThatThrownBy(producer::close).isInstanceOf(ProblemException.class);
+  }
+
+  @Test
+  void aForgottenProducerBeginsAgainUnlessItsBatchMayBeInTheStream() throws Exception {
+    Map<String, String> end = Map.of("Stream-Next-Offset", "1");
+    Map<String, String> forgotten = Map.of("Producer-Expected-Seq", "0");
+    node.answers(200, JSON, "{}", end).answers(409, PROBLEM, "{}", forgotten);
+    node.answers(200, JSON, "{}", end).answers(504, PROBLEM, "{}");
+    node.answers(409, PROBLEM, "{}", forgotten);
+    var producer = client.stream("s").producer("a/b");
+    for (int i = 0; i < 2; i++) {
+      assertThat(producer.send(new byte[1]).get()).isEqualTo("1");
+    }
+    var _ = producer.send(new byte[1]);
+
+    assertThatThrownBy(producer::close).isInstanceOf(LostAnswerException.class);
+    assertThat(node.requests())
+        .map(request -> request.header("Producer-seq"))
+        .containsExactly("0", "1", "0", "1", "1");
+  }
+
+  @Test
+  void anItemThatWouldSpoilItsBatchIsRejectedAlone() throws Exception {
+    try (var values = client.stream("s").producer("Application/JSON; charset=utf-8");
+        var bytes = client.stream("s").producer("a/b");
+        var messages = client.producer()) {
+      for (String bad : List.of("", "1,2", "1],[2", "{} {}", "{\"a\":", "\"open", "\ufeff1")) {
+        assertThatThrownBy(() -> values.send(bad.getBytes(UTF_8)))
+            .as(bad)
+            .isInstanceOf(IllegalArgumentException.class);
+      }
+      assertThatThrownBy(() -> bytes.send(new byte[0])).hasMessageContaining("one byte");
+      assertThatThrownBy(() -> messages.send("é".repeat(600_000))).hasMessageContaining("1 MiB");
+    }
+    assertThat(node.requests()).isEmpty();
+  }
+
+  @Test
+  void aWorkerStoresItsPositionAfterItsWorkAndNoticesAnotherOne() {
+    node.answers(200, "text/plain", "-1");
+    node.answers(200, JSON, "[[1,2] , \"a\\\",]\\\\\"]", Map.of("Stream-Next-Offset", "1"));
+    node.answers(504, PROBLEM, "{}").answers(412, PROBLEM, "{}").answers(200, "text/plain", "1");
+    node.answers(200, JSON, "[{\"b\":[]}]", Map.of("Stream-Next-Offset", "2"));
+    node.answers(412, PROBLEM, "{\"title\":\"Moved\"}").answers(200, "text/plain", "7");
+    List<String> values = new ArrayList<>();
+
+    assertThatThrownBy(
+            () -> client.stream("a b/c").work("r/1", page -> values.addAll(page.jsonValues())))
+        .hasMessage("Moved");
+    assertThat(values).containsExactly("[1,2]", "\"a\\\",]\\\\\"", "{\"b\":[]}");
+    StubNode.Request stored = node.requests().get(6);
+    assertThat(stored.line() + " " + stored.header("If-match") + " " + stored.body())
+        .isEqualTo("PUT /v1/readers/r%2F1/a%20b/c 1 2");
+  }
+}

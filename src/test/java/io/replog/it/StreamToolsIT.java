@@ -1,0 +1,209 @@
+package io.replog.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.cli.client.AppendCommand;
+import io.replog.cli.client.ReadCommand;
+import io.replog.cli.stream.StreamCommand;
+import io.replog.cli.terminal.Failure;
+import io.replog.cli.terminal.TerminalWriter;
+import io.replog.client.Failover;
+import io.replog.client.NamedStream;
+import io.replog.client.Producer;
+import io.replog.client.ReplogClient;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import picocli.CommandLine;
+
+/**
+ * {@code replog stream}, the producers and the worker, with a master, a standby and a secondary.
+ */
+@Timeout(300)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class StreamToolsIT {
+  @RegisterExtension static final Processes PROCESSES = Processes.ofAllTests();
+  private static TestCluster cluster;
+  private static TestNode master;
+
+  @BeforeAll
+  static void start() {
+    cluster = TestCluster.with(PROCESSES).masters(2).secondaries(1).make().start();
+    master = cluster.awaitActive();
+  }
+
+  @Test
+  void bytesPassThroughPipesUnchanged() throws IOException {
+    byte[] data = new byte[3_000_000];
+    new SplittableRandom(1).nextBytes(data);
+    data[0] = -1; // the mark of UTF-16
+    data[1] = -2;
+    stream(0, "create bytes");
+    run(0, data, false, "stream append bytes -");
+
+    Path file = PROCESSES.newDirectory("copy");
+    List<String> read =
+        List.of("stream", "read", "bytes", "--url", "" + cluster.secondary(0).url());
+    String line = "'" + String.join("' '", ReplogProcess.command(ReplogProcess.SMALL, read)) + "'";
+    Processes.Finished piped = PROCESSES.shell(Map.of(), line + " | cat >'" + file + "'");
+    assertThat(piped.err()).isEmpty();
+    assertThat(Files.readAllBytes(file)).isEqualTo(data);
+  }
+
+  @Test
+  void theCommandsTakeAStreamThroughItsLife() {
+    stream(0, "create life/ž?#% --type application/json --ttl 1h");
+    String name = " life/ž?#% ";
+    assertThat(stream(1, "create" + name)).contains("409");
+    String first = stream(0, "append" + name + "[1,2] --if-match -1").strip();
+    assertThat(stream(1, "append" + name + "0 --if-match -1")).contains("412");
+    assertThat(
+            run(
+                1,
+                "{\"a\":1}\n\n\"b\"\n{\n3\n".getBytes(UTF_8),
+                false,
+                "stream append" + name + "-"))
+        .contains("line 4 was not appended");
+    stream(0, "append" + name + "null");
+    assertThat(stream(0, "read" + name)).isEqualTo("[1,2]\n{\"a\":1}\n\"b\"\nnull\n");
+    assertThat(stream(0, "read" + name + "--offset " + first)).startsWith("{\"a\":1}\n");
+    assertThat(stream(0, "read" + name + "--last 1")).isEqualTo("null\n");
+    stream(0, "close" + name);
+    assertThat(stream(1, "append" + name + "4")).contains("closed");
+    assertThat(stream(0, "follow" + name + "--reader r")).endsWith("null\n");
+    assertThat(stream(0, "follow" + name + "--reader r")).isEmpty();
+    assertThat(stream(0, "list life/"))
+        .containsPattern("life/ž\\?#% +application/json .* closed +r 0");
+    assertThat(stream(0, "list life/ --output json")).contains("\"closed\":true", "\"lag\":0");
+    stream(0, "delete" + name);
+    assertThat(stream(1, "read" + name)).contains("404");
+    assertThat(stream(2, "read a/../b")).isNotEmpty();
+  }
+
+  @Test
+  void aTerminalGetsNamesAndContentAsText() {
+    stream(0, "create \u001b[2J --type text/plain");
+    String text = "é".repeat(40_000);
+    run(0, ("\u001b" + text).getBytes(UTF_8), false, "stream append \u001b[2J -");
+
+    assertThat(run(0, new byte[0], true, "stream read \u001b[2J")).isEqualTo("\\u001b" + text);
+    assertThat(run(0, new byte[0], true, "stream list")).contains("\\u001b[2J");
+    assertThat(master.api().messages()).noneMatch(entry -> entry.matches("(?s).*2J.* base64.*"));
+  }
+
+  @Test
+  void appendBatchesALongInputAndReadFindsItsEnd() {
+    long before = master.api().lastSequence();
+    List<String> lines = IntStream.range(0, 3000).mapToObj(i -> "line " + i).toList();
+    String printed =
+        run(0, String.join("\n", lines).getBytes(UTF_8), false, "append - --output json");
+
+    assertThat(printed.lines().map(line -> Json.parse(line).number("sequence") - before - 1))
+        .isEqualTo(IntStream.range(0, 3000).mapToObj(i -> (long) i).toList());
+    assertThat(run(0, new byte[0], false, "read --last 3000").lines()).isEqualTo(lines);
+    assertThat(master.api().records().stream().skip(before).filter(entry -> entry.has("key")))
+        .hasSizeLessThan(1000);
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void producersAndAWorkerThatDiesAtRandomLoseNothingOverAKilledMaster() throws Exception {
+    TestNode standby = cluster.otherMaster(master);
+    Failover failover = Failover.to(standby.url());
+    List<String> items = IntStream.range(0, 3000).mapToObj(String::valueOf).toList();
+    try (ReplogClient client = new ReplogClient(master.url())) {
+      NamedStream jobs = client.stream("jobs", failover);
+      jobs.create("application/json");
+      var worker = new FutureTask<>(() -> workAndDie(jobs));
+      Thread.startVirtualThread(worker);
+      try (var messages = client.producer(Producer.Options.DEFAULT.withFailover(failover));
+          var values = jobs.producer("application/json")) {
+        for (int i = 0; i < items.size(); i++) {
+          var _ = messages.send("job " + i);
+          var sent = values.send(items.get(i).getBytes(UTF_8));
+          if (i == 1550) {
+            master.process().kill();
+          } else if (i % 100 == 0) {
+            sent.join();
+          }
+        }
+      }
+      jobs.close();
+
+      List<String> stored = new ArrayList<>();
+      jobs.read(NamedStream.BEGINNING, page -> stored.addAll(page.jsonValues()));
+      assertThat(stored).isEqualTo(items);
+      assertThat(worker.get().stream().distinct()).isEqualTo(items);
+      assertThat(standby.api().messages().stream().filter(one -> one.startsWith("job ")))
+          .isEqualTo(items.stream().map(item -> "job " + item).toList());
+    }
+  }
+
+  /** Returns the jobs that were done, some of them twice. */
+  private static List<String> workAndDie(NamedStream jobs) throws Exception {
+    SplittableRandom random = new SplittableRandom(1);
+    List<String> done = new ArrayList<>();
+    for (int deaths = 0; ; deaths++) {
+      try {
+        jobs.work(
+            "worker",
+            page -> {
+              List<String> values = page.jsonValues();
+              boolean dies = done.isEmpty() || random.nextInt(3) == 0;
+              done.addAll(dies ? values.subList(0, 1 + random.nextInt(values.size())) : values);
+              if (dies) {
+                throw new CancellationException();
+              }
+              return true;
+            });
+        assertThat(deaths).isPositive();
+        return done;
+      } catch (CancellationException died) {
+        // the next worker starts
+      }
+    }
+  }
+
+  private static String stream(int exitCode, String line) {
+    return run(exitCode, new byte[0], false, "stream " + line);
+  }
+
+  /** Runs a command in this process, and returns what it printed. */
+  private static String run(int exitCode, byte[] input, boolean isTerminal, String line) {
+    var in = new ByteArrayInputStream(input);
+    var bytes = new ByteArrayOutputStream();
+    var text = new OutputStreamWriter(bytes, UTF_8);
+    PrintWriter out = isTerminal ? new TerminalWriter(text) : new PrintWriter(text, true);
+    int code =
+        new CommandLine(CommandLine.Model.CommandSpec.create())
+            .addSubcommand(new StreamCommand(in, bytes))
+            .addSubcommand(new AppendCommand(in))
+            .addSubcommand(new ReadCommand())
+            .setOut(out)
+            .setErr(out)
+            .setExecutionExceptionHandler((failure, _, _) -> Failure.report(failure, out))
+            .execute((line + " --url " + master.url()).split(" +", -1));
+    out.flush();
+    assertThat(code).as("%s: %s", line, bytes).isEqualTo(exitCode);
+    return bytes.toString(UTF_8);
+  }
+}

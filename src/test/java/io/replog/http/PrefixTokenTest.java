@@ -103,12 +103,26 @@ class PrefixTokenTest {
     for (String method : List.of("GET", "HEAD", "PUT", "POST", "DELETE")) {
       assertThat(send(api, method, "/v1/stream/" + name).status()).as(method).isIn(400, 403);
     }
-    for (String method : List.of("PUT", "DELETE")) {
+    for (String method : List.of("GET", "PUT", "DELETE")) {
       assertThat(send(api, method, "/v1/readers/r/" + name).status()).as(method).isIn(400, 403);
     }
     assertThat(send(api, "PUT", OWN, "Stream-Forked-From", "/v1/stream/" + name).status())
         .isIn(400, 403);
     assertThat(streams.requests).isEmpty();
+  }
+
+  @Test
+  void aListingShowsOnlyItsOwnStreams() {
+    var table = new ScriptedStreams(api.node);
+    List.of("another", "café+/1", "café+/2", "café+other", "zother")
+        .forEach(name -> table.create(name, "text/plain"));
+
+    for (String query : List.of("", "?prefix=caf", "?after=a&limit=2")) {
+      assertThat(send(api, "GET", "/v1/streams" + query).body())
+          .contains("café+/1", "café+/2", "\"next\":null")
+          .doesNotContain("other");
+    }
+    assertThat(send(api, "GET", "/v1/streams?prefix=z").json()).containsEntry("streams", List.of());
   }
 
   @Test

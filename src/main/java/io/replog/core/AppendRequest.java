@@ -43,11 +43,6 @@ public record AppendRequest(
     this(payloads, concern, journal, timeout, expectedSequence, key, null);
   }
 
-  /** Returns this request as that of the token with the given name. */
-  public AppendRequest ofToken(String name) {
-    return new AppendRequest(payloads, concern, journal, timeout, expectedSequence, key, name);
-  }
-
   /** Total size of the messages in bytes of UTF-8. */
   public long size() {
     long size = 0;
@@ -55,12 +50,5 @@ public record AppendRequest(
       size += payload.length;
     }
     return size;
-  }
-
-  /**
-   * Returns the memory of the messages in bytes, with 32 for each array header and list element.
-   */
-  public long memoryBytes() {
-    return size() + 32L * payloads.size();
   }
 }

@@ -64,6 +64,7 @@ class NodeProxyTest {
     Api.Answer list = here.get("/nodes/secondary-0/messages?from=2&limit=5");
     assertThat(list.status()).isEqualTo(200);
     assertThat(list.json()).containsEntry("messages", List.of("b")).containsEntry("last", 2);
+    assertThat(list.header("Cache-Control")).isEqualTo("no-store");
     assertThat(here.get("/nodes/secondary-0/messages?after=" + list.json().get("cursor")).json())
         .containsEntry("messages", List.of())
         .containsEntry("cursor", list.json().get("cursor"));

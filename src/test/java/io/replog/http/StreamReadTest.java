@@ -249,6 +249,16 @@ class StreamReadTest {
     assertThat(api.get(PATH + "/whole?last=5").body()).isEqualTo("defgh");
   }
 
+  @Test
+  void aNameMayHaveTheCharactersThatBrowsersDoNotEscape() throws IOException {
+    streams.create("user|7[^]", "text/plain");
+    streams.append("user|7[^]", "mine");
+    String head = " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+
+    assertThat(api.raw(("GET /v1/stream/user|7[^]" + head).getBytes(UTF_8))).endsWith("mine");
+    assertThat(api.raw(("GET /v1/streams?prefix=user|" + head).getBytes(UTF_8))).contains("user|7");
+  }
+
   private int waiters() {
     return api.bean(StreamWaiters.class).size();
   }

@@ -13,6 +13,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.replog.http.request.BodyCollector;
 import io.replog.http.response.ClientConnection;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FrameworkExchange extends Exchange {
   private static final AttributeKey<byte @Nullable []> BODY = AttributeKey.valueOf("replog-body");
+
+  private static final Pattern UNESCAPED = Pattern.compile("[\"<>\\[\\\\\\]^`{|}]");
 
   private final HttpRequest head;
   private final ClientConnection connection;
@@ -81,6 +84,18 @@ public final class FrameworkExchange extends Exchange {
     }
   }
 
+  /**
+   * Browsers send these characters of a stream's name as they are. A write accepts them, but the
+   * framework would reject the read.
+   */
+  private static String escaped(String target) {
+    return target.startsWith("/v1/")
+        ? UNESCAPED
+            .matcher(target)
+            .replaceAll(found -> "%%%X".formatted((int) found.group().charAt(0)))
+        : target;
+  }
+
   private void pass(byte[] bytes) {
     // these headers concern the connection, and have had their effect
     head.headers()
@@ -97,7 +112,7 @@ public final class FrameworkExchange extends Exchange {
               new DefaultFullHttpRequest(
                   head.protocolVersion(),
                   head.method(),
-                  head.uri(),
+                  escaped(head.uri()),
                   Unpooled.wrappedBuffer(bytes),
                   head.headers(),
                   EmptyHttpHeaders.INSTANCE))

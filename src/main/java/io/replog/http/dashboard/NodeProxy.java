@@ -11,6 +11,7 @@ import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.read.ListResponses;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.OpenResponses;
@@ -134,7 +135,8 @@ public final class NodeProxy {
               }
               var response =
                   bufferedResponses.of(
-                      HttpResponse.status(HttpStatus.valueOf(head.status().code())),
+                      ListResponses.uncached(
+                          HttpResponse.status(HttpStatus.valueOf(head.status().code()))),
                       body,
                       connection);
               return type == null ? response : response.contentType(type);

@@ -167,6 +167,24 @@ spec:
             summary: The archive of {{ include "replog.fullname" $ }} has an error
             description: The store fails, has vanished or has a gap, or a master lacks the URL. That master trims nothing.
             runbook: docs/operations.md#the-archive-is-behind
+        - alert: ReplogStreamHoldsRetention
+          expr: max by (stream) (replog_stream_holds_retention{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: The stream {{ "{{ $labels.stream }}" }} holds the retention of {{ include "replog.fullname" $ }} back
+            description: The log grows beyond its retention while this stream needs its oldest entries.
+            runbook: docs/operations.md#a-stream-holds-retention-back
+        - alert: ReplogStreamTableFillsUp
+          expr: max(replog_streams_memory_bytes{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"} / replog_streams_memory_limit_bytes{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0.9
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The table of streams of {{ include "replog.fullname" $ }} is almost full
+            description: At the limit, new streams, producers and readers get 507.
+            runbook: docs/operations.md#the-table-of-streams-fills-up
         - alert: ReplogManyTakeovers
           expr: sum(increase(replog_takeovers_total{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1h])) > 3
           for: 0m

@@ -1683,6 +1683,23 @@ components:
           description: What the loss of each node would cost; only of the active master
           items: {$ref: "#/components/schemas/AtRisk"}
         archive: {$ref: "#/components/schemas/Archive"}
+        streams:
+          type: object
+          description: The table of named streams on this node; absent while it is empty
+          required: [count, memoryBytes, memoryLimitBytes]
+          properties:
+            count: {type: integer, format: int64}
+            memoryBytes: {type: integer, format: int64}
+            memoryLimitBytes: {type: integer, format: int64}
+            retentionHeldBy:
+              type: object
+              description: On the active master, the stream that keeps retention from trimming the log from this sequence on
+              required: [stream, sequence]
+              properties:
+                stream: {type: string}
+                sequence: {type: integer, format: int64}
+              additionalProperties: false
+          additionalProperties: false
       additionalProperties: false
     Archive:
       type: object

@@ -6,6 +6,7 @@ import * as faults from './faults.js';
 import * as logs from './logs.js';
 import * as picture from './picture.js';
 import * as plots from './plots.js';
+import * as streams from './streams.js';
 import * as timeline from './timeline.js';
 import * as token from './token.js';
 
@@ -54,6 +55,7 @@ logs.onOpen((sequence) => {
   timeline.open(sequence);
   byId('h-timeline').scrollIntoView({ block: 'nearest' });
 });
+streams.start();
 faults.start(picture.draw);
 plots.start();
 clusterState.start();

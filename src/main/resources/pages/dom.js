@@ -52,6 +52,15 @@ export function short(given, most) {
   return characters.length > most ? `${characters.slice(0, most - 1).join('')}…` : text;
 }
 
+/** How the entries of named streams begin. A message may begin so too; only a stream's frame has the empty key. */
+export const STREAM_PREFIX = '\u001estream ';
+
+/** Shortens the text of an entry. That of a named stream gets a label. */
+export function entryText(text, isOfStream, most) {
+  if (!isOfStream || !text.startsWith(STREAM_PREFIX)) return [short(text, most)];
+  return [h('em', { class: 'mute' }, 'stream'), ` ${short(text.slice(STREAM_PREFIX.length), most)}`];
+}
+
 /** Replaces the children only if their HTML differs, so that focus and selection are kept. */
 export function show(parent, ...children) {
   const next = h('div', {}, ...children);

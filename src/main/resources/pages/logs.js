@@ -1,5 +1,5 @@
 // A table with the newest entries of every node's log, one column a node.
-import { byId, h, short, show } from './dom.js';
+import { byId, entryText, h, show, STREAM_PREFIX } from './dom.js';
 import { cluster, leader, nodes, onCluster } from './cluster.js';
 import { ask, isSelf, pause, seen } from './nodes.js';
 
@@ -8,7 +8,7 @@ const EVERY = 250;
 /** Time in ms after which the page has read an entry from every node that has it. */
 const NEW = 1500;
 
-/** Node id -> {entries: Map(sequence -> text), last, committed, failed} */
+/** Node id -> {entries: Map(sequence -> text), ofStreams: Set(sequence), frameEnd, last, committed, failed} */
 const logs = new Map();
 const followed = new Set();
 const seenAt = new Map();
@@ -31,16 +31,28 @@ function position({ next, last, cursor }) {
 
 function keepOnly(log, first, last) {
   for (const sequence of log.entries.keys()) if (sequence < first || sequence > last) log.entries.delete(sequence);
+  for (const sequence of log.ofStreams) if (!log.entries.has(sequence)) log.ofStreams.delete(sequence);
+}
+
+/** Finds the entries of streams in a list. The list has no keys, and only the first entry of a frame has one. */
+async function markStreams(id, log, { from, messages }) {
+  if (!messages.some((text) => text.startsWith(STREAM_PREFIX))) return;
+  const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}`, { headers: { Accept: 'application/x-ndjson' } });
+  for (const { sequence, key, message } of body) {
+    if (key === '') log.frameEnd = sequence + Number(/^[^\n]* entries=(\d+)/.exec(message)?.[1] ?? 1);
+    if (key === '' || (sequence < log.frameEnd && log.ofStreams.has(sequence - 1))) log.ofStreams.add(sequence);
+  }
 }
 
 async function follow(id) {
-  const log = { entries: new Map(), last: null, committed: 0, failed: null };
+  const log = { entries: new Map(), ofStreams: new Set(), frameEnd: 0, last: null, committed: 0, failed: null };
   logs.set(id, log);
   let at = ''; // empty: from the first entry, whose sequence is above 1 in a trimmed log
   while (nodes().some((node) => node.id === id)) {
     await seen();
     try {
       const { body } = await ask(id, `messages?${at}limit=${ROWS}`);
+      await markStreams(id, log, body);
       const before = log.last;
       for (const [entry, time] of seenAt) {
         if (performance.now() - time > NEW) seenAt.delete(entry);
@@ -87,6 +99,9 @@ async function follow(id) {
   draw();
 }
 
+/** Whether the active master's entry is known to belong to a named stream. */
+export const isOfStream = (sequence) => logs.get(leader())?.ofStreams.has(sequence) ?? false;
+
 /** Whether the page has not read this log yet. */
 const isLoading = (log) => !log || (log.last === null && !log.failed);
 
@@ -98,7 +113,7 @@ function cell(node, sequence) {
     const led = logs.get(leader())?.entries.get(sequence);
     const differs = led !== undefined && led !== text;
     return h('td', { class: `has${fresh ? ' fresh' : ''}${differs ? ' differs' : ''}` },
-      h('div', { class: 'text' }, differs && 'differs: ', text === '' ? h('em', {}, 'empty') : short(text, 80)));
+      h('div', { class: 'text' }, differs && 'differs: ', text === '' ? h('em', {}, 'empty') : entryText(text, log.ofStreams.has(sequence), 80)));
   }
   if (log?.failed) return h('td', { class: 'silent' }, 'does not answer');
   if (isLoading(log)) return h('td', { class: 'has' }, 'loading …');

@@ -71,6 +71,13 @@ export async function ask(id, path, options = {}) {
   return { status: answer.status, body: type.includes('json') && text ? JSON.parse(text) : {} };
 }
 
+/** Reads from this page's node. Resolves to {headers, bytes}; rejects with Refused. */
+export async function askForBytes(path) {
+  const answer = await answerOf(null, path, {});
+  if (!answer.ok) throw await refusal(null, answer);
+  return { headers: answer.headers, bytes: new Uint8Array(await answer.arrayBuffer().catch(unanswered)) };
+}
+
 /** The attributes of a link to a node's dashboard, in the same mode as this page. */
 export const linkTo = (node) => ({ href: `${node.url}/${location.search}`, referrerpolicy: referrerPolicy() });
 

@@ -1,7 +1,8 @@
 // The timeline of one entry: when each node received, stored and fsynced it. The active master keeps
 // these events in memory for its newest entries.
-import { byId, h, ms, say, short, show } from './dom.js';
+import { byId, entryText, h, ms, say, show } from './dom.js';
 import { cluster, copiesOf, leader, nodes } from './cluster.js';
+import { isOfStream } from './logs.js';
 import { ask, pause, seen } from './nodes.js';
 import { run } from './picture.js';
 
@@ -177,7 +178,7 @@ function laneOf(id, lane, master, end, x, isLost) {
 
 function headline(one, answer) {
   const { attempt, record } = one;
-  const text = [h('strong', {}, `Entry ${one.sequence}`), ' ', h('q', {}, short(record.message ?? '', 60))];
+  const text = [h('strong', {}, `Entry ${one.sequence}`), ' ', h('q', {}, entryText(record.message ?? '', record.key === '' || isOfStream(one.sequence), 60))];
   if (attempt) {
     const asked = `w=${attempt.w}${attempt.j ? '' : ', without j'}${attempt.timeoutMs === null ? '' : `, at most ${ms(attempt.timeoutMs)}`}`;
     text.push(h('span', { class: 'asked' }, asked));
@@ -226,7 +227,7 @@ export function draw() {
     return;
   }
   if (!one.record.timeline || one.record.timeline.length === 0) {
-    show(root, h('p', { class: 'empty' }, `Entry ${one.sequence} `, h('q', {}, short(one.record.message ?? '', 60)),
+    show(root, h('p', { class: 'empty' }, `Entry ${one.sequence} `, h('q', {}, entryText(one.record.message ?? '', one.record.key === '' || isOfStream(one.sequence), 60)),
       ': only the master that is active now remembers times, and only of its newest entries.'));
     return;
   }

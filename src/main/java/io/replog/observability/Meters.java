@@ -39,6 +39,13 @@ public final class Meters {
 
   public static final String SCRUB_BYTES = "replog.scrub.bytes";
   public static final String SCRUB_LAST_ROUND = "replog.scrub.last.round.seconds";
+  public static final String STREAMS = "replog.streams";
+  public static final String STREAMS_MEMORY = "replog.streams.memory.bytes";
+  public static final String STREAMS_MEMORY_LIMIT = "replog.streams.memory.limit.bytes";
+  public static final String STREAMS_APPLIED = "replog.streams.applied.sequence";
+  public static final String STREAM_APPENDS = "replog.stream.appends";
+  public static final String STREAM_BYTES = "replog.stream.appended.bytes";
+  public static final String STREAM_HOLD = "replog.stream.holds.retention";
   public static final String ARCHIVE_SEQUENCE = "replog.archive.sequence";
   public static final String ARCHIVE_LAG = "replog.archive.lag.seconds";
   public static final String ARCHIVE_MISSING = "replog.archive.missing.entries";
@@ -48,6 +55,8 @@ public final class Meters {
   public static final String DAMAGE_REPAIRED = "replog.damage.repaired";
 
   /** Tag: the node id of the secondary. */
+  public static final String STREAM = "stream";
+
   public static final String SECONDARY = "secondary";
 
   /**

@@ -55,6 +55,26 @@ class StatusTest {
   }
 
   @Test
+  void statusNamesTheArchivesGapsAndTheStreamThatHoldsRetention() {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"clusterId":"c1","node":"master-0","role":"MASTER","mode":"READ_WRITE","epoch":1,
+         "archive":{"url":"s3://b","archivedSequence":200,"lagMs":0,
+          "gaps":[{"from":2,"to":2},{"from":41,"to":160}]},
+         "streams":{"count":7,"memoryBytes":30,"memoryLimitBytes":120,
+          "retentionHeldBy":{"stream":"chat\\n42","sequence":5}}}\
+        """);
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString())
+        .contains(
+            "has the log up to entry 200 except for 2, 41 to 160, and is 0 s behind",
+            "Streams: 7, using 25 % of replog.streams.memory.",
+            "the stream chat" + '\\' + "u000a42 needs the log from entry 5 on");
+  }
+
+  @Test
   void statusWarnsOfTwoActiveMasters() {
     node.answers(
             200,

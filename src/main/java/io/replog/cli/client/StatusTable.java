@@ -7,6 +7,7 @@ import io.replog.client.AtRisk;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.ReplogClient;
+import io.replog.client.StreamsStatus;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -128,6 +129,23 @@ final class StatusTable {
     printAtRisk(activeView == null ? view.atRisk() : activeView.atRisk(), out);
     ClusterView best = activeView == null ? view : activeView;
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
+    printStreams(StreamsStatus.of(best), out);
+  }
+
+  private static void printStreams(@Nullable StreamsStatus streams, PrintWriter out) {
+    if (streams == null) {
+      return;
+    }
+    out.printf(
+        "Streams: %d, using %d %% of replog.streams.memory.%n",
+        streams.count(), 100 * streams.memoryBytes() / Math.max(1, streams.memoryLimitBytes()));
+    String name = streams.heldBy();
+    if (name != null) {
+      out.printf(
+          "Retention waits: the stream %s needs the log from entry %d on. Delete the stream, or"
+              + " turn on the archive.%n",
+          TerminalWriter.escapeLine(out, TerminalWriter.escapeLineFeeds(name)), streams.heldFrom());
+    }
   }
 
   /**

@@ -18,6 +18,7 @@ import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.Node;
+import io.replog.node.api.StreamApi;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -52,7 +53,8 @@ record ClusterDocument(
     ClusterView.@Nullable Discovery discovery,
     @Nullable List<JsonNode> evidence,
     @Nullable List<AtRisk> atRisk,
-    @Nullable ArchiveState archive) {
+    @Nullable ArchiveState archive,
+    @Nullable Streams streams) {
 
   /**
    * The JSON of {@code GET /cluster/at-risk}.
@@ -112,6 +114,26 @@ record ClusterDocument(
           gaps.isEmpty() ? null : gaps);
     }
   }
+
+  /** The table of named streams. Left out while it is empty. */
+  @Serdeable.Serializable
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Streams(
+      long count, long memoryBytes, long memoryLimitBytes, @Nullable Hold retentionHeldBy) {
+    static @Nullable Streams of(StreamApi.Stats stats) {
+      StreamApi.Hold hold = stats.hold();
+      return stats.streams() == 0
+          ? null
+          : new Streams(
+              stats.streams(),
+              stats.memoryBytes(),
+              stats.memoryLimitBytes(),
+              hold == null ? null : new Hold(hold.stream(), hold.sequence()));
+    }
+  }
+
+  @Serdeable.Serializable
+  record Hold(String stream, long sequence) {}
 
   enum Mode {
     READ_WRITE,
@@ -186,7 +208,8 @@ record ClusterDocument(
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
         atRisk(view.lossForecast()),
-        ArchiveState.of(node));
+        ArchiveState.of(node),
+        Streams.of(node.streams().stats()));
   }
 
   private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast) {

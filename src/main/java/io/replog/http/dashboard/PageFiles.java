@@ -58,6 +58,7 @@ final class PageFiles {
           "nodes.js",
           "picture.js",
           "plots.js",
+          "streams.js",
           "style.css",
           "swagger-ui-bundle.js",
           "swagger-ui.css",

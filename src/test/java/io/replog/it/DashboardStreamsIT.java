@@ -1,0 +1,182 @@
+package io.replog.it;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import com.microsoft.playwright.options.ColorScheme;
+import io.replog.core.stream.StreamName;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Tests the dashboard's streams in a real browser, and what else shows the stream that holds
+ * retention. Leaves screenshots in {@code target/screenshots}.
+ */
+@Timeout(180)
+@Tag("slow")
+class DashboardStreamsIT {
+  private static final String JSON = "application/json";
+  private static final String MARKUP = "<img src=x onerror=alert(1)>";
+  private static final String OLDEST = "chat/" + MARKUP + " ?#%é";
+
+  @RegisterExtension static final Processes processes = Processes.ofAllTests();
+
+  private static Chromium chromium;
+  private static TestCluster cluster;
+  private Page page;
+
+  @BeforeAll
+  static void start() {
+    chromium = Chromium.start();
+    PlaywrightAssertions.setDefaultAssertionTimeout(30_000);
+    cluster =
+        TestCluster.with(processes)
+            .secondaries(1)
+            .faults()
+            .setting("REPLOG_HEARTBEAT", "100ms")
+            .setting("REPLOG_SEGMENT_SIZE", "1MiB")
+            .setting("REPLOG_RETENTION_BYTES", "1MiB")
+            .setting("REPLOG_DEDUPLICATION_WINDOW_BYTES", "1MiB")
+            .make()
+            .start();
+    write("PUT", OLDEST, "text/html", "<script>alert(2)</script>\u202e\n");
+  }
+
+  @AfterAll
+  static void stop() {
+    if (chromium != null) {
+      chromium.close();
+    }
+  }
+
+  @AfterEach
+  void assertNoPageErrors() {
+    page.context().close();
+    assertThat(chromium.newErrors()).isEmpty();
+  }
+
+  @Test
+  void aSecondaryListsStreamsWithTheirReadersAndShowsOneLive() {
+    String offset = write("PUT", "chat/42", JSON, "{\"text\":\"Hi, [you]\"}");
+    write("POST", "chat/42", JSON, "[{\"id\":12345678901234567890},[1,2]]");
+    write("POST", "chat/42", JSON, "\"third\"");
+    cluster
+        .api()
+        .send("PUT", "/v1/readers/mailer/chat/42", "text/plain", offset.getBytes(UTF_8))
+        .expect(204);
+    page = chromium.open(cluster.secondary(0).url(), 1280, ColorScheme.LIGHT);
+
+    Locator row = page.locator("#streams tr:has([data-stream='chat/42'])");
+    assertThat(row.locator("td")).containsText(new String[] {"3", " B", "mailer 2 behind"});
+    row.locator("button").click();
+    assertThat(page.locator("#stream-text")).containsText("third");
+    write("POST", "chat/42", JSON, "\"fourth\"");
+    assertThat(page.locator("#stream-text")).containsText("fourth");
+    assertThat(page.locator("#stream-text").textContent())
+        .isEqualTo(
+            """
+            {"text":"Hi, [you]"}
+            {"id":12345678901234567890}
+            [1,2]
+            "third"
+            "fourth"
+            """);
+    assertThat(row).containsText("mailer 3 behind");
+
+    long message = cluster.api().append("\u001estream delete chat/42").expect(201).sequence();
+    assertThat(logCell(message)).containsText("stream delete");
+    assertThat(logCell(message).locator("em")).hasCount(0);
+    assertThat(logCell(message - 1).locator("em")).hasText("stream");
+    assertThat(logCell(message - 1)).containsText("append chat/42");
+    Chromium.assertAccessible(page, "streams");
+    takePicture("streams-wide");
+  }
+
+  @Test
+  void namesAndContentStayTextAndTheListHasPages() {
+    for (int i = 10; i < 22; i++) {
+      write("PUT", "blob/" + i, "application/octet-stream", "A\n");
+    }
+    page = chromium.open(cluster.master().url(), 390, ColorScheme.DARK);
+    Locator names = page.locator("#streams button");
+
+    page.locator("#stream-prefix").fill("blob/");
+    assertThat(names).hasCount(10);
+    page.locator("#streams-next").click();
+    assertThat(names).hasText(new String[] {"blob/20", "blob/21"});
+    names.last().click();
+    assertThat(page.locator("#stream-text")).hasText("41 0a");
+
+    page.locator("#stream-prefix").fill("chat/<");
+    assertThat(names).hasText(new String[] {OLDEST});
+    names.click();
+    assertThat(page.locator("#stream-text")).hasText("<script>alert(2)</script>\\u202e");
+    assertThat(page.locator("#streams-panel :is(img, script)")).hasCount(0);
+    assertThat(page.evaluate("document.documentElement.scrollWidth <= innerWidth")).isEqualTo(true);
+    Chromium.assertAccessible(page, "streams on a phone");
+    takePicture("streams-narrow");
+  }
+
+  @Test
+  void theStreamThatHoldsRetentionIsNamedEverywhere() {
+    for (int i = 0; i < 40; i++) {
+      cluster.api().append("x".repeat(100_000)).expect(201);
+    }
+    page = chromium.open(cluster.master().url(), 1280, ColorScheme.LIGHT);
+
+    assertThat(page.locator("#streams-hold"))
+        .containsText("the stream " + OLDEST + " needs the log from entry 2 on");
+    assertThat(page.locator("#streams")).containsText(OLDEST);
+    takePicture("streams-hold");
+    assertThat(
+            processes.run(Map.of(), "", "status", "--url", cluster.master().url().toString()).out())
+        .contains("Retention waits: the stream chat/" + MARKUP);
+    Wait.untilAsserted(
+        "the metrics name the stream",
+        Duration.ofSeconds(30),
+        () ->
+            assertThat(cluster.api().get("/prometheus").body())
+                .containsPattern(
+                    "replog_stream_holds_retention\\{.*stream=\""
+                        + Pattern.quote(StreamName.toPath(OLDEST))
+                        + "\".* 2.0")
+                .containsPattern("replog_stream_appends_total\\S* [1-9]")
+                .containsPattern("replog_stream_appended_bytes_total\\S* [1-9]")
+                .containsPattern("replog_streams(\\{.*)? [1-9]")
+                .containsOnlyOnce("stream=\""));
+  }
+
+  /** Returns the stream's end. */
+  private static String write(String method, String name, String type, String body) {
+    return cluster
+        .api()
+        .send(method, "/v1/stream/" + StreamName.toPath(name), type, body.getBytes(UTF_8))
+        .expect(method.equals("PUT") ? 201 : 204)
+        .header("Stream-Next-Offset")
+        .orElseThrow();
+  }
+
+  private Locator logCell(long sequence) {
+    return page.locator("#logs tr[data-sequence='" + sequence + "'] td").first();
+  }
+
+  private void takePicture(String name) {
+    page.locator("#streams-panel")
+        .screenshot(
+            new Locator.ScreenshotOptions()
+                .setPath(Path.of("target", "screenshots", name + ".png")));
+  }
+}

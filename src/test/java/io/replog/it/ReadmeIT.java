@@ -25,6 +25,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ReadmeIT {
   private static final Pattern STEP =
       Pattern.compile("(?ms)^```sh checked\n(.*?)\n```\n```\\w*\n(.*?)\n```$");
+  private static final Pattern STREAM =
+      Pattern.compile(STEP.pattern().replace("checked", "stream"));
   private static final Pattern FACT =
       Pattern.compile(
           "(?m)HTTP/1\\.1 \\d+|\"(?:sequence|w|j|satisfied)\":[^,}]+|\"messages\":\\[[^\\]]*\\]"
@@ -69,6 +71,9 @@ class ReadmeIT {
       assertThat(happened).as(step.group(1)).isNotEmpty();
       assertThat(documented(step.group(2))).as(step.group(1)).contains(happened);
     }
+    // last, because its entries would change the sequences that the other steps show
+    MatchResult stream = STREAM.matcher(readme).results().findFirst().orElseThrow();
+    assertThat(run(stream.group(1), port)).isEqualTo(stream.group(2));
     cluster.stop();
     assertThat(cluster.output()).contains("All nodes have stopped.");
   }

@@ -9,7 +9,8 @@
 # A line of "appends" has the time, the message, and its sequence or "failed". After a failure the client repeats the
 # append with the same key. Once /tmp/streams exists, a producer also appends 0, 1, 2, ... to a stream, and a reader at each
 # address follows it. Their lines begin with "stream".
-readonly connect_seconds=1 answer_seconds=3 stream=/v1/stream/load
+readonly stream=/v1/stream/load
+connect_seconds=1 answer_seconds=3
 address=$2 process=''
 headers=$'Host: replog\r\n'
 [ -z "${TOKEN:-}" ] || headers+="Authorization: Bearer $TOKEN"$'\r\n'
@@ -32,7 +33,7 @@ open() { # CLIENT
   exec 4>"/tmp/$1"
   rm "/tmp/$1"
   answer='no connection'
-  while read -r -t $connect_seconds -u 5 line; do
+  while read -r -t "$connect_seconds" -u 5 line; do
     [[ $line != SSL_connect* ]] || return 0
     answer=$line
   done
@@ -47,7 +48,7 @@ close() {
 
 receive() { # ARGUMENTS OF READ
   # shellcheck disable=SC2229 # the last argument names the variable
-  read -r -t $answer_seconds -u 5 "$@" || { answer="no answer (read: $?)" && return 1; }
+  read -r -t "$answer_seconds" -u 5 "$@" || { answer="no answer (read: $?)" && return 1; }
 }
 
 # Sets status, offset and answer. A body ends with a newline.
@@ -155,7 +156,7 @@ reads() { # COUNT
 
 case $1 in
   get) printf 'GET %s HTTP/1.0\r\n%sAccept: %s\r\n\r\n' "$3" "$headers" "$4" | connection ;;
-  reads) reads "$3" ;;
+  reads) connect_seconds=10 answer_seconds=15 reads "$3" ;; # without retries, so with patience
   appends)
     producer "$3" &
     client kept 0.1 &

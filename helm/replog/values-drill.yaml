@@ -2,6 +2,13 @@
 # The copy must not write to the archive: later restores would find two histories.
 archive:
   url: ""
+# An earlier restore may have left these in the release.
+restore:
+  toSequence: ""
+  toTime: ""
+  newest: ""
+  cluster: ""
+  era: ""
 # One master is enough.
 master:
   replicaCount: 1

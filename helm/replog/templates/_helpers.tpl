@@ -357,11 +357,13 @@ subPathExpr selects the key file by the node's id, so a pod sees only its own ke
 
 {{/*
 The defaults comply with the restricted Pod Security Standard. After --reuse-values from a chart before 0.3.0, the values
-lack these defaults, as they lack archive.verify.resources; so this template repeats them.
+lack these defaults, as they lack the other new values below; so this template repeats them.
 */}}
 {{- define "replog.podSecurityContext" -}}
 {{- $context := dict -}}
-{{- if not ((.Values.archive).verify).resources -}}
+{{- $archive := .Values.archive | default dict -}}
+{{- $retention := .Values.retention | default dict -}}
+{{- if not (and (hasKey $archive "addressingStyle") (hasKey $archive "caConfigMap") (hasKey ($archive.verify | default dict) "newest") (hasKey $retention "bytes") (hasKey $retention "age")) -}}
 {{- $context = dict "runAsNonRoot" true "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
 {{- end -}}
 {{- range $name, $value := .Values.podSecurityContext -}}

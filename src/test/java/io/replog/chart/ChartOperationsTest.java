@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the values for retention, checks of the archive, drills, OpenShift and Argo CD. */
 class ChartOperationsTest {
@@ -54,9 +55,14 @@ class ChartOperationsTest {
         .containsExactly(Map.of(), Map.of());
   }
 
-  @Test
-  void theValuesOfAnEarlierChartGiveTheSameSecurityContext() throws IOException {
-    assertThat(securityContexts(objects("{archive: {verify: null}, podSecurityContext: null}")))
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "archive: {verify: null}",
+        "archive: {addressingStyle: null, caConfigMap: null}, retention: null"
+      })
+  void theValuesOfAnEarlierChartGiveTheSameSecurityContext(String missing) throws IOException {
+    assertThat(securityContexts(objects("{%s, podSecurityContext: null}".formatted(missing))))
         .isEqualTo(securityContexts(Chart.objects(Map.of())));
   }
 
@@ -126,7 +132,7 @@ class ChartOperationsTest {
 
     assertThat(text)
         .contains("- restore", "s3://logs/orders", "AWS_ENDPOINT_URL_S3")
-        .doesNotContain("REPLOG_ARCHIVE_URL");
+        .doesNotContain("REPLOG_ARCHIVE_URL", "--to-sequence", "--era");
     assertThat(Chart.parsed(text))
         .allSatisfy(object -> assertThat(object.name()).startsWith("drill-"));
   }

@@ -17,7 +17,7 @@ sealed interface ProcessLifecycle permits StandaloneLifecycle, KubernetesLifecyc
   ProxyTimeouts proxyTimeouts();
 
   /** Adds beans and properties to the framework's context. */
-  void configure(ApplicationContextBuilder context, Map<String, Object> properties);
+  default void configure(ApplicationContextBuilder context, Map<String, Object> properties) {}
 
   /** Opens the data directory, which an earlier process may still use. */
   DataDirectory open(Supplier<DataDirectory> open);
@@ -28,12 +28,12 @@ sealed interface ProcessLifecycle permits StandaloneLifecycle, KubernetesLifecyc
   ClusterEnvironment clusterEnvironment();
 
   /** The node exists, but neither its thread nor the HTTP server has started. */
-  void onCreated(ApplicationContext context, Node node, boolean knowsMembers);
+  default void onCreated(ApplicationContext context, Node node, boolean knowsMembers) {}
 
-  void onStarted(ApplicationContext context, Node node, boolean knowsMembers);
+  default void onStarted(ApplicationContext context, Node node, boolean knowsMembers) {}
 
   /** Lets a secondary that is scaled away leave the configuration. */
-  void leave(Node node);
+  default void leave(Node node) {}
 
   /**
    * Serves until a successor can. Returns whether the node had to stop for that.
@@ -42,8 +42,8 @@ sealed interface ProcessLifecycle permits StandaloneLifecycle, KubernetesLifecyc
    */
   boolean handOverClients(ApplicationContext context, Node node, Runnable stopNode);
 
-  void onNodeStopped();
+  default void onNodeStopped() {}
 
   /** The event loops have ended. */
-  void close();
+  default void close() {}
 }

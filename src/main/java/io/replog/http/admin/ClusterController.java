@@ -9,6 +9,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
 import io.micronaut.json.JsonMapper;
 import io.micronaut.serde.annotation.SerdeImport;
+import io.replog.config.NodeSettings.Appends;
 import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
@@ -16,7 +17,6 @@ import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.Permits;
-import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.LossForecast;
@@ -49,10 +49,10 @@ final class ClusterController {
   private final Node node;
   private final JsonMapper mapper;
   private final TailStreams tails;
-  private final AppendDefaults defaults;
+  private final Appends defaults;
 
   ClusterController(Node node, JsonMapper mapper, TailStreams tails, HttpSettings settings) {
-    this.defaults = settings.appendDefaults();
+    this.defaults = settings.appends();
     this.node = node;
     this.mapper = mapper;
     this.tails = tails;

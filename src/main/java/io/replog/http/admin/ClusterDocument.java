@@ -6,6 +6,7 @@ import io.micronaut.jackson.core.tree.JsonNodeTreeCodec;
 import io.micronaut.json.tree.JsonNode;
 import io.micronaut.serde.annotation.Serdeable;
 import io.replog.archive.Archive;
+import io.replog.config.NodeSettings.Appends;
 import io.replog.core.Configuration;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
@@ -13,7 +14,6 @@ import io.replog.core.ReplicationState;
 import io.replog.core.WriteConcern;
 import io.replog.evidence.Equivocation;
 import io.replog.http.problem.Json;
-import io.replog.http.settings.AppendDefaults;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.LossForecast;
@@ -163,8 +163,8 @@ record ClusterDocument(
    */
   @Serdeable.Serializable
   record Defaults(JsonNode w, boolean j) {
-    private static Defaults of(AppendDefaults defaults) {
-      WriteConcern w = defaults.concern();
+    private static Defaults of(Appends defaults) {
+      WriteConcern w = defaults.writeConcern();
       return new Defaults(
           JsonNode.from(w instanceof WriteConcern.Copies copies ? copies.count() : w.toString()),
           defaults.journal());
@@ -185,7 +185,7 @@ record ClusterDocument(
       @Nullable Long lastContactMs) {}
 
   /** Converts a view of the cluster. */
-  static ClusterDocument of(ClusterView view, AppendDefaults defaults, Node node) {
+  static ClusterDocument of(ClusterView view, Appends defaults, Node node) {
     List<Equivocation> evidence = node.evidence();
     return new ClusterDocument(
         view.clusterId(),

@@ -1,9 +1,9 @@
 package io.replog.http.admin;
 
 import io.micronaut.json.JsonMapper;
+import io.replog.config.NodeSettings.Appends;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
-import io.replog.http.settings.AppendDefaults;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import java.io.ByteArrayOutputStream;
@@ -22,12 +22,12 @@ final class ClusterEvents implements ChunkSource {
   private static final byte[] END = "\n\n".getBytes(StandardCharsets.US_ASCII);
 
   private final Node node;
-  private final AppendDefaults defaults;
+  private final Appends defaults;
   private final JsonMapper mapper;
   private final AtomicBoolean changed = new AtomicBoolean(true);
   private @Nullable Cancellable changes;
 
-  ClusterEvents(Node node, AppendDefaults defaults, JsonMapper mapper) {
+  ClusterEvents(Node node, Appends defaults, JsonMapper mapper) {
     this.node = node;
     this.defaults = defaults;
     this.mapper = mapper;

@@ -1,10 +1,10 @@
 package io.replog.http.append;
 
+import io.replog.config.NodeSettings.Appends;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.AppendHeaders;
-import io.replog.http.settings.AppendDefaults;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +34,7 @@ public record AppendBody(
    * @param headerKey the idempotency key of the header, null if there is none
    * @throws ProblemException 400, if the body has a key too
    */
-  AppendRequest request(
-      AppendDefaults defaults, @Nullable String headerKey, @Nullable String token) {
+  AppendRequest request(Appends defaults, @Nullable String headerKey, @Nullable String token) {
     if (headerKey != null && key != null) {
       throw ProblemException.invalid(
           "the body and the header %s both have a key; give it once"
@@ -43,7 +42,7 @@ public record AppendBody(
     }
     return new AppendRequest(
         payloads,
-        concern == null ? defaults.concern() : concern,
+        concern == null ? defaults.writeConcern() : concern,
         journal == null ? defaults.journal() : journal,
         timeout,
         expectedSequence,

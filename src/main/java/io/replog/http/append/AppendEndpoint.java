@@ -7,6 +7,7 @@ import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.netty.NettyHttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
+import io.replog.config.NodeSettings.Appends;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
 import io.replog.http.access.AccessTable.Permission;
@@ -28,7 +29,6 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryBudget.Share;
 import io.replog.http.response.ProblemResponses;
 import io.replog.http.response.ReaderThreads;
-import io.replog.http.settings.AppendDefaults;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
 import io.replog.trust.Caller;
@@ -64,14 +64,13 @@ public final class AppendEndpoint {
   final Node node;
   final BeanProvider<Forwarder> forwarder;
   final RequestHold hold;
-  private final AppendDefaults defaults;
+  private final Appends appends;
   private final AppendMetrics metrics;
   private final AppendTraces traces;
   private final RequestAuthenticator authenticator;
   private final RequestBody bodies;
   private final ListResponses lists;
   private final Executor readers;
-  private final long maxBytesPerSecond;
   private final TokenRateLimit rate;
 
   AppendEndpoint(
@@ -86,7 +85,7 @@ public final class AppendEndpoint {
       ListResponses lists,
       @Named(ReaderThreads.READERS) ExecutorService readers) {
     this.node = node;
-    this.defaults = settings.appendDefaults();
+    this.appends = settings.appends();
     this.metrics = metrics;
     this.traces = traces;
     this.forwarder = forwarder;
@@ -95,8 +94,7 @@ public final class AppendEndpoint {
     this.bodies = bodies;
     this.lists = lists;
     this.readers = readers;
-    this.maxBytesPerSecond = settings.appends().maxTokenBytesPerSecond();
-    this.rate = new TokenRateLimit(maxBytesPerSecond);
+    this.rate = new TokenRateLimit(appends.maxTokenBytesPerSecond());
   }
 
   /** Returns whether a request writes to the log. */
@@ -150,7 +148,7 @@ public final class AppendEndpoint {
     }
     var write =
         new MessageWrite(
-            request.uri(), headers, defaults, appended -> responseWithList(appended, connection));
+            request.uri(), headers, appends, appended -> responseWithList(appended, connection));
     if (write.isImport() && !authenticator.allows(caller, Permission.OPERATE)) {
       return Exchange.rejected(request, RequestAuthenticator.denial(caller, Permission.OPERATE));
     }
@@ -169,7 +167,7 @@ public final class AppendEndpoint {
     long bytes = write.size() + RATE_BYTES_PER_MESSAGE * Math.max(1, write.count());
     return token == null || rate.tryAcquire(token, bytes, System.nanoTime())
         ? null
-        : new AppendOutcome.Refused(new Refusal.RateExceeded(maxBytesPerSecond));
+        : new AppendOutcome.Refused(new Refusal.RateExceeded(appends.maxTokenBytesPerSecond()));
   }
 
   /**

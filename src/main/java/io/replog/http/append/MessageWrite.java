@@ -5,6 +5,7 @@ import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
+import io.replog.config.NodeSettings.Appends;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendRequest;
@@ -15,7 +16,6 @@ import io.replog.http.problem.ProblemException;
 import io.replog.http.request.AppendHeaders;
 import io.replog.http.request.ContentType;
 import io.replog.http.request.QueryParameters;
-import io.replog.http.settings.AppendDefaults;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -26,7 +26,7 @@ final class MessageWrite implements Write<AppendOutcome> {
   private static final List<String> FORWARDED_HEADERS =
       List.of(AppendHeaders.IDEMPOTENCY_KEY, AppendHeaders.PREFER, AppendTraces.TRACEPARENT);
 
-  private final AppendDefaults defaults;
+  private final Appends defaults;
   private final Function<Appended, CompletableFuture<MutableHttpResponse<?>>> withList;
   private final QueryParameters options;
   private final ContentType type;
@@ -42,7 +42,7 @@ final class MessageWrite implements Write<AppendOutcome> {
   MessageWrite(
       String target,
       HttpHeaders headers,
-      AppendDefaults defaults,
+      Appends defaults,
       Function<Appended, CompletableFuture<MutableHttpResponse<?>>> withList) {
     this.defaults = defaults;
     this.withList = withList;

@@ -21,8 +21,4 @@ public record HttpSettings(
     HttpLimits limits,
     AllowedHosts hosts,
     ProxyTimeouts proxy,
-    NodeSettings.Streams streams) {
-  public AppendDefaults appendDefaults() {
-    return new AppendDefaults(appends.writeConcern(), appends.journal());
-  }
-}
+    NodeSettings.Streams streams) {}

@@ -2,6 +2,7 @@ package io.replog.node.local;
 
 import io.replog.config.DeduplicationMode;
 import io.replog.config.NodeSettings;
+import io.replog.node.api.ClusterView;
 import java.util.List;
 
 /**
@@ -35,6 +36,14 @@ public record NodeConfig(
   /** Returns whether retried appends are recognized by the message's SHA-256 instead of a key. */
   public boolean deduplicateByContent() {
     return appends.deduplication() == DeduplicationMode.CONTENT;
+  }
+
+  /** Returns the window in which an active master recognizes retried appends. */
+  public ClusterView.Deduplication deduplicationWindow() {
+    return new ClusterView.Deduplication(
+        appends.deduplicationEntries(),
+        appends.deduplicationBytes(),
+        appends.deduplicationAge().toMillis());
   }
 
   /** Returns whether this node may create a new cluster. */

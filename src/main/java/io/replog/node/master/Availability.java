@@ -164,7 +164,7 @@ final class Availability {
         ClusterView.Quorum.of(newest, context.knownCopies(), available(newest) + 1),
         membership,
         nodes,
-        context.deduplication(),
+        context.config().deduplicationWindow(),
         List.of(),
         null,
         lossForecast(reason == null));

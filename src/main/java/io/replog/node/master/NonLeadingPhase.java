@@ -194,7 +194,7 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
         ClusterView.Quorum.of(newest, context.knownCopies(), answering),
         membership,
         nodes,
-        context.deduplication(),
+        context.config().deduplicationWindow(),
         List.of(),
         null,
         null);

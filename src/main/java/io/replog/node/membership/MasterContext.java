@@ -246,14 +246,6 @@ public final class MasterContext {
         config.replication().retryBase(), config.replication().retryCeiling(), random);
   }
 
-  /** Returns the window in which an active master recognizes retried appends. */
-  public ClusterView.Deduplication deduplication() {
-    return new ClusterView.Deduplication(
-        config.appends().deduplicationEntries(),
-        config.appends().deduplicationBytes(),
-        config.appends().deduplicationAge().toMillis());
-  }
-
   /** Returns the active master, null if this node and its secondaries know none. */
   public ClusterView.@Nullable Active active() {
     return active;

@@ -111,10 +111,7 @@ final class ReplicaStatusReporter {
         null,
         state.membership(),
         List.of(),
-        new ClusterView.Deduplication(
-            config.appends().deduplicationEntries(),
-            config.appends().deduplicationBytes(),
-            config.appends().deduplicationAge().toMillis()),
+        config.deduplicationWindow(),
         List.of(),
         null,
         null);

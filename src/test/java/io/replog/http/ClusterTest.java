@@ -203,7 +203,8 @@ class ClusterTest {
       assertThat(api.get(path).problem()).isEqualTo("invalid-request");
     }
     node.view = FakeNode.view(NodeRole.STANDBY, SECONDARIES);
-    assertThat(api.get("/cluster/at-risk?without=master-0").json())
+    // the standby would forward any other request to the active master
+    assertThat(api.get("/cluster/at-risk?without=master-0", "Replog-Forwarded-By", "m").json())
         .containsEntry("status", 421)
         .containsEntry("active", "http://127.0.0.1:8080");
   }

@@ -156,7 +156,7 @@ class ReleasedNamesTest {
               member ->
                   member
                       .toString()
-                      .replaceAll("public |final | throws .*|[\\w$]+\\.", "")
+                      .replaceAll("public |final |synchronized | throws .*|[\\w$]+\\.", "")
                       .replace(' ', ':'))
           .forEach(of("class " + type.getName())::add);
     }

@@ -189,6 +189,13 @@ class BackupCommandsTest {
         .containsSubsequence("begins with entry 3", "reads no archive")
         .doesNotContain("begins with entry 1");
 
+    node.answers(200, JSON, view + ",\"archive\":{\"url\":\"\"}}");
+    node.answers(200, JSON, "{\"hash\":\"%s\"}".formatted(log.get(1).hash()));
+    node.answers(200, NDJSON, all.getLast());
+    Path local = directory.resolve("without-the-setting");
+    assertThat(replog("export", "--file", local.toString())).as(err.toString()).isZero();
+    assertThat(Files.readAllLines(local)).hasSize(1);
+
     node.answers(200, JSON, view + ",\"archive\":{\"url\":\"s3://b\"}}");
     node.answers(503, PROBLEM, "{\"type\":\"urn:replog:problem:archive-unavailable\"}");
     assertThat(replog("export", "--file", file.toString())).isEqualTo(1);

@@ -216,7 +216,9 @@ public final class ExportCommand extends ReplogCommand {
   /** Returns the first sequence that the node serves, from its disk or from the archive. */
   private long start(ReplogClient client, ClusterView view) throws ClientException {
     long first = Objects.requireNonNullElse(view.firstSequence(), 1L);
-    if (first > 1 && view.archive() != null) {
+    // a node without the setting reports its cluster's archive with an empty URL
+    boolean readsArchive = view.archive() != null && !view.archive().url().isEmpty();
+    if (first > 1 && readsArchive) {
       try {
         client.read(new Read(1, 1L, null), _ -> {});
         return 1;
@@ -233,9 +235,9 @@ public final class ExportCommand extends ReplogCommand {
           .printf(
               "The export begins with entry %d: %s%n",
               first,
-              view.archive() == null
-                  ? "this node has trimmed the earlier ones, and reads no archive"
-                  : "the earlier ones are trimmed, also in the archive");
+              readsArchive
+                  ? "the earlier ones are trimmed, also in the archive"
+                  : "this node has trimmed the earlier ones, and reads no archive");
     }
     return first;
   }

@@ -44,10 +44,13 @@ public final class Archive {
   private final Executor readers;
   private final ObjectStore readStore;
   private final AtomicLong failures = new AtomicLong();
-  private final BoundedCache<EraDirectory, ArchivedLog> logs = new BoundedCache<>(1, _ -> 1);
+  private final BoundedCache<Opening, ArchivedLog> logs = new BoundedCache<>(1, _ -> 1);
+  private final AtomicLong newOrigins = new AtomicLong();
   private volatile long floorExpiresNanos = System.nanoTime();
   private volatile Status status;
   private volatile Runnable listener = () -> {};
+
+  private record Opening(EraDirectory directory, long newOrigins) {}
 
   /**
    * Where and how a master uploads.
@@ -225,12 +228,20 @@ public final class Archive {
   private ArchivedLog log() {
     EraDirectory directory =
         directory(readStore, Math.max(state.get().logEpoch(), local.lastEpoch()));
-    ArchivedLog log = logs.get(directory, () -> new ArchivedLog(directory));
+    ArchivedLog log = open(directory);
     if (System.nanoTime() - floorExpiresNanos >= 0) {
+      if (log.hasNewOrigin()) {
+        newOrigins.incrementAndGet();
+        log = open(directory);
+      }
       log.readFloor();
       floorExpiresNanos = System.nanoTime() + FLOOR_MAX_AGE.toNanos();
     }
     return log;
+  }
+
+  private ArchivedLog open(EraDirectory directory) {
+    return logs.get(new Opening(directory, newOrigins.get()), () -> new ArchivedLog(directory));
   }
 
   private EraDirectory directory(ObjectStore store, long epoch) {

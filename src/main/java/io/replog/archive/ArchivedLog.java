@@ -134,6 +134,16 @@ public final class ArchivedLog {
     return parts;
   }
 
+  /** Returns whether the era has begun anew in the store, which outdates this instance. */
+  boolean hasNewOrigin() {
+    try {
+      return !directory.findOrigin().orElse(origin).equals(origin);
+    } catch (ArchiveException.Damaged e) {
+      LOG.warn("reading era {} with the origin that it had: {}", era(), e.getMessage());
+      return false;
+    }
+  }
+
   void readFloor() {
     first.accumulateAndGet(Math.max(origin.first(), directory.floor()), Math::max);
   }

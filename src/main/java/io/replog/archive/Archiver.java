@@ -54,6 +54,7 @@ public final class Archiver {
   /** On the upload thread only. */
   private @Nullable Uploader uploader;
 
+  private @Nullable Long originFirst;
   private long surveyedNanos;
 
   /** The master first saw this sequence committed at this time. */
@@ -154,14 +155,20 @@ public final class Archiver {
       return;
     }
     isConfirming = true;
+    boolean isIdle = unarchived.isEmpty();
+    Step check =
+        to -> {
+          if (isIdle) { // otherwise the uploads keep reading the origin
+            to.inspector().checkOrigin();
+          }
+          to.confirm(before, committed);
+        };
     options
         .uploadThread()
         .execute(
             () -> {
               // a new uploader would not have surveyed the archive
-              boolean isConfirmed =
-                  uploader != null
-                      && attempt(to -> to.confirm(before, committed)).problem() == null;
+              boolean isConfirmed = uploader != null && attempt(check).problem() == null;
               isConfirming = false;
               if (isConfirmed) {
                 onConfirmed.run();
@@ -242,7 +249,9 @@ public final class Archiver {
 
   private Uploader newUploader(Progress before) throws DamagedFrameException {
     ArchiveNote.Past known = before.archived == null ? past : ArchiveNote.Past.HERE;
-    Origin origin = new OriginSearch(log, committed, wallMillis, known).open(directory);
+    Origin origin =
+        new OriginSearch(log, committed, wallMillis, known).open(directory, originFirst);
+    originFirst = origin.first();
     return new Uploader(directory, origin, log, options.packBytes(), committed, wallMillis);
   }
 

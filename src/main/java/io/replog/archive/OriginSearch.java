@@ -1,11 +1,13 @@
 package io.replog.archive;
 
+import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.storage.log.SegmentedLog;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +25,10 @@ record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNot
     return cluster + "/begin";
   }
 
-  Origin open(EraDirectory directory) {
+  /**
+   * @param knownFirst where the archive began when this master last saw it; null if it has not
+   */
+  Origin open(EraDirectory directory, @Nullable Long knownFirst) {
     ObjectStore store = directory.store();
     String consent = consentKey(directory.cluster());
     boolean hasConsent = store.read(consent, 0, 1) != null;
@@ -31,10 +36,21 @@ record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNot
       // another master may be first
       var _ = directory.create(newOrigin(directory, hasConsent));
     }
+    Origin origin = directory.origin();
     if (hasConsent) {
       store.delete(consent);
+    } else if (knownFirst != null && origin.first() > knownFirst) {
+      throw needsConsent(
+          "has given way to one that lacks the entries before " + origin.first(), directory);
     }
-    return directory.origin();
+    return origin;
+  }
+
+  private static ArchiveException needsConsent(String loss, EraDirectory directory) {
+    return new ArchiveException(
+        ("the archive %s; bring its objects here, or give up what is lost with"
+                + " 'replog archive begin URL --cluster %s'")
+            .formatted(loss, directory.cluster()));
   }
 
   private Origin newOrigin(EraDirectory directory, boolean hasConsent) {
@@ -59,17 +75,27 @@ record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNot
       loss = "was at another URL, and this one lacks the entries before " + first;
     }
     if (loss != null && !hasConsent) {
-      throw new ArchiveException(
-          ("the archive %s; bring its objects here, or give up what is lost with"
-                  + " 'replog archive begin URL --cluster %s'")
-              .formatted(loss, directory.cluster()));
+      throw needsConsent(loss, directory);
     }
     return oldest
         .filter(name -> isAlone && name.first() < first)
         .flatMap(name -> StoredObject.fetch(directory.store(), name, ObjectIndex.BLOCK_BYTES))
         .flatMap(object -> object.intact().stream().findFirst())
-        .map(frames -> beginningAt(frames.start()))
+        .map(frames -> resuming(frames.start(), earlier))
         .orElse(origin);
+  }
+
+  /** Replaces a lost origin, for own objects that begin before the local log. */
+  private Origin resuming(LogStart start, List<ArchivedLog> earlier) {
+    return earlier.stream()
+        .filter(parent -> parent.first() < start.sequence())
+        .filter(parent -> agrees(parent, start.before(), Optional.of(start.hashBefore())))
+        .min(Comparator.comparingLong(ArchivedLog::first))
+        .map(
+            parent ->
+                new Origin(
+                    parent.era(), parent.first(), start.sequence(), nowMillis, start.hashBefore()))
+        .orElse(beginningAt(start));
   }
 
   private Origin continuing(List<ArchivedLog> earlier) {
@@ -115,7 +141,7 @@ record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNot
     long shared = 0;
     // usually the logs agree up to the end
     for (long probe = high; low <= high; probe = (low + high) >>> 1) {
-      if (agrees(parent, probe)) {
+      if (agrees(parent, probe, log.hashAt(probe))) {
         shared = probe;
         low = probe + 1;
       } else {
@@ -125,9 +151,9 @@ record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNot
     return shared;
   }
 
-  private boolean agrees(ArchivedLog parent, long sequence) {
+  private static boolean agrees(ArchivedLog parent, long sequence, Optional<Hash> hash) {
     try {
-      return log.hashAt(sequence).equals(Optional.of(parent.startAt(sequence + 1).hashBefore()));
+      return hash.equals(Optional.of(parent.startAt(sequence + 1).hashBefore()));
     } catch (ArchiveException.Damaged e) {
       LOG.warn(
           "the new era does not build on entry {} of era {}: {}",

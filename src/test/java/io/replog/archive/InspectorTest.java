@@ -164,6 +164,54 @@ class InspectorTest {
   }
 
   @Test
+  void aNewOriginInPlaceOfALostOneKeepsTheParentEra() throws Exception {
+    new SourceLog(store).fill(5);
+    SourceLog source = SourceLog.restore(store, new SimDisk("restored"), 1, 8).fill(9);
+    source.log.restartAt(new ArchivedLog(source.directory).startAt(27));
+    store.delete(source.directory.key("origin"));
+    Archive.allowNewArchive(store, SourceLog.CLUSTER);
+
+    source.newUploader(Past.HERE);
+
+    assertThat(new ArchivedLog(source.directory).first()).isEqualTo(1);
+    assertIntact(source, 1);
+  }
+
+  @Test
+  void packsWithoutTheirOriginAreNoEvidenceAlsoWhileTheLogIsIdle() {
+    SourceLog source = new SourceLog(store).fill(20);
+    Archiver archiver =
+        archive(source, Archive.DEADLINE).lead(1, new ArchiveNote(new SimDisk("n")));
+    archiver.tick(40, 0, 0);
+    archiver.tick(40, 0, 0);
+    AtomicLong confirmed = new AtomicLong();
+    archiver.confirm(21, confirmed::incrementAndGet);
+    store.delete(source.directory.key("origin"));
+
+    archiver.confirm(21, confirmed::incrementAndGet);
+
+    assertThat(confirmed).hasValue(1);
+  }
+
+  @Test
+  void aReaderFollowsTheArchiveThroughANewBeginningAndBack() throws DamagedFrameException {
+    SourceLog source = new SourceLog(store).fill(9);
+    source.log.restartAt(new ArchivedLog(source.directory).startAt(19));
+    Archive archive = archive(source, Archive.DEADLINE);
+    assertThat(archive.firstSequence()).isEqualTo(1);
+    MemoryStore share = store.copy();
+    store.objects.clear();
+    Archive.allowNewArchive(store, SourceLog.CLUSTER);
+    source.newUploader(Past.HERE);
+
+    archive.onFloorRaised(); // instead of waiting
+    assertThat(archive.read(1, null, 18)).isEqualTo(new LogRead.Trimmed(19));
+    store.resetTo(share);
+    archive.onFloorRaised();
+    assertThat(archive.read(1, null, 18)).isInstanceOf(LogRead.Frames.class);
+  }
+
+  @Test
   void aNewEraThatNoEarlierOneLeadsToIsAnError() throws IOException {
     SourceLog old = new SourceLog(store).fill(5);
     MemoryStore earlier = store.copy();
@@ -234,12 +282,7 @@ class InspectorTest {
   @Test
   void aSilentStoreFailsEveryReadAlsoThoseThatWaitForAThread() {
     SourceLog source = new SourceLog(store).fill(3);
-    Archive archive =
-        new Archive(
-            new Archive.Options("memory", store, Duration.ZERO, 500, Runnable::run),
-            source.log,
-            () -> NodeState.formatted("master-0", SourceLog.CLUSTER).withCluster(SourceLog.CLUSTER),
-            Duration.ofSeconds(1));
+    Archive archive = archive(source, Duration.ofSeconds(1));
     CompletableFuture<Void> answer = new CompletableFuture<>();
     store.beforeRequest = answer::join;
     try {
@@ -301,6 +344,14 @@ class InspectorTest {
         "%d bytes/s: %d requests, %d without the checks%n", rate, requests.get(), plain);
     assertThat(source.log.firstSequence()).isGreaterThan(1);
     assertThat(requests.get()).isBetween(plain, plain + plain / 10);
+  }
+
+  private Archive archive(SourceLog source, Duration deadline) {
+    return new Archive(
+        new Archive.Options("memory", store, Duration.ofSeconds(10), 500, Runnable::run),
+        source.log,
+        () -> NodeState.formatted("master-0", SourceLog.CLUSTER).withCluster(SourceLog.CLUSTER),
+        deadline);
   }
 
   private static List<ObjectName> packs(SourceLog source) {

@@ -77,7 +77,7 @@ final class SourceLog {
   /** Returns the uploader of a master that has just taken over. */
   Uploader newUploader(ArchiveNote.Past past) throws DamagedFrameException {
     long last = log.lastSequence();
-    Origin origin = new OriginSearch(log, last, log.lastTimestamp(), past).open(directory);
+    Origin origin = new OriginSearch(log, last, log.lastTimestamp(), past).open(directory, null);
     uploader = new Uploader(directory, origin, log, packBytes, last, log.lastTimestamp());
     return uploader;
   }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -176,6 +177,27 @@ class ArchiveMishapTest {
     run.assertHealthyFrom(run.first());
     run.store.objects.clear();
     run.assertHeld("has vanished");
+  }
+
+  @Test
+  void aShorterArchiveInThePlaceOfTheRealOneIsAnErrorUntilAnOperatorTakesIt() {
+    ArchivingCluster run = new ArchivingCluster(1).start();
+    UUID cluster = run.active().state().clusterId();
+    MemoryStore share = run.store.copy();
+    run.store.objects.clear();
+    Archive.allowNewArchive(run.store, cluster);
+    run.clock.run(Duration.ofSeconds(25));
+    MemoryStore beneathTheMount = run.store.copy();
+    long first = run.archived().first();
+    run.store.resetTo(share);
+    run.clock.run(Duration.ofSeconds(25));
+    assertThat(run.status().firstSequence()).isEqualTo(1);
+
+    run.store.resetTo(beneathTheMount);
+
+    run.assertHeld("lacks the entries before " + first);
+    Archive.allowNewArchive(run.store, cluster);
+    run.assertHealthyFrom(first);
   }
 
   @Test

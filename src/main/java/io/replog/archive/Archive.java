@@ -85,23 +85,23 @@ public final class Archive {
       @Nullable Long lagMs,
       @Nullable String lastError,
       List<Gap> gaps) {
-    /** The status on a node that lacks the setting, although its cluster has an archive. */
-    private static final Status UNSET =
-        new Status(
-            "",
-            null,
-            null,
-            null,
-            "this node lacks the URL of its cluster's archive, and as the master trims nothing;"
-                + " set replog.archive.url again, or to none",
-            List.of());
-
     /** Returns the status on a node; null if its cluster has no archive. */
     public static @Nullable Status of(@Nullable Archive archive, ArchiveNote note) {
       if (archive != null) {
         return archive.status();
       }
-      return note.hasArchive() ? UNSET : null;
+      if (!note.hasArchive()) {
+        return null;
+      }
+      String stream = note.neededBy();
+      String error =
+          stream == null
+              ? "this node lacks the URL of its cluster's archive, and as the master trims nothing;"
+                  + " set replog.archive.url again, or to none"
+              : ("the archive cannot end, because it has the only copy of appends of the stream"
+                      + " %s; set replog.archive.url again, or delete the stream")
+                  .formatted(stream);
+      return new Status("", null, null, null, error, List.of());
     }
 
     static Status notLeading(String url) {

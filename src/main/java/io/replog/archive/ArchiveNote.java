@@ -6,9 +6,11 @@ import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * master that lacks the setting trims nothing, and one that finds the store empty begins no second
  * archive. The active master tells the secondaries its note, and they tell every other master.
  *
- * <p>On the node's thread only, except for {@link #hasArchive}.
+ * <p>On the node's thread only, except for {@link #hasArchive} and {@link #neededBy}.
  */
 public final class ArchiveNote {
   /** Exists unless the note is {@link #NONE}. Earlier releases leave it empty. */
@@ -38,7 +40,12 @@ public final class ArchiveNote {
   private final Disk disk;
   private final Set<Long> heard = new HashSet<>();
   private volatile long value;
+
+  /** The operator has asked to end the use of the archive. */
+  private boolean isEnding;
+
   private boolean isGivenUp;
+  private volatile @Nullable String neededBy;
 
   /** Where the cluster has archived before, as seen from one URL. */
   enum Past {
@@ -72,10 +79,37 @@ public final class ArchiveNote {
     set(Math.max(value, WANTED));
   }
 
-  /** The operator has ended the use of the archive. As the master, this node tells the others. */
+  /** The operator wants to end the use of the archive. {@link #decideEnd} does it. */
   public void giveUp() {
-    isGivenUp = true;
-    set(NONE);
+    isEnding = true;
+    heard.add(value);
+  }
+
+  public boolean isEnding() {
+    return isEnding;
+  }
+
+  /**
+   * Ends the use of the archive, unless it has the only copy of a live stream's appends. As the
+   * master, this node then tells the others. A node that copies the log may meet such a stream
+   * later, so no decision is final.
+   *
+   * @param isNeeded whether a stream needs entries before the local log, or may need them
+   * @param stream that stream; null while the table does not tell
+   */
+  public void decideEnd(boolean isNeeded, @Nullable String stream) {
+    isGivenUp = !isNeeded;
+    if (!isNeeded) {
+      set(NONE);
+    } else if (stream != null && value == NONE) {
+      set(Collections.max(heard));
+    }
+    neededBy = isNeeded ? stream : null;
+  }
+
+  /** Returns the stream that prevents the end of the archive, if one does. */
+  @Nullable String neededBy() {
+    return neededBy;
   }
 
   /** Returns whether this node, as the active master, has something to tell. */
@@ -93,7 +127,9 @@ public final class ArchiveNote {
 
   /** A secondary takes the note of its master. */
   public void adopt(long sequence) {
-    if (!isGivenUp) {
+    if (isEnding) {
+      heard.add(~sequence);
+    } else {
       set(~sequence);
     }
   }
@@ -101,7 +137,7 @@ public final class ArchiveNote {
   /** A master or standby adds the note of a secondary to its own. It never forgets this way. */
   public void learn(long sequence) {
     heard.add(~sequence);
-    if (!isGivenUp && value < Math.min(~sequence, FIRST_DIGEST)) {
+    if (!isEnding && value < Math.min(~sequence, FIRST_DIGEST)) {
       set(~sequence);
     }
   }

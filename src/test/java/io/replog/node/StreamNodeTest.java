@@ -12,6 +12,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.Records;
+import io.replog.archive.Archive;
+import io.replog.archive.ArchiveNote;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.Entry;
@@ -245,6 +247,30 @@ class StreamNodeTest {
     Offset wrong = new Offset(1, early.sum() + 1);
     assertThat(await(send("s", new StreamRequest.StoreReader("r", wrong, null))))
         .isInstanceOf(StreamOutcome.Invalid.class);
+  }
+
+  @Test
+  void theArchiveDoesNotEndWhileItHasTheOnlyCopyOfAStream(@TempDir Path archive) {
+    master.retainedBytes = 2L * LoneMaster.SEGMENT_BYTES;
+    master.archiveTo(archive);
+    write("old", put("a"));
+    fillSegments();
+    fillSegments();
+    write("local", put("b"));
+    master.pass(Duration.ofSeconds(31));
+    assertThat(master.node.log().firstSequence()).isGreaterThan(10);
+
+    master.archiveTo(null);
+    master.node.archiveNote().giveUp();
+    master.pass(SECOND);
+    assertThat(master.disk.exists(ArchiveNote.FILE)).isTrue();
+    assertThat(Archive.Status.of(null, master.node.archiveNote()).lastError())
+        .contains("cannot end", "the stream old;");
+
+    write("old", DELETE);
+    master.pass(SECOND);
+    assertThat(Archive.Status.of(null, master.node.archiveNote())).isNull();
+    assertThat(read("local")).isEqualTo("b");
   }
 
   @Test

@@ -80,7 +80,8 @@ final class GapCommands {
       out()
           .println(
               "Within seconds, the active master begins a new archive with its local log. The new"
-                  + " archive lacks all older entries.");
+                  + " archive lacks all older entries, also the appends of live streams among"
+                  + " them.");
       return ExitCodes.DONE;
     }
   }

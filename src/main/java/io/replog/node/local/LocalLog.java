@@ -7,6 +7,7 @@ import io.replog.core.Frame;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
+import io.replog.core.stream.StreamName;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
 import io.replog.node.api.NodeStats;
@@ -129,6 +130,18 @@ public final class LocalLog {
   public void tickStreams() {
     streams.advance();
     checkpoints.tick();
+    decideEndOfArchive();
+  }
+
+  /** Does nothing unless the operator wants to end the use of the archive. */
+  public void decideEndOfArchive() {
+    if (archiveNote.isEnding()) {
+      StreamHold.Limit oldest = streams.hold().beginnings();
+      String stream = oldest.stream();
+      archiveNote.decideEnd(
+          oldest.keepFrom() < log().firstSequence(),
+          stream == null ? null : StreamName.toPath(stream));
+    }
   }
 
   /** Returns the free space on the disk of this log, in bytes. */

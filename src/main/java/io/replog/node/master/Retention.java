@@ -107,6 +107,7 @@ final class Retention {
           context.loop().nanoTime(),
           context.loop().currentTimeMillis());
     }
+    context.localLog().decideEndOfArchive(); // with the log that this master has adopted
     ArchiveNote note = context.localLog().archiveNote();
     if (note.isWorthTelling()) {
       replicators.keySet().forEach(session -> session.send(new HashRequest(note.asSequence())));
@@ -254,8 +255,13 @@ final class Retention {
     if (archiver != null) {
       limit = limit.atMost(archiver.archived() + 1, "later entries are not archived yet");
     } else if (context.localLog().archiveNote().hasArchive()) {
+      boolean isEnding = context.localLog().archiveNote().isEnding();
       limit =
-          limit.atMost(1, "this cluster has an archive; set replog.archive.url again, or to none");
+          limit.atMost(
+              1,
+              isEnding
+                  ? "live streams need the archive; set replog.archive.url again, or delete them"
+                  : "this cluster has an archive; set replog.archive.url again, or to none");
     }
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {

@@ -137,7 +137,13 @@ final class AppendCommand extends OneStreamCommand {
       var _ = last.thenRun(() -> confirmed.set(position));
     } catch (IllegalArgumentException e) {
       throw new CommandFailedException(
-          "%s was not appended, nor anything after it: %s".formatted(what, e.getMessage()));
+          "%s was not appended, nor anything after it: %s%s"
+              .formatted(
+                  what,
+                  e.getMessage(),
+                  text.equals("-")
+                      ? "; the input needs one JSON value a line, as from jq -c"
+                      : ""));
     }
   }
 }

@@ -13,6 +13,8 @@ import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.util.List;
@@ -110,6 +112,28 @@ class StandbyTest {
 
     assertThat(read.join().json()).containsEntry("last", 1);
     assertThat(standby.get("/messages").status()).isEqualTo(401);
+  }
+
+  @Test
+  void aForwardedEventStreamResumesAfterItsLastEvent() throws Exception {
+    var _ = new ScriptedStreams(standby.node);
+    master.node.append("a");
+    master.node.append("b");
+    master.node.permit = new ReadPermit.NoQuorum(2, 1);
+
+    try (var events =
+        standby.stream(
+            "/messages?from=1",
+            READER[0],
+            READER[1],
+            "Accept",
+            "text/event-stream, */*;q=0.1",
+            "Last-Event-ID",
+            "1")) {
+      var lines = new BufferedReader(new InputStreamReader(events, UTF_8)).lines();
+      assertThat(lines.filter(line -> line.startsWith("data:")).findFirst().orElseThrow())
+          .contains("\"sequence\":2");
+    }
   }
 
   @Test

@@ -30,7 +30,11 @@ import org.jspecify.annotations.Nullable;
 @Requires(beans = Node.class)
 public final class StandbyFilter {
   private static final List<String> HEADERS =
-      List.of(HttpHeaders.ACCEPT, HttpHeaders.ACCEPT_ENCODING, HttpHeaders.CONTENT_TYPE);
+      List.of(
+          HttpHeaders.ACCEPT,
+          HttpHeaders.ACCEPT_ENCODING,
+          HttpHeaders.CONTENT_TYPE,
+          "Last-Event-ID");
 
   /** The parameters by which a client limits the master's wait, in milliseconds. */
   private static final List<String> WAITS = List.of("wait", "timeoutMs");

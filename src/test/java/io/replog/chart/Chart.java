@@ -100,6 +100,9 @@ final class Chart {
         Path target = copy.resolve(HOME.relativize(file));
         Files.createDirectories(target.getParent());
         String text = Files.readString(file).replace(LOOKS_UP_FOR_A_RESTORE, ".Release.IsUpgrade");
+        if (text.lines().anyMatch(line -> line.contains("lookup ") && line.contains(".restore"))) {
+          throw new AssertionError(file + " has a lookup that would reach the user's cluster");
+        }
         Files.writeString(
             target, file.endsWith("secret.yaml") ? text.replace(SECRET_IS_A_HOOK, "") : text);
       }

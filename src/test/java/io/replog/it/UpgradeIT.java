@@ -87,6 +87,14 @@ class UpgradeIT {
     TestNode upgraded = cluster.otherMaster(old);
     replace(cluster, upgraded, ReplogProcess.jar());
     assertForwards(cluster);
+    Wait.untilAsserted(
+        "the new standby forwards reads and the requests of operators",
+        TestNode.TO_START,
+        () -> {
+          upgraded.api().get("/messages?concern=linearizable&limit=1").expect(200);
+          upgraded.api().get("/cluster/verify").expect(200);
+          upgraded.api().post("/trim", "{\"before\":1}").expect(200);
+        });
     old.process().stop();
     cluster.awaitActive();
     try (URLClassLoader released =

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * u32  version, which also covers the encoding of a row
  * u64  sequence of the last applied entry
  * 32   hash of that entry
+ * u8   1 if the table has ever had a row, else 0
  * u32  number of rows
  * for each row: u32 length, then the row as the table stores it
  * u32  CRC-32C of all bytes before
@@ -41,7 +42,7 @@ public final class StreamTableFile {
   private static final int BUFFER_BYTES = 256 << 10;
 
   /** The encoded rows after the entry with this sequence and hash. */
-  public record Content(long sequence, Hash hash, List<byte[]> rows) {}
+  public record Content(long sequence, Hash hash, boolean hasHadRow, List<byte[]> rows) {}
 
   private final Disk disk;
 
@@ -65,12 +66,13 @@ public final class StreamTableFile {
       require(in.readInt() == VERSION, "has another version");
       long sequence = in.readLong();
       Hash hash = Hash.of(bytes(in, Hash.BYTES));
+      boolean hasHadRow = in.readBoolean();
       List<byte[]> rows = new ArrayList<>();
       for (int left = in.readInt(); left > 0; left--) {
         rows.add(bytes(in, in.readInt()));
       }
       require((int) checked.getChecksum().getValue() == in.readInt(), "has a wrong checksum");
-      return new Content(sequence, hash, rows);
+      return new Content(sequence, hash, hasHadRow, rows);
     } catch (EOFException e) {
       throw new IOException(disk.describe(NAME) + " is cut off", e);
     }
@@ -88,6 +90,7 @@ public final class StreamTableFile {
         ByteBuffer hash = ByteBuffer.allocate(Hash.BYTES);
         content.hash().write(hash);
         out.write(hash.array());
+        out.writeBoolean(content.hasHadRow());
         out.writeInt(content.rows().size());
         for (byte[] row : content.rows()) {
           out.writeInt(row.length);

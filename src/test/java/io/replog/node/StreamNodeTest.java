@@ -321,6 +321,23 @@ class StreamNodeTest {
   }
 
   @Test
+  void aStartDoesNotReplayALongLogWithoutStreams() {
+    for (int i = 0; i < 17; i++) {
+      appendEntries(null, null, List.of(new byte[1_000_000]));
+    }
+    master.pass(SECOND);
+
+    assertThat(master.appliedAtOpening()).isEqualTo(17);
+    assertThat(master.node.localLog.streams().hold().marker()).isNull();
+
+    write("s", put("a"));
+    write("s", new StreamRequest.Delete());
+    master.node.stop(Duration.ZERO);
+    assertThat(master.appliedAtOpening()).isEqualTo(20);
+    assertThat(master.node.localLog.streams().hold().marker()).isNotNull();
+  }
+
+  @Test
   void aNearlyFullDiskTakesOnlyDeletions() {
     write("s", put("a"));
     fillSegments();

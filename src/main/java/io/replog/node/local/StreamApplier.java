@@ -208,9 +208,9 @@ public final class StreamApplier {
   }
 
   /** Begins with a saved table, before the first replay. */
-  void restore(List<byte[]> encodedRows, long sequence) {
+  void restore(List<byte[]> encodedRows, long sequence, boolean hasHadRow) {
     replace(new StreamTable(seed, encodedRows), sequence);
-    hold = new StreamHold(this, loop, true);
+    hold = new StreamHold(this, loop, hasHadRow);
   }
 
   /** Returns the size of all frames that were appended or replayed since the start. */

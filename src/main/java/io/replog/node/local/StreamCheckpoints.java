@@ -10,12 +10,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Saves the table of a {@link StreamApplier} in its {@link StreamTableFile}, and restores it at a
- * start. A log that never had a stream gets no file. On the node's thread only, or after its end.
+ * start. A long log without streams gets the file too, or each start would replay all of it. On the
+ * node's thread only, or after its end.
  */
 final class StreamCheckpoints {
   private static final Logger LOG = LoggerFactory.getLogger(StreamCheckpoints.class);
 
   private static final int SEGMENTS_PER_CHECKPOINT = 4;
+
+  /** The replay of this much takes no time, so a shorter log without streams gets no file. */
+  private static final long SHORT_REPLAY_BYTES = 16 << 20;
 
   private final LocalLog localLog;
   private final StreamApplier applier;
@@ -40,7 +44,7 @@ final class StreamCheckpoints {
     try {
       StreamTableFile.Content content = file.read();
       if (content != null && localLog.contains(content.sequence(), content.hash())) {
-        applier.restore(content.rows(), content.sequence());
+        applier.restore(content.rows(), content.sequence(), content.hasHadRow());
         savedSequence = content.sequence();
       }
     } catch (IOException | StorageException e) {
@@ -73,7 +77,7 @@ final class StreamCheckpoints {
   }
 
   private boolean isOutdated() {
-    return applier.hold().hasHadRow()
+    return (applier.hold().hasHadRow() || applier.seenBytes() >= SHORT_REPLAY_BYTES)
         && applier.appliedSequence() != savedSequence
         && localLog.isWritable();
   }
@@ -82,13 +86,15 @@ final class StreamCheckpoints {
     long sequence = applier.appliedSequence();
     Hash hash = localLog.hashAt(sequence);
     StreamTable.Snapshot snapshot = applier.snapshot();
-    return () -> write(sequence, hash, snapshot);
+    boolean hasHadRow = applier.hold().hasHadRow();
+    return () -> write(sequence, hash, hasHadRow, snapshot);
   }
 
-  private synchronized void write(long sequence, Hash hash, StreamTable.Snapshot snapshot) {
+  private synchronized void write(
+      long sequence, Hash hash, boolean hasHadRow, StreamTable.Snapshot snapshot) {
     try {
       if (!isClosed) {
-        file.write(new StreamTableFile.Content(sequence, hash, snapshot.encodedRows()));
+        file.write(new StreamTableFile.Content(sequence, hash, hasHadRow, snapshot.encodedRows()));
         savedSequence = sequence;
       }
     } catch (IOException | StorageException e) {

@@ -100,15 +100,15 @@ public final class StreamHold {
   private long durableLimit = 1;
 
   /**
-   * @param isRestored whether the table comes from its file, and not from entries
+   * @param hasHadRow whether the table comes from its file, and has had a row before
    */
-  StreamHold(StreamApplier applier, NodeLoop loop, boolean isRestored) {
+  StreamHold(StreamApplier applier, NodeLoop loop, boolean hasHadRow) {
     this.applier = applier;
     this.loop = loop;
     this.anchors = new Lowest(StreamRow::anchor);
     this.beginnings = new Lowest(StreamHold::beginningOf);
-    this.hasHadRow = isRestored;
-    this.releasedAt = isRestored ? applier.appliedSequence() : 0;
+    this.hasHadRow = hasHadRow;
+    this.releasedAt = hasHadRow ? applier.appliedSequence() : 0;
   }
 
   /** Returns the limit for the log of every node. */

@@ -115,6 +115,16 @@ class StreamConfirmationTest {
   }
 
   @Test
+  void aNodeWithEntriesThatARecoveryHasGivenUpConfirmsNothing() {
+    written.create("s/new", "text/plain");
+    copied.create("s", "text/plain");
+    copied.append("s", "abandoned");
+
+    assertThat(secondary.get(PATH + "/new").body()).contains("503", "diverged");
+    assertThat(secondary.get(PATH).header(UP_TO_DATE)).isNull();
+  }
+
+  @Test
   void aConfirmationIsVoidOnceTheNodeHasDiscardedItsTable() {
     written.create("s", "text/plain");
     var read = later("");

@@ -96,6 +96,26 @@ public record StreamRow(
     return with(forks, true, anchor);
   }
 
+  /**
+   * Returns this row without what only writes need. Each lookup decodes a row of its own, which
+   * takes over 100 KB with all producers, and a live read keeps it.
+   */
+  public StreamRow forReads() {
+    return new StreamRow(
+        name,
+        id,
+        settings,
+        tail,
+        closed,
+        null,
+        List.of(),
+        List.of(),
+        usedMillis,
+        forks,
+        gone,
+        anchor);
+  }
+
   StreamRow anchoredAt(long sequence) {
     return with(forks, gone, sequence);
   }

@@ -2,6 +2,7 @@ package io.replog.http.response;
 
 import io.micronaut.http.HttpResponse;
 import io.replog.node.api.Node.Cancellable;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,38 @@ public final class AsyncResponse {
       }
     }
     subscription.close();
+  }
+
+  /**
+   * Like {@link #closeWhenDone}, but already when a step has ended. A response that repeats a step
+   * would otherwise collect the subscriptions of all attempts.
+   */
+  public void closeAfter(CompletableFuture<?> step, Cancellable subscription) {
+    closeWhenDone(subscription);
+    var _ =
+        step.whenComplete(
+            (_, _) -> {
+              boolean isOpen;
+              synchronized (subscriptions) {
+                isOpen = subscriptions.remove(subscription);
+              }
+              if (isOpen) {
+                subscription.close();
+              }
+            });
+  }
+
+  /** Runs a task on the event loop after a pause, unless the response has ended by then. */
+  public void schedule(Duration pause, Runnable task) {
+    CompletableFuture<Boolean> due = new CompletableFuture<>();
+    closeAfter(
+        due,
+        connection.schedule(
+            pause,
+            () -> {
+              task.run();
+              due.complete(true);
+            }));
   }
 
   /**

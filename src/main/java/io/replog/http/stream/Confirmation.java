@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -104,12 +105,24 @@ public final class Confirmation implements StreamApi.Listener {
   /** Completes on any thread; perhaps never, once the response has ended. */
   public CompletableFuture<View> lookUp(
       String name, AsyncResponse pending, ClientConnection connection) {
+    return lookUp(name, pending, connection, row -> row);
+  }
+
+  /**
+   * @param needed returns the part of the row that the view keeps
+   */
+  CompletableFuture<View> lookUp(
+      String name,
+      AsyncResponse pending,
+      ClientConnection connection,
+      UnaryOperator<StreamRow> needed) {
     CompletableFuture<View> view = new CompletableFuture<>();
     int before = resets.get();
     Consumer<Index> read =
         index -> {
           if (!view.isDone()) {
-            pending.closeWhenDone(
+            pending.closeAfter(
+                view,
                 node.streams()
                     .lookUp(
                         name,
@@ -117,13 +130,13 @@ public final class Confirmation implements StreamApi.Listener {
                         found ->
                             view.complete(
                                 new View(
-                                    found.row(),
+                                    found.row() == null ? null : needed.apply(found.row()),
                                     resets.get() == before ? index.doubt() : LATE,
                                     before))));
           }
         };
-    pending.closeWhenDone(connection.schedule(LIMIT, () -> read.accept(Index.unknown(LATE))));
-    pending.closeWhenDone(join(read));
+    pending.closeAfter(view, connection.schedule(LIMIT, () -> read.accept(Index.unknown(LATE))));
+    pending.closeAfter(view, join(read));
     return view;
   }
 
@@ -178,10 +191,11 @@ public final class Confirmation implements StreamApi.Listener {
     }
     if (!round.isEmpty()) {
       // not on the node's thread, because a round can have thousands of reads
+      long applied = node.streams().appliedSequence();
       CompletableFuture<ReadPermit> permit = new CompletableFuture<>();
       var _ =
           permit
-              .thenComposeAsync(this::index)
+              .thenComposeAsync(given -> index(given, applied))
               .exceptionally(failure -> withoutMaster(failure.toString()))
               .thenAccept(
                   index -> {
@@ -192,12 +206,14 @@ public final class Confirmation implements StreamApi.Listener {
     }
   }
 
-  private CompletableFuture<Index> index(ReadPermit permit) {
+  private CompletableFuture<Index> index(ReadPermit permit, long appliedBefore) {
     ClusterView.Active active = node.cluster().active();
     if (permit instanceof MasterApi.NotMaster
         && active != null
         && !active.node().equals(node.id())) {
-      return forwarder.ask(active.url(), READ_INDEX, Duration.ZERO).thenApply(Confirmation::parse);
+      return forwarder
+          .ask(active.url(), READ_INDEX, Duration.ZERO)
+          .thenApply(answer -> unlessDiverged(parse(answer), appliedBefore));
     }
     return CompletableFuture.completedFuture(
         switch (permit) {
@@ -208,6 +224,17 @@ public final class Confirmation implements StreamApi.Listener {
               Index.unknown(new Problem(Kind.OVERLOADED, "too many reads wait for a quorum"));
           case MasterApi.NotMaster _ -> withoutMaster("it knows of no active master");
         });
+  }
+
+  /**
+   * A master has committed all that this node had applied before it asked, unless a recovery or a
+   * restore has given these entries up. Such a node would pass every wait, with abandoned streams.
+   */
+  private static Index unlessDiverged(Index index, long appliedBefore) {
+    return index.doubt() == null && index.sequence() < appliedBefore
+        ? withoutMaster(
+            "its log has diverged, since it has committed entries that the master lacks")
+        : index;
   }
 
   private static Index parse(HttpResponse<?> answer) {

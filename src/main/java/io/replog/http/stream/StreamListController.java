@@ -134,7 +134,7 @@ final class StreamListController {
                     pending.answer(doubt::response);
                   } else {
                     Runnable again = () -> confirm(name, deadlineNanos, pending, client, answer);
-                    pending.closeWhenDone(client.schedule(Confirmation.RETRY_PAUSE, again));
+                    pending.schedule(Confirmation.RETRY_PAUSE, again);
                   }
                 });
   }

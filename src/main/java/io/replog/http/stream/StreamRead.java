@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * Confirmation} only sends data. If it has none, it tries again while it may wait, and then fails.
  */
 final class StreamRead {
+  /** Each attempt takes time on the node's thread, and an outage hits all readers at once. */
+  private static final int MAX_PAUSES = 5;
+
   private final StreamReads reads;
   private final StreamQuery query;
   private final List<String> knownTags;
@@ -42,6 +45,9 @@ final class StreamRead {
   private @Nullable Offset from;
 
   private boolean mayWait;
+
+  /** The length of the next pause, in {@link Confirmation#RETRY_PAUSE}s. */
+  private int pauses = 1;
 
   /** Set while a long poll waits for an append. */
   private @Nullable Waiter waiter;
@@ -69,7 +75,10 @@ final class StreamRead {
   }
 
   private void lookUp() {
-    then(reads.confirmation().lookUp(query.name(), pending, client), null, this::read);
+    then(
+        reads.confirmation().lookUp(query.name(), pending, client, StreamRow::forReads),
+        null,
+        this::read);
   }
 
   private void read(View view) {
@@ -93,7 +102,8 @@ final class StreamRead {
 
   private void retry(Problem doubt) {
     if (mayWait) {
-      pending.closeWhenDone(client.schedule(Confirmation.RETRY_PAUSE, this::lookUp));
+      pending.schedule(Confirmation.RETRY_PAUSE.multipliedBy(pauses), this::lookUp);
+      pauses = Math.min(pauses + 1, MAX_PAUSES);
     } else {
       pending.answer(doubt::response);
     }

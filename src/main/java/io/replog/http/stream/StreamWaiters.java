@@ -140,7 +140,7 @@ public final class StreamWaiters implements StreamApi.Listener {
       if (now == null || now.id() != row.id() || now.gone()) {
         isOver = true;
       } else if (now.end().n() > row.end().n() || (now.closed() && !row.closed())) {
-        row = now;
+        row = now.forReads();
       } else {
         return;
       }

@@ -247,6 +247,11 @@ class StreamNodeTest {
     Offset wrong = new Offset(1, early.sum() + 1);
     assertThat(await(send("s", new StreamRequest.StoreReader("r", wrong, null))))
         .isInstanceOf(StreamOutcome.Invalid.class);
+
+    master.archiveTo(null);
+    assertThat(refusal(await(send("g", fork("s", early, 1))))).asString().contains("archive.url");
+    assertThat(refusal(await(send("s", new StreamRequest.StoreReader("r", wrong, null)))))
+        .isInstanceOf(Refusal.NotActive.class);
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Entry;
+import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
 import io.replog.core.Refusal;
 import io.replog.core.stream.OffsetCheck;
@@ -12,6 +13,8 @@ import io.replog.core.stream.StreamRow;
 import io.replog.node.local.LocalLog;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.LogRead;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -53,8 +56,10 @@ record OffsetReader(
   }
 
   private void read(boolean mayUseArchive) {
+    List<Entry> lastFrame = new ArrayList<>();
     try {
-      onResult.accept(OffsetCheck.read(source, action, at -> payloadAt(at, mayUseArchive)));
+      onResult.accept(
+          OffsetCheck.read(source, action, at -> payloadAt(at, lastFrame, mayUseArchive)));
     } catch (NeedsArchive e) {
       submit(e.archive.readers(), true);
     } catch (StorageException | ArchiveException e) {
@@ -62,25 +67,40 @@ record OffsetReader(
     }
   }
 
-  private byte @Nullable [] payloadAt(long sequence, boolean mayUseArchive) throws NeedsArchive {
-    Entry local = localLog.log().entryAt(sequence).orElse(null);
+  /** Keeps the entries of the last frame, because the parts of a long append share one. */
+  private byte @Nullable [] payloadAt(long sequence, List<Entry> lastFrame, boolean mayUseArchive)
+      throws NeedsArchive {
+    if (lastFrame.stream().noneMatch(entry -> entry.sequence() == sequence)) {
+      lastFrame.clear();
+      Frame local = localLog.log().frameAt(sequence).orElse(null);
+      lastFrame.addAll(local == null ? archivedAround(sequence, mayUseArchive) : local.entries());
+    }
+    return lastFrame.stream()
+        .filter(entry -> entry.sequence() == sequence)
+        .map(Entry::payload)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Returns stream entries that include the sequence; none if it has been trimmed. */
+  private List<Entry> archivedAround(long sequence, boolean mayUseArchive) throws NeedsArchive {
     Archive archive = localLog.archive();
-    if (local != null || archive == null) {
-      return local == null ? null : local.payload();
+    if (archive == null) {
+      if (localLog.archiveNote().hasArchive()) {
+        throw new ArchiveException("this master lacks replog.archive.url to read earlier entries");
+      }
+      return List.of();
     }
     if (!mayUseArchive) {
       throw new NeedsArchive(archive);
     }
     if (!(archive.read(sequence, null, Long.MAX_VALUE) instanceof LogRead.Frames read)) {
-      return null;
+      return List.of();
     }
     try {
       return FrameCodec.decodeWithEmptyKey(read.bytes()).stream()
           .flatMap(frame -> frame.entries().stream())
-          .filter(entry -> entry.sequence() == sequence)
-          .map(Entry::payload)
-          .findFirst()
-          .orElse(null);
+          .toList();
     } catch (DamagedFrameException e) {
       throw new IllegalStateException("the archive returned a damaged frame", e);
     }

@@ -13,6 +13,7 @@ import io.replog.core.Refusal;
 import io.replog.core.ReplicationState;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.NodeStats;
+import io.replog.node.api.StreamApi;
 import io.replog.observability.Meters;
 import java.io.IOException;
 import java.lang.reflect.Modifier;
@@ -164,6 +165,7 @@ class PrometheusTest {
 
   @Test
   void everyMeterIsDocumented() throws Exception {
+    ((RecordedStreams) api.node.streams()).hold = new StreamApi.Hold("chat/42", 1);
     api.node.changeCluster(
         FakeNode.view(NodeRole.MASTER, List.of(secondary("s0", NodeStatus.HEALTHY, 0))));
     Set<String> shown = new TreeSet<>();
@@ -175,7 +177,7 @@ class PrometheusTest {
                   .results()
                   .map(name -> name.group(1).replaceFirst("_(bucket|count|sum|max)$", ""))
                   .forEach(shown::add);
-              assertThat(shown).contains("replog_secondary_lag");
+              assertThat(shown).contains("replog_secondary_lag", "replog_stream_holds_retention");
             });
     String operations = Files.readString(Path.of("docs/monitoring.md"), UTF_8);
     assertThat(shown).allSatisfy(name -> assertThat(operations).contains("`" + name + "`"));

@@ -16,6 +16,7 @@ import java.util.function.Consumer;
  * test has chosen.
  */
 final class RecordedStreams implements StreamApi {
+  volatile Hold hold;
   final List<StreamRequest> requests = new CopyOnWriteArrayList<>();
   volatile CompletableFuture<StreamOutcome> outcome =
       CompletableFuture.completedFuture(new StreamOutcome.NotFound());
@@ -51,7 +52,7 @@ final class RecordedStreams implements StreamApi {
 
   @Override
   public Stats stats() {
-    return new Stats(0, 0, 1 << 20, null);
+    return new Stats(0, 0, 1 << 20, hold);
   }
 
   @Override

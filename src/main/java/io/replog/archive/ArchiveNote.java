@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * What a node knows about its cluster's archive, whatever its own settings say. With this note, a
  * master that lacks the setting trims nothing, and one that finds the store empty begins no second
- * archive. The active master tells the secondaries its note, and they tell every other master.
+ * archive, nor takes a shorter one. The active master tells the secondaries its note, and they tell
+ * every other master.
  *
  * <p>On the node's thread only, except for {@link #hasArchive} and {@link #neededBy}.
  */
@@ -37,9 +39,21 @@ public final class ArchiveNote {
   /** From this value on, a note is the {@link #digest} of the URL at which an archive has begun. */
   private static final long FIRST_DIGEST = 3;
 
+  /** From this value on, which is above every digest, a message has the {@link #beginning}. */
+  private static final long FIRST_BEGINNING = FIRST_DIGEST + (1L << 62);
+
+  private static final long SEQUENCES = 1L << 50;
+  private static final long MAX_CHANGES = (1L << 11) - 1;
+
   private final Disk disk;
   private final Set<Long> heard = new HashSet<>();
   private volatile long value;
+
+  /**
+   * The first sequence of the archive's origin, 0 if unknown, plus {@link #SEQUENCES} for each time
+   * that it has changed. So the highest number is the latest, whichever way the origin has moved.
+   */
+  private long beginning;
 
   /** The operator has asked to end the use of the archive. */
   private boolean isEnding;
@@ -57,7 +71,11 @@ public final class ArchiveNote {
   public ArchiveNote(Disk disk) {
     this.disk = disk;
     try {
-      value = disk.exists(FILE) ? read(disk) : NONE;
+      if (disk.exists(FILE)) {
+        ByteBuffer bytes = read(disk);
+        value = bytes.getLong(0) > NONE ? bytes.getLong(0) : SOMEWHERE;
+        beginning = bytes.getLong(Long.BYTES);
+      }
     } catch (IOException e) {
       LOG.warn("cannot read {}: {}", disk.describe(FILE), e.toString());
       value = SOMEWHERE;
@@ -66,7 +84,7 @@ public final class ArchiveNote {
 
   /** Notes in a restored data directory where its log has come from. */
   public static void write(Disk disk, UUID cluster, String url) throws IOException {
-    write(disk, digest(cluster, url));
+    write(disk, digest(cluster, url), 0);
   }
 
   /** Returns whether the cluster has an archive. */
@@ -118,24 +136,33 @@ public final class ArchiveNote {
   }
 
   /**
-   * Returns the note as a negative sequence. It travels in a request for a hash, or in the answer,
+   * Returns the note as negative sequences. Each travels in a request for a hash, or in the answer,
    * because earlier releases take these for an unknown entry, but close a link on a new message.
    */
-  public long asSequence() {
-    return ~value;
+  public List<Long> asSequences() {
+    return hasArchive() && beginning > 0
+        ? List.of(~value, ~(FIRST_BEGINNING + beginning))
+        : List.of(~value);
   }
 
   /** A secondary takes the note of its master. */
   public void adopt(long sequence) {
-    if (isEnding) {
+    if (~sequence >= FIRST_BEGINNING) {
+      learn(sequence);
+    } else if (isEnding) {
       heard.add(~sequence);
     } else {
+      beginning = ~sequence == NONE ? 0 : beginning;
       set(~sequence);
     }
   }
 
   /** A master or standby adds the note of a secondary to its own. It never forgets this way. */
   public void learn(long sequence) {
+    if (~sequence >= FIRST_BEGINNING) {
+      raiseBeginning(~sequence - FIRST_BEGINNING);
+      return;
+    }
     heard.add(~sequence);
     if (!isEnding && value < Math.min(~sequence, FIRST_DIGEST)) {
       set(~sequence);
@@ -157,6 +184,27 @@ public final class ArchiveNote {
     set(digest(cluster, url));
   }
 
+  /** Returns the first sequence of the origin that a master has last taken; null if unknown. */
+  @Nullable Long originFirst() {
+    return beginning % SEQUENCES > 0 ? beginning % SEQUENCES : null;
+  }
+
+  void onOriginTaken(long first) {
+    long sequence = first < SEQUENCES ? first : 0;
+    if (sequence != beginning % SEQUENCES) {
+      raiseBeginning(Math.min(beginning / SEQUENCES + 1, MAX_CHANGES) * SEQUENCES + sequence);
+    }
+  }
+
+  private void raiseBeginning(long next) {
+    if (next > beginning) {
+      beginning = next;
+      if (hasArchive()) {
+        save();
+      }
+    }
+  }
+
   private void set(long next) {
     if (next == value) {
       return;
@@ -165,8 +213,12 @@ public final class ArchiveNote {
       LOG.info("the cluster {} an archive", next == NONE ? "no longer has" : "has");
     }
     value = next;
+    save();
+  }
+
+  private void save() {
     try {
-      write(disk, next);
+      write(disk, value, beginning);
     } catch (IOException e) {
       LOG.warn("cannot update {}: {}", disk.describe(FILE), e.toString());
     }
@@ -178,22 +230,22 @@ public final class ArchiveNote {
     return FIRST_DIGEST + (bits >>> 2);
   }
 
-  private static long read(Disk disk) throws IOException {
+  /** Returns both numbers; 0 for one that the file lacks. */
+  private static ByteBuffer read(Disk disk) throws IOException {
     try (DiskFile file = disk.open(FILE, Disk.Access.READ)) {
-      ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES);
-      return file.read(bytes, 0) == Long.BYTES && bytes.getLong(0) > NONE
-          ? bytes.getLong(0)
-          : SOMEWHERE;
+      ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES);
+      int length = file.read(bytes, 0);
+      return length % Long.BYTES == 0 ? bytes.clear() : ByteBuffer.allocate(bytes.capacity());
     }
   }
 
-  private static void write(Disk disk, long value) throws IOException {
+  private static void write(Disk disk, long value, long beginning) throws IOException {
     if (value == NONE) {
       disk.delete(FILE);
     } else {
       try (DiskFile file =
           disk.open(FILE, disk.exists(FILE) ? Disk.Access.WRITE : Disk.Access.CREATE)) {
-        file.write(ByteBuffer.allocate(Long.BYTES).putLong(0, value), 0);
+        file.write(ByteBuffer.allocate(2 * Long.BYTES).putLong(value).putLong(beginning).flip(), 0);
         file.force();
       }
     }

@@ -46,6 +46,8 @@ public final class Archiver {
   private volatile long wallMillis;
   private volatile long nowNanos;
   private volatile ArchiveNote.Past past = ArchiveNote.Past.HERE;
+  private volatile @Nullable Long notedFirst;
+  private volatile @Nullable Long originFirst;
   private volatile boolean isBusy;
   private volatile boolean isConfirming;
   private volatile boolean hasEnded;
@@ -54,7 +56,6 @@ public final class Archiver {
   /** On the upload thread only. */
   private @Nullable Uploader uploader;
 
-  private @Nullable Long originFirst;
   private long surveyedNanos;
 
   /** The master first saw this sequence committed at this time. */
@@ -114,6 +115,12 @@ public final class Archiver {
         note.onArchiveOpened(directory.cluster(), options.url());
       }
       past = note.past(directory.cluster(), options.url());
+    }
+    Long taken = originFirst;
+    if (taken == null) {
+      notedFirst = note.originFirst();
+    } else {
+      note.onOriginTaken(taken);
     }
     archive.publish(
         new Archive.Status(
@@ -249,8 +256,8 @@ public final class Archiver {
 
   private Uploader newUploader(Progress before) throws DamagedFrameException {
     ArchiveNote.Past known = before.archived == null ? past : ArchiveNote.Past.HERE;
-    Origin origin =
-        new OriginSearch(log, committed, wallMillis, known).open(directory, originFirst);
+    Long knownFirst = originFirst == null ? notedFirst : originFirst;
+    Origin origin = new OriginSearch(log, committed, wallMillis, known).open(directory, knownFirst);
     originFirst = origin.first();
     return new Uploader(directory, origin, log, options.packBytes(), committed, wallMillis);
   }

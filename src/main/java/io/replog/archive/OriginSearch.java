@@ -26,7 +26,7 @@ record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNot
   }
 
   /**
-   * @param knownFirst where the archive began when this master last saw it; null if it has not
+   * @param knownFirst where the archive began when a master last saw it; null if unknown
    */
   Origin open(EraDirectory directory, @Nullable Long knownFirst) {
     ObjectStore store = directory.store();
@@ -39,11 +39,17 @@ record OriginSearch(SegmentedLog log, long committed, long nowMillis, ArchiveNot
     Origin origin = directory.origin();
     if (hasConsent) {
       store.delete(consent);
-    } else if (knownFirst != null && origin.first() > knownFirst) {
+    } else if (knownFirst != null && origin.first() > knownFirst && !isTrimmed(directory, origin)) {
       throw needsConsent(
           "has given way to one that lacks the entries before " + origin.first(), directory);
     }
     return origin;
+  }
+
+  /** Returns whether a trim of an earlier era has given up the entries before an origin. */
+  private static boolean isTrimmed(EraDirectory directory, Origin origin) {
+    return EraDirectory.all(directory.store(), directory.cluster()).stream()
+        .anyMatch(era -> era.era() < directory.era() && era.floor() >= origin.first());
   }
 
   private static ArchiveException needsConsent(String loss, EraDirectory directory) {

@@ -280,6 +280,33 @@ class InspectorTest {
   }
 
   @Test
+  void theNoteKeepsTheLatestOriginOnDiskAndForgetsItWithTheArchive() {
+    ArchiveNote master = new ArchiveNote(new SimDisk("master"));
+    master.onArchiveOpened(SourceLog.CLUSTER, "s3://a");
+    master.onOriginTaken(500);
+    List<Long> outdated = master.asSequences();
+    master.onOriginTaken(7);
+    Disk disk = new SimDisk("secondary");
+    master.asSequences().forEach(new ArchiveNote(disk)::adopt);
+
+    ArchiveNote restarted = new ArchiveNote(disk);
+    outdated.forEach(restarted::learn);
+    assertThat(restarted.originFirst()).isEqualTo(7);
+
+    new ArchiveNote(new SimDisk("none")).asSequences().forEach(restarted::adopt);
+    assertThat(restarted.originFirst()).isNull();
+  }
+
+  @Test
+  void aNewEraMayBeginLaterByATrimOfItsParent() throws IOException {
+    new SourceLog(store).fill(20).upload().raiseFloor(31);
+    SourceLog next = SourceLog.restore(store, new SimDisk("next"), 31, 40);
+
+    assertThat(new OriginSearch(next.log, 40, 0, Past.HERE).open(next.directory, 1L).first())
+        .isEqualTo(31);
+  }
+
+  @Test
   void aSilentStoreFailsEveryReadAlsoThoseThatWaitForAThread() {
     SourceLog source = new SourceLog(store).fill(3);
     Archive archive = archive(source, Duration.ofSeconds(1));

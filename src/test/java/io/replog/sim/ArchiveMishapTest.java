@@ -179,8 +179,9 @@ class ArchiveMishapTest {
     run.assertHeld("has vanished");
   }
 
-  @Test
-  void aShorterArchiveInThePlaceOfTheRealOneIsAnErrorUntilAnOperatorTakesIt() {
+  @ParameterizedTest
+  @ValueSource(strings = {"same master", "restart", "takeover", "new disk"})
+  void aShorterArchiveInThePlaceOfTheRealOneIsAnErrorUntilAnOperatorTakesIt(String change) {
     ArchivingCluster run = new ArchivingCluster(1).start();
     UUID cluster = run.active().state().clusterId();
     MemoryStore share = run.store.copy();
@@ -193,10 +194,36 @@ class ArchiveMishapTest {
     run.clock.run(Duration.ofSeconds(25));
     assertThat(run.status().firstSequence()).isEqualTo(1);
 
+    SimNode standby = run.standby();
+    switch (change) {
+      case "restart" -> run.cluster.nodes().forEach(SimNode::kill);
+      case "takeover" -> run.active().kill();
+      case "new disk" -> {
+        run.cluster.masters().forEach(SimNode::kill);
+        standby.loseDisk();
+        standby.joins();
+        standby.start();
+      }
+      default -> {}
+    }
     run.store.resetTo(beneathTheMount);
+    if (change.equals("restart")) {
+      run.cluster.nodes().forEach(SimNode::start);
+    }
 
     run.assertHeld("lacks the entries before " + first);
+    run.store.resetTo(share);
+    run.clock.run(Duration.ofSeconds(5));
+    assertThat(run.status().lastError()).isNull();
+    run.store.resetTo(beneathTheMount);
+    run.assertHeld("lacks the entries before " + first);
     Archive.allowNewArchive(run.store, cluster);
+    run.assertHealthyFrom(first);
+    // a master that was down meanwhile needs no second consent
+    SimNode consenting = run.active();
+    run.cluster.masters().stream().filter(node -> !node.up()).forEach(SimNode::start);
+    run.clock.run(Duration.ofSeconds(5));
+    consenting.kill();
     run.assertHealthyFrom(first);
   }
 

@@ -110,7 +110,9 @@ final class Retention {
     context.localLog().decideEndOfArchive(); // with the log that this master has adopted
     ArchiveNote note = context.localLog().archiveNote();
     if (note.isWorthTelling()) {
-      replicators.keySet().forEach(session -> session.send(new HashRequest(note.asSequence())));
+      for (long part : note.asSequences()) {
+        replicators.keySet().forEach(session -> session.send(new HashRequest(part)));
+      }
     }
   }
 

@@ -247,8 +247,9 @@ public final class SecondaryRole {
     } else {
       send(peer, new StatusResponse(replicaStatus()));
       if (localLog.archiveNote().hasArchive()) {
-        long note = localLog.archiveNote().asSequence();
-        send(peer, new HashResponse(note, null, note));
+        for (long note : localLog.archiveNote().asSequences()) {
+          send(peer, new HashResponse(note, null, note));
+        }
       }
       if (cluster != null && cluster.equals(request.clusterId())) {
         peers.except(peer).forEach(other -> send(other, request));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.ColorScheme;
 import java.io.IOException;
@@ -158,6 +159,20 @@ class DashboardIT {
     page.route("**/messages?*", route -> {}); // never answered
     page.reload();
     assertThat(page.locator("#logs")).hasText("Loading …");
+  }
+
+  @Test
+  void aGapInTheArchiveIsShownAsAnError() {
+    String archive =
+        "{\"archive\":{\"url\":\"s3://b\",\"archivedSequence\":9,\"lagMs\":0,"
+            + "\"lastError\":\"the archive lacks entries 3 to 5\"},";
+    String view = archive + cluster.api().get("/cluster").body().substring(1);
+    page.route(
+        "**/cluster",
+        route ->
+            route.fulfill(
+                new Route.FulfillOptions().setContentType("application/json").setBody(view)));
+    assertThat(page.locator("#facts .archived .bad")).containsText("lacks entries 3 to 5");
   }
 
   @Test

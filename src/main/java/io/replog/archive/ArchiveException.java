@@ -12,14 +12,34 @@ public sealed class ArchiveException extends RuntimeException {
     super(message, cause);
   }
 
+  /** Returns the first archived sequence after the gap that a read has met; null otherwise. */
+  public @Nullable Long afterGap() {
+    return null;
+  }
+
   /** The store answers, but an object is missing or not valid. */
-  static final class Damaged extends ArchiveException {
+  static sealed class Damaged extends ArchiveException {
     Damaged(String message) {
       super(message);
     }
 
     Damaged(String key, @Nullable String what) {
       super("the archive's object %s is damaged: %s".formatted(key, what));
+    }
+  }
+
+  /** No object has an entry, but one has later entries. */
+  static final class InGap extends Damaged {
+    private final long next;
+
+    InGap(String message, long next) {
+      super(message);
+      this.next = next;
+    }
+
+    @Override
+    public Long afterGap() {
+      return next;
     }
   }
 }

@@ -163,7 +163,9 @@ public final class ArchivedLog {
 
   /** Returns the place before an archived entry, or after the last one. */
   public LogStart startAt(long sequence) {
-    return read(sequence > first() || find(sequence).isEmpty() ? sequence - 1 : sequence)
+    // after a trim or a gap, only the entry's own object tells
+    boolean hasPrevious = sequence > first() && find(sequence - 1).isPresent();
+    return read(hasPrevious || find(sequence).isEmpty() ? sequence - 1 : sequence)
         .startAt(sequence);
   }
 
@@ -351,9 +353,29 @@ public final class ArchivedLog {
   }
 
   private ArchiveException missing(long sequence) {
-    return new ArchiveException.Damaged(
+    String message =
         "the archive has no object with entry %d in %s"
-            .formatted(sequence, partOf(sequence).directory.key("")));
+            .formatted(sequence, partOf(sequence).directory.key(""));
+    for (Part part : parts) {
+      long low = Math.max(sequence + 1, part.first);
+      long next =
+          Math.min(
+              firstListed(part, EraDirectory.TAIL, low), firstListed(part, EraDirectory.PACK, low));
+      if (next <= part.last && next < Long.MAX_VALUE) {
+        return new ArchiveException.InGap(message, next);
+      }
+    }
+    return new ArchiveException.Damaged(message);
+  }
+
+  /** Returns the first sequence from {@code low} on that an object has, or the highest long. */
+  private static long firstListed(Part part, String kind, long low) {
+    return part.directory
+        .objects(kind, low)
+        .limit(low <= part.last ? EraDirectory.PAGE : 0)
+        .mapToLong(name -> Math.max(low, name.first()))
+        .min()
+        .orElse(Long.MAX_VALUE);
   }
 
   private List<FrameRun> fetch(Block block) {

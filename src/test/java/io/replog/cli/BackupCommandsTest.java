@@ -201,6 +201,12 @@ class BackupCommandsTest {
     assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
     assertThat(err.toString()).contains("archive-unavailable", "--from 3");
     assertThat(file).doesNotExist();
+
+    node.answers(200, JSON, view + ",\"archive\":{\"url\":\"s3://b\"}}");
+    node.answers(
+        503, PROBLEM, "{\"type\":\"urn:replog:problem:archive-unavailable\",\"afterGap\":2}");
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
+    assertThat(err.toString()).containsSubsequence("has a gap", "--from 2");
   }
 
   /** After a loss of the log, a scheduled export must not report that it has everything. */

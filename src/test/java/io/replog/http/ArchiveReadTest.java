@@ -6,9 +6,15 @@ import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
 import io.replog.archive.Archiver;
 import io.replog.archive.MemoryStore;
+import io.replog.cli.Commands;
 import io.replog.core.Cursor;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +26,8 @@ import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** Reads of entries that only the archive has. The local log begins with entry 7. */
 class ArchiveReadTest {
@@ -34,6 +42,9 @@ class ArchiveReadTest {
           api.node.log(),
           () -> NodeState.formatted("master-0", FakeNode.CLUSTER).withCluster(FakeNode.CLUSTER));
   private final Archiver archiver = archive.lead(1, api.node.archiveNote());
+
+  @CommandLine.Command(name = "replog")
+  static final class Top {}
 
   @BeforeEach
   void fill() {
@@ -111,6 +122,42 @@ class ArchiveReadTest {
           .containsEntry("firstSequence", 3);
     }
     assertThat(api.get("/messages?from=3&limit=1").body()).contains("[\"c\"]");
+  }
+
+  @Test
+  void aGapNamesTheEntryAfterItWhereAnExportCanBegin() {
+    String hash = api.get("/hash/4").body();
+    trimLocalLog();
+    store.objects.keySet().removeIf(key -> key.matches(".*/(pack|tail)/0+4-.*"));
+
+    for (String path : List.of("/messages?from=1", "/messages/4", "/hash/2")) {
+      assertThat(api.get(path).json())
+          .as(path)
+          .containsEntry("status", 503)
+          .containsEntry("afterGap", 5);
+    }
+    assertThat(api.get("/hash/4").body()).isEqualTo(hash);
+    assertThat(api.get("/messages?from=5", "Accept", LINES).body()).hasLineCount(2);
+  }
+
+  @Test
+  void anExportKeepsWhatPrecedesAGapAndItsHintLeadsToTheRest(@TempDir Path directory)
+      throws IOException {
+    trimLocalLog();
+    api.node.append("g".repeat(35).split("")); // the fake's /cluster reports 41 as committed
+    store.objects.keySet().removeIf(key -> key.matches(".*/(pack|tail)/0+5-.*"));
+    StringWriter err = new StringWriter();
+    CommandLine replog =
+        Commands.commandLine(new Top(), (_, _) -> 0).setErr(new PrintWriter(err, true));
+    String url = "--url=http://127.0.0.1:" + api.port();
+    Path before = directory.resolve("before");
+    Path after = directory.resolve("after");
+
+    assertThat(replog.execute("export", url, "--file=" + before)).isEqualTo(1);
+    assertThat(err.toString()).contains("--from 6");
+    assertThat(Files.readAllLines(before)).hasSize(4);
+    assertThat(replog.execute("export", url, "--file=" + after, "--from=6")).as("%s", err).isZero();
+    assertThat(Files.readAllLines(after)).hasSize(36);
   }
 
   @Test

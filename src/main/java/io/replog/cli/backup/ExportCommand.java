@@ -15,6 +15,7 @@ import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.LogRecord;
+import io.replog.client.LostAnswerException;
 import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
@@ -207,9 +208,16 @@ public final class ExportCommand extends ReplogCommand {
       if (!e.problem().name().equals("archive-unavailable")) {
         throw e;
       }
+      String afterGap = e.problem().facts().getOrDefault("afterGap", "");
+      long local = Objects.requireNonNullElse(view.firstSequence(), 1L);
+      if (afterGap.matches("\\d{1,18}") && Long.parseLong(afterGap) < local) {
+        throw new CommandFailedException(
+            "%s%nThe archive has a gap. Export the entries after it to a new file with --from %s"
+                .formatted(Failure.text(e), afterGap));
+      }
       throw new CommandFailedException(
           "%s%nRepeat the command, or export only the node's own log to a new file with --from %d"
-              .formatted(Failure.text(e), view.firstSequence()));
+              .formatted(Failure.text(e), local));
     }
   }
 
@@ -275,13 +283,32 @@ public final class ExportCommand extends ReplogCommand {
       throw differentLog(last);
     }
     Progress progress = new Progress(err);
-    Lines lines = new Lines(before, last == null, sink);
-    client.read(
-        new Read(first, end - first + 1, "majority"),
-        entry -> {
-          lines.take(entry);
-          progress.show(() -> "exported up to %d of %d".formatted(entry.sequence(), end));
-        });
+    Lines lines = new Lines(first, before, last == null, sink);
+    long local = Objects.requireNonNullElse(view.firstSequence(), 1L);
+    long page = end - first + 1;
+    while (lines.next <= end) {
+      long next = lines.next;
+      long count = Math.min(page, end - next + 1);
+      try {
+        client.read(
+            new Read(next, count, "majority"),
+            entry -> {
+              lines.take(entry);
+              progress.show(() -> "exported up to %d of %d".formatted(entry.sequence(), end));
+            });
+        if (lines.next != next + count) {
+          break;
+        }
+        page = 2 * count;
+      } catch (LostAnswerException | ProblemException e) {
+        lines.flush();
+        if (count == 1 || lines.next >= local) {
+          throw e;
+        }
+        // A read that meets a gap in the archive drops entries before it, and may not say why.
+        page = 1;
+      }
+    }
     lines.flush();
     progress.clear();
     if (lines.next != end + 1) {
@@ -323,7 +350,8 @@ public final class ExportCommand extends ReplogCommand {
     private boolean beginning;
     private long next;
 
-    Lines(Hash before, boolean beginning, Sink sink) {
+    Lines(long next, Hash before, boolean beginning, Sink sink) {
+      this.next = next;
       this.before = before;
       this.beginning = beginning;
       this.sink = sink;

@@ -14,7 +14,9 @@ final class ArchiveExceptionHandler implements ExceptionHandler<ArchiveException
   @Override
   @SuppressWarnings("rawtypes")
   public HttpResponse<?> handle(HttpRequest request, ArchiveException failure) {
-    return new Problem(Problem.Kind.ARCHIVE_UNAVAILABLE, String.valueOf(failure.getMessage()))
-        .response();
+    Problem problem =
+        new Problem(Problem.Kind.ARCHIVE_UNAVAILABLE, String.valueOf(failure.getMessage()));
+    Long afterGap = failure.afterGap();
+    return (afterGap == null ? problem : problem.with("afterGap", afterGap)).response();
   }
 }

@@ -10,7 +10,7 @@
 # append with the same key. Once /tmp/streams exists, a producer also appends 0, 1, 2, ... to a stream, and a reader at each
 # address follows it. Their lines begin with "stream".
 readonly stream=/v1/stream/load
-connect_seconds=1 answer_seconds=3
+connect_seconds=1 answer_seconds=3 connect_tries=1
 address=$2 process=''
 headers=$'Host: replog\r\n'
 [ -z "${TOKEN:-}" ] || headers+="Authorization: Bearer $TOKEN"$'\r\n'
@@ -44,6 +44,15 @@ close() {
   kill "$process" 2>/dev/null
   exec 4>&- 5<&-
   process=''
+}
+
+connect() { # CLIENT
+  local try
+  for ((try = 0; try < connect_tries; try++)); do
+    open "$1" && return
+    close
+  done
+  return 1
 }
 
 receive() { # ARGUMENTS OF READ
@@ -82,7 +91,7 @@ request() { # METHOD PATH HEADERS BODY
 call() { # CLIENT kept|new ARGUMENTS OF REQUEST
   local keep=$2 code=0
   if [ -n "$process" ] && read -r -t 0 -u 5; then close; fi # the server has closed the idle connection
-  if ! { { [ -n "$process" ] || open "$1"; } && request "${@:3}"; }; then code=1 keep=new; fi
+  if ! { { [ -n "$process" ] || connect "$1"; } && request "${@:3}"; }; then code=1 keep=new; fi
   [ "$keep" = kept ] || close
   return $code
 }
@@ -156,7 +165,8 @@ reads() { # COUNT
 
 case $1 in
   get) printf 'GET %s HTTP/1.0\r\n%sAccept: %s\r\n\r\n' "$3" "$headers" "$4" | connection ;;
-  reads) connect_seconds=10 answer_seconds=15 reads "$3" ;; # without retries, so with patience
+  # It repeats no request, only a connection that did not open: after a machine's death, one may still go to a dead pod.
+  reads) connect_seconds=10 answer_seconds=15 connect_tries=3 reads "$3" ;;
   appends)
     producer "$3" &
     client kept 0.1 &

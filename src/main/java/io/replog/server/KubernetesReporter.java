@@ -157,6 +157,9 @@ final class KubernetesReporter implements AutoCloseable {
     if (isNamedAfterPod) {
       attempt("role labels", () -> labelRoles(leads));
     }
+    if (leads && (!wasLeading || failing.contains("cluster record"))) {
+      attempt("cluster record", objects::protectRecord);
+    }
     if (leads && settings.trust().scheme().equals("https")) {
       attempt(
           "authorities",

@@ -112,6 +112,22 @@ public final class ClusterObjects {
     found(api.createConfigMap(object));
   }
 
+  /**
+   * Adds the annotations against pruning to a cluster record that an earlier release has written.
+   */
+  public void protectRecord() throws IOException {
+    Answer present = api.configMap(settings.record());
+    if (present instanceof Answer.Missing) {
+      return;
+    } // a new record gets them
+    JsonObject record = found(present);
+    JsonObject annotated = record.deepCopy();
+    KubernetesRecords.protectFromPruning(annotated.getAsJsonObject("metadata"));
+    if (!annotated.equals(record)) {
+      found(api.replaceConfigMap(annotated));
+    }
+  }
+
   /** Creates an Event of the StatefulSet, which outlives the pods of the masters. */
   public void report(Event event, Instant at) throws IOException {
     StatefulSet set = statefulSet();

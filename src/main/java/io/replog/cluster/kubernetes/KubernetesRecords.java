@@ -138,7 +138,7 @@ final class KubernetesRecords implements ClusterRecords {
   }
 
   /** The record has the release's labels, so Argo CD would otherwise prune it. */
-  private static void protectFromPruning(JsonObject metadata) {
+  static void protectFromPruning(JsonObject metadata) {
     JsonObject annotations =
         metadata.get("annotations") instanceof JsonObject present ? present : new JsonObject();
     annotations.addProperty("argocd.argoproj.io/compare-options", "IgnoreExtraneous");

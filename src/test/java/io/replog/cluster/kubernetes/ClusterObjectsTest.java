@@ -39,6 +39,20 @@ class ClusterObjectsTest {
   }
 
   @Test
+  void theRecordOfAnEarlierReleaseGetsItsAnnotationsOnce() throws IOException {
+    JsonObject data = new JsonObject();
+    data.addProperty("state", "formed");
+    stub.put("record", data);
+
+    objects.protectRecord();
+    objects.protectRecord();
+
+    assertThat(stub.configMap("record").get("metadata").toString()).contains("Prune=false");
+    assertThat(stub.configMap("record").get("data")).isEqualTo(data);
+    assertThat(stub.requests()).filteredOn(request -> request.startsWith("PUT")).hasSize(1);
+  }
+
+  @Test
   void aPodIsFoundByItsUrlInBothAddressFamilies() {
     var four = new ClusterObjects.Pod("a", "10.0.0.1", "m", true);
     var six = new ClusterObjects.Pod("b", "fd00::1", "m", true);

@@ -38,8 +38,8 @@ public sealed interface AppendOutcome {
   record Refused(Refusal why) implements AppendOutcome {}
 
   /**
-   * The master lost its role before the append was committed, so the next master may keep or
-   * truncate the entries. A retry with the same idempotency key finds out.
+   * The master lost its role or its disk before the append was committed, so the next master may
+   * keep or truncate the entries. A retry with the same idempotency key finds out.
    *
    * @param firstSequence sequence that the first message had
    * @param epoch the epoch that ended

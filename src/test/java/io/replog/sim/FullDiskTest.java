@@ -78,6 +78,31 @@ class FullDiskTest {
     assertThat(scenario.log(master)).containsExactly("one", "two");
   }
 
+  /** The first append fits on the disk, and stays in the file when the node cannot cut it off. */
+  @Test
+  void anAppendThatCannotBeUndoneHasAnUnknownOutcome() {
+    scenario.start();
+    scenario.commit(master, "one");
+    scenario.converge();
+    standby.kill();
+    scenario.pass(Duration.ofSeconds(1));
+    fill(master);
+    master.disk().failNextForce();
+
+    var fits = scenario.appendLater(master, "two", null);
+    var tooLong = scenario.appendLater(master, LONG, null);
+    scenario.await("the answers", () -> tooLong.get() != null);
+
+    assertThat(fits.get()).isInstanceOf(AppendOutcome.Unknown.class);
+    assertThat(tooLong.get()).isInstanceOf(AppendOutcome.Unknown.class);
+    assertThat(scenario.append(master, "three")).isInstanceOf(AppendOutcome.Refused.class);
+    master.kill();
+    freeSpace(master);
+    master.start();
+    scenario.awaitMaster(master);
+    assertThat(scenario.log(master)).containsExactly("one", "two");
+  }
+
   @Test
   void aStandbyReportsItsFullDisk() {
     scenario.start();

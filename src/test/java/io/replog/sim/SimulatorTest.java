@@ -86,6 +86,7 @@ class SimulatorTest {
     "single,859",
     "injected,245",
     "everything,31",
+    "everything+streams,1111",
   })
   void keepsEveryPropertyUnderFormerlyFailingSeeds(String profile, long seed) {
     runWithoutViolation(seed, Profile.named(profile));

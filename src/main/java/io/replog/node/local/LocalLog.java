@@ -229,7 +229,8 @@ public final class LocalLog {
   /**
    * Appends frames to the log and requests an fsync.
    *
-   * @throws StorageException if the frames could not be stored; the log then contains none of them
+   * @throws StorageException if the frames could not be stored; the log then contains none of them.
+   *     If the disk fails during this call, a restart may still find some
    */
   public void append(List<Frame> frames) {
     if (fullByFault) {

@@ -353,10 +353,12 @@ final class Appends {
     List<TokenKey> keys = List.copyOf(turnKeys);
     turnAppends.clear();
     clearFrames();
+    boolean failedBefore = localLog.log().failure() != null;
     try {
       localLog.append(batch);
     } catch (StorageException e) {
-      refuseUnwritten(written, batch.stream().mapToLong(Frame::size).sum(), e);
+      boolean mayReappear = !failedBefore && !(e instanceof DiskFullException);
+      refuseUnwritten(written, batch.stream().mapToLong(Frame::size).sum(), e, mayReappear);
       return;
     }
     deduplicator.written();
@@ -376,8 +378,12 @@ final class Appends {
   /**
    * Refuses appends after a failed write, which has left none of their frames in the log. Later
    * appends get their sequences.
+   *
+   * @param mayReappear true if the disk has failed during the write. A restart may then find the
+   *     frames in the file, so the outcome is unknown
    */
-  private void refuseUnwritten(List<Pending> refused, long refusedBytes, StorageException cause) {
+  private void refuseUnwritten(
+      List<Pending> refused, long refusedBytes, StorageException cause, boolean mayReappear) {
     lastSequence = localLog.lastSequence();
     lastHash = localLog.lastHash();
     deduplicator.truncateAfter(lastSequence, refusedBytes);
@@ -389,7 +395,11 @@ final class Appends {
     for (Pending pending : refused) {
       stopWaiting(pending);
       cancelTimeout(pending);
-      complete(pending, new AppendOutcome.Refused(refusal));
+      complete(
+          pending,
+          mayReappear
+              ? new AppendOutcome.Unknown(pending.firstSequence, pending.epoch)
+              : new AppendOutcome.Refused(refusal));
     }
   }
 

@@ -147,7 +147,8 @@ public final class SegmentedLog {
    *
    * @throws DiskFullException if the disk did not take the frames; the log is unchanged, and the
    *     caller may retry
-   * @throws DiskFailedException if an fsync fails or has failed before
+   * @throws DiskFailedException if the disk has failed before, or fails while a partial write is
+   *     undone. In the second case a restart may find some of the frames in the log
    * @throws IllegalArgumentException if a frame does not continue the log
    */
   public void append(List<Frame> frames) {
@@ -225,12 +226,15 @@ public final class SegmentedLog {
     }
   }
 
-  /** Fsyncs on the node thread, which slows down the appends: too many segments need it. */
+  /**
+   * Fsyncs on the node thread, which slows down the appends: too many segments need it. The log
+   * already has the frames, so a failure must not fail their append. The next fsync reports it.
+   */
   private void syncNow() {
     try {
       sync();
     } catch (IOException e) {
-      throw fail(e);
+      var _ = fail(e);
     }
   }
 

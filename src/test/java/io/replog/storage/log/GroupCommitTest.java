@@ -163,6 +163,27 @@ class GroupCommitTest {
     directory.close();
   }
 
+  /** With too many segments that are not fsynced, the append itself fsyncs them. */
+  @Test
+  void anAppendThatIsInTheLogSucceedsAlthoughItsOwnFsyncFails() {
+    directory.close();
+    directory = DataDirectory.open(disk, "s", UUID::randomUUID, new LogOptions(400, 64, 128, 2));
+    log = directory.log();
+    commit = directory.groupCommit(syncThread::add, results::add);
+    disk.failNextForce();
+    int appended = 0;
+    for (; appended < 20 && log.failure() == null; appended++) {
+      append("x".repeat(300));
+    }
+
+    assertThat(log.failure()).isNotNull();
+    assertThat(log.lastSequence()).isEqualTo(appended);
+    commit.request();
+    round();
+    assertThat(results).singleElement().isInstanceOf(SyncResult.SyncFailed.class);
+    assertThat(log.mark().durableSequence()).isZero();
+  }
+
   @Test
   void noEntryIsReportedAsDurableAfterTheLockFileWasDeleted() {
     append("one");

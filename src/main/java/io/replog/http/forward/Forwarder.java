@@ -250,7 +250,7 @@ public final class Forwarder {
         Kind.UNKNOWN_OUTCOME,
         isAppend
             ? "the active master has not answered the append, but may have it; retry with the same"
-                  + " key or producer headers"
+                + " key or producer headers"
             : "the active master has not answered the request, but may have carried it out",
         active);
   }

@@ -87,6 +87,7 @@ public final class StreamWaiters implements StreamApi.Listener {
     private final Watched stream;
     private final Runnable wake;
     private final Cancellable renewal;
+    private final AtomicBoolean isClosed = new AtomicBoolean();
 
     private Waiter(Key key, Watched stream, Runnable wake, Cancellable renewal) {
       this.key = key;
@@ -107,10 +108,11 @@ public final class StreamWaiters implements StreamApi.Listener {
 
     @Override
     public void close() {
-      if (stream.waiting.remove(wake)) {
+      if (!isClosed.getAndSet(true)) {
         watched.compute(
             key,
             (_, now) -> {
+              stream.waiting.remove(wake); // in here, so that only one reader is the last
               if (!stream.waiting.isEmpty()) {
                 return now;
               }

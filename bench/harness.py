@@ -113,9 +113,9 @@ class Cluster:
         ticks = sum(int(fields[11]) + int(fields[12]) for fields in map(stat, self.processes[:servers]))
         return ticks / os.sysconf("SC_CLK_TCK")
 
-    def resident_mib(self) -> float:
-        """Returns the master's resident memory."""
-        return int(stat(self.processes[0])[21]) * resource.getpagesize() / 2**20
+    def resident_mib(self, server: int = 0) -> float:
+        """Returns the resident memory of a server, by default the master's."""
+        return int(stat(self.processes[server])[21]) * resource.getpagesize() / 2**20
 
 
 def stat(process: subprocess.Popen[bytes]) -> list[str]:

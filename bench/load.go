@@ -20,12 +20,13 @@ var (
 	depth   = flag.Int("depth", 1, "requests in flight on each connection")
 	seconds = flag.Float64("seconds", 1, "duration")
 	request = flag.String("request", "", "the request; a running number replaces each "+mark)
+	streams = flag.Int("streams", 1, "so many numbers replace "+streamMark+" in turn, each at least once")
 	end     = flag.String("end", "", "the text that ends a response")
 	after   = flag.Int("after", 0, "bytes of a response that follow this text")
 	start   = flag.String("start", "", "the text that begins a successful response")
 )
 
-const mark = "########"
+const mark, streamMark = "########", "@@@@@"
 
 type connection struct {
 	received []byte
@@ -44,26 +45,32 @@ func must[T any](value T, err error) T {
 }
 
 var (
-	number int
-	output []byte
+	messagesSent, requestsSent int
+	output                     []byte
 )
+
+// fill writes the number over the first mark, and returns the text after it, or nil without a mark.
+func fill(text []byte, mark string, number int) []byte {
+	at := bytes.Index(text, []byte(mark))
+	if at < 0 {
+		return nil
+	}
+	for i := len(mark) - 1; i >= 0; i, number = i-1, number/10 {
+		text[at+i] = byte('0' + number%10)
+	}
+	return text[at+len(mark):]
+}
 
 func (c *connection) send(socket, count int) {
 	output = output[:0]
 	for range count {
 		output = append(output, *request...)
+		fill(output[len(output)-len(*request):], streamMark, requestsSent%*streams)
+		requestsSent++
 		c.sentAt = append(c.sentAt, time.Now())
 	}
-	for rest := output; ; {
-		at := bytes.Index(rest, []byte(mark))
-		if at < 0 {
-			break
-		}
-		number++
-		for i, digits := len(mark)-1, number; i >= 0; i, digits = i-1, digits/10 {
-			rest[at+i] = byte('0' + digits%10)
-		}
-		rest = rest[at:]
+	for rest := output; rest != nil; messagesSent++ {
+		rest = fill(rest, mark, messagesSent)
 	}
 	for rest := output; len(rest) > 0; {
 		rest = rest[must(syscall.Write(socket, rest)):]
@@ -116,7 +123,7 @@ func main() {
 				answered++
 			}
 			c.received, c.sentAt = append(c.received, rest...), slices.Delete(c.sentAt, 0, answered)
-			if time.Since(began).Seconds() < *seconds {
+			if time.Since(began).Seconds() < *seconds || requestsSent < *streams {
 				c.send(socket, answered)
 			} else {
 				inFlight -= answered

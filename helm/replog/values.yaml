@@ -98,13 +98,13 @@ archive:
   endpoint: ""
   # -- Region of the bucket. Empty: `us-east-1`
   region: ""
-  # -- `virtual` for a store that needs the bucket in the host name, or `path`. Empty: `path` with an `endpoint`, else `virtual`
+  # -- `virtual` for an S3 server that needs the bucket in the host name, or `path`. Empty: `path` with an `endpoint`, else `virtual`
   addressingStyle: ""
-  # -- Name of an existing ConfigMap whose `ca.crt` has the private certificate authority of the store
+  # -- Name of an existing ConfigMap whose `ca.crt` has the private certificate authority of the S3 server
   caConfigMap: ""
   # -- Name of an existing Secret with `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Empty: a web identity (`serviceAccount.annotations`)
   existingSecret: ""
-  # -- Egress rules (NetworkPolicy) with which the secondaries reach the store. Name the port of the store's pods, not that of its Service. Empty: every TCP port at any address. The chart does not limit the masters' egress
+  # -- Egress rules (NetworkPolicy) with which the secondaries reach the S3 server. Name the port of that server's pods, not that of its Service. Empty: every TCP port at any address. The chart does not limit the masters' egress
   egress: []
   verify:
     # -- Schedule of a CronJob that runs `replog archive verify` if `archive.url` names an archive: `0 3 * * 0`. Empty: no CronJob
@@ -274,7 +274,7 @@ startupProbe:
   # -- Time limit for reading the log when a pod starts, in s. Kubernetes restarts the pod after it
   failureThreshold: 600
 
-# -- Security context of all pods. Set a member to `null` to omit it; OpenShift needs that for `runAsUser`, `runAsGroup` and `fsGroup`
+# -- Security context of all pods. Set a field to `null` to omit it; OpenShift needs that for `runAsUser`, `runAsGroup` and `fsGroup`
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

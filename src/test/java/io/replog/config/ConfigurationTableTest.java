@@ -74,7 +74,8 @@ class ConfigurationTableTest {
 
     A duration has the unit `ms`, `s`, `m`, `h` or `d`, or is `PT1S` or a number of milliseconds. A size has the unit `KiB`,
     `MiB`, `GiB` or `TiB`, or is a number of bytes. A URL may omit `http://`, and a host name has neither scheme nor port.
-    Commas separate the items of a list.
+    Commas separate the items of a list. A Kubernetes name has 1 to 253 lower-case letters, digits, `-` or `.`, and begins
+    and ends with a letter or digit.
     """
         + Property.byTopic().entrySet().stream()
             .map(ConfigurationTableTest::section)
@@ -130,6 +131,7 @@ class ConfigurationTableTest {
         .allowed()
         .replaceFirst("^a (duration|size|whole number) .*?from ", "")
         .replaceFirst(",? such as http://localhost\\S+ or localhost\\S+\\d", "")
+        .replaceFirst("^1 to 253 lower-case letters.*", "a Kubernetes name")
         .replace(", without scheme and port", "")
         .replace(" separated by commas", "");
   }

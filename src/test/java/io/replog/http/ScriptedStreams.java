@@ -30,6 +30,10 @@ final class ScriptedStreams implements StreamApi {
   final List<String> renewed = new CopyOnWriteArrayList<>();
   final AtomicInteger followed = new AtomicInteger();
   final List<Waiting> waiting = new CopyOnWriteArrayList<>();
+
+  /** If true, the node has applied nothing until the next lookup. */
+  volatile boolean isInReplay;
+
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
   private final StreamTable rows = new StreamTable(1);
   private final FakeNode node;
@@ -101,6 +105,7 @@ final class ScriptedStreams implements StreamApi {
   @Override
   public synchronized Cancellable lookUp(String name, long atLeast, Consumer<Lookup> onResult) {
     Waiting lookup = new Waiting(name, atLeast, onResult);
+    isInReplay = false;
     waiting.add(lookup);
     answerLookups();
     return () -> waiting.remove(lookup);
@@ -119,7 +124,7 @@ final class ScriptedStreams implements StreamApi {
 
   @Override
   public long appliedSequence() {
-    return node.log().lastSequence();
+    return isInReplay ? 0 : node.log().lastSequence();
   }
 
   @Override

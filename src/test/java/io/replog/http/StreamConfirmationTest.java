@@ -125,6 +125,27 @@ class StreamConfirmationTest {
   }
 
   @Test
+  void aNodeWithOtherEntriesUpToTheMastersSequenceConfirmsNothing() {
+    written.create("s", "text/plain");
+    written.append("s", "after the recovery");
+    copied.create("s", "text/plain");
+    copied.append("s", "abandoned");
+
+    assertThat(secondary.get(PATH + "/new").body()).contains("503", "diverged");
+    assertThat(secondary.get(PATH).header(UP_TO_DATE)).isNull();
+  }
+
+  @Test
+  void aNodeThatHasYetToReplayItsAbandonedEntriesConfirmsNothing() {
+    written.create("s/new", "text/plain");
+    copied.create("s", "text/plain");
+    copied.append("s", "abandoned");
+    copied.isInReplay = true;
+
+    assertThat(secondary.get(PATH + "/new").body()).contains("503", "diverged");
+  }
+
+  @Test
   void aConfirmationIsVoidOnceTheNodeHasDiscardedItsTable() {
     written.create("s", "text/plain");
     var read = later("");

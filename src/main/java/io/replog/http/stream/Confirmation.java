@@ -1,8 +1,10 @@
 package io.replog.http.stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.micronaut.http.HttpResponse;
+import io.replog.core.Hash;
 import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
@@ -44,11 +46,18 @@ public final class Confirmation implements StreamApi.Listener {
   /** Longest wait for the committed sequence, and until this node has applied it. */
   private static final Duration LIMIT = Duration.ofSeconds(3);
 
-  /** An empty page beyond the end of any log, which every release answers. */
-  private static final String READ_INDEX =
+  /** An empty page with the cursor of the committed entry. */
+  private static final String READ_INDEX = "/messages?concern=linearizable&last=0";
+
+  /** An empty page without a cursor, for releases up to 0.2.0, which reject {@code last}. */
+  private static final String OLD_READ_INDEX =
       "/messages?concern=linearizable&limit=1&from=" + (1L << 62);
 
   private static final Pattern COMMITTED = Pattern.compile("\"committed\":([0-9]{1,18})");
+
+  /** The first four bytes of a hash, in a page's cursor or in the answer of {@code /hash}. */
+  private static final Pattern HASH =
+      Pattern.compile("\"(?:cursor\":\"[0-9]+-|hash\":\")([0-9a-f]{8})");
 
   private static final Problem LATE =
       new Problem(Kind.BEHIND, "this node could not confirm in time that its streams are current");
@@ -191,11 +200,11 @@ public final class Confirmation implements StreamApi.Listener {
     }
     if (!round.isEmpty()) {
       // not on the node's thread, because a round can have thousands of reads
-      long applied = node.streams().appliedSequence();
+      long own = Math.max(node.streams().appliedSequence(), node.watermarks().committedSequence());
       CompletableFuture<ReadPermit> permit = new CompletableFuture<>();
       var _ =
           permit
-              .thenComposeAsync(given -> index(given, applied))
+              .thenComposeAsync(given -> index(given, own))
               .exceptionally(failure -> withoutMaster(failure.toString()))
               .thenAccept(
                   index -> {
@@ -206,16 +215,18 @@ public final class Confirmation implements StreamApi.Listener {
     }
   }
 
-  private CompletableFuture<Index> index(ReadPermit permit, long appliedBefore) {
+  private CompletableFuture<Index> index(ReadPermit permit, long own) {
     ClusterView.Active active = node.cluster().active();
     if (permit instanceof MasterApi.NotMaster
         && active != null
         && !active.node().equals(node.id())) {
-      return forwarder
-          .ask(active.url(), READ_INDEX, Duration.ZERO)
-          .thenApply(answer -> unlessDiverged(parse(answer), appliedBefore));
+      String master = active.url();
+      return ask(master, READ_INDEX)
+          .thenCompose(
+              page -> page.code() == 400 ? ask(master, OLD_READ_INDEX) : completedFuture(page))
+          .thenCompose(page -> unlessDiverged(master, page, own));
     }
-    return CompletableFuture.completedFuture(
+    return completedFuture(
         switch (permit) {
           case ReadPermit.Granted(long committed) -> new Index(committed, null);
           case ReadPermit.NoQuorum(int needed, int available) ->
@@ -227,24 +238,56 @@ public final class Confirmation implements StreamApi.Listener {
   }
 
   /**
-   * A master has committed all that this node had applied before it asked, unless a recovery or a
-   * restore has given these entries up. Such a node would pass every wait, with abandoned streams.
+   * A master has all that this node had committed before it asked, unless a recovery or a restore
+   * has given these entries up. Such a node commits nothing further, so it never reaches a higher
+   * sequence. But it would pass the wait for any other, with abandoned streams.
+   *
+   * @param own this node's committed sequence before it asked
    */
-  private static Index unlessDiverged(Index index, long appliedBefore) {
-    return index.doubt() == null && index.sequence() < appliedBefore
-        ? withoutMaster(
-            "its log has diverged, since it has committed entries that the master lacks")
-        : index;
+  private CompletableFuture<Index> unlessDiverged(String master, HttpResponse<?> page, long own) {
+    String committed = find(COMMITTED, page);
+    if (committed == null) {
+      return completedFuture(failed(page));
+    }
+    long sequence = Long.parseLong(committed);
+    if (sequence != own || own == 0) {
+      return completedFuture(sequence < own ? diverged() : new Index(sequence, null));
+    }
+    return (find(HASH, page) == null ? ask(master, "/hash/" + own) : completedFuture(page))
+        .thenApplyAsync(answer -> compareHashes(answer, own));
   }
 
-  private static Index parse(HttpResponse<?> answer) {
-    if (answer.code() == 200 && answer.body() instanceof byte[] body) {
-      Matcher committed = COMMITTED.matcher(new String(body, UTF_8));
-      if (committed.find()) {
-        return new Index(Long.parseLong(committed.group(1)), null);
-      }
+  /** May read the disk. */
+  private Index compareHashes(HttpResponse<?> answer, long sequence) {
+    String theirs = find(HASH, answer);
+    Hash ours = node.log().hashAt(sequence).orElse(null);
+    if (theirs == null) {
+      return failed(answer);
+    } else if (ours == null) {
+      return Index.unknown(LATE); // the log has been trimmed or restarted meanwhile
     }
+    return ours.toString().startsWith(theirs) ? new Index(sequence, null) : diverged();
+  }
+
+  private CompletableFuture<HttpResponse<?>> ask(String master, String target) {
+    return forwarder.ask(master, target, Duration.ZERO);
+  }
+
+  private static @Nullable String find(Pattern member, HttpResponse<?> answer) {
+    if (answer.code() == 200 && answer.body() instanceof byte[] body) {
+      Matcher found = member.matcher(new String(body, UTF_8));
+      return found.find() ? found.group(1) : null;
+    }
+    return null;
+  }
+
+  private static Index failed(HttpResponse<?> answer) {
     return withoutMaster("its request to the master has ended with status " + answer.code());
+  }
+
+  private static Index diverged() {
+    return withoutMaster(
+        "its log has diverged, since it has committed entries that the master lacks");
   }
 
   private static Index withoutMaster(String why) {

@@ -82,9 +82,13 @@ public final class ArchiveNote {
     }
   }
 
-  /** Notes in a restored data directory where its log has come from. */
-  public static void write(Disk disk, UUID cluster, String url) throws IOException {
-    write(disk, digest(cluster, url), 0);
+  /**
+   * Notes in a restored data directory where its log has come from.
+   *
+   * @param first the sequence with which that archive begins
+   */
+  public static void write(Disk disk, UUID cluster, String url, long first) throws IOException {
+    write(disk, digest(cluster, url), first < SEQUENCES ? first : 0);
   }
 
   /** Returns whether the cluster has an archive. */
@@ -108,11 +112,11 @@ public final class ArchiveNote {
   }
 
   /**
-   * Ends the use of the archive, unless it has the only copy of a live stream's appends. As the
-   * master, this node then tells the others. A node that copies the log may meet such a stream
-   * later, so no decision is final.
+   * Ends the use of the archive, unless a node needs it for a live stream's appends. As the master,
+   * this node then tells the others. A node that copies the log may meet such a stream later, so no
+   * decision is final.
    *
-   * @param isNeeded whether a stream needs entries before the local log, or may need them
+   * @param isNeeded whether a stream needs entries before a node's log, or may need them
    * @param stream that stream; null while the table does not tell
    */
   public void decideEnd(boolean isNeeded, @Nullable String stream) {

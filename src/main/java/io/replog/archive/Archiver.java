@@ -138,9 +138,9 @@ public final class Archiver {
                 var _ =
                     attempt(
                         to -> {
-                          // an earlier master may have left entries that have waited long enough
+                          // what an earlier master has left, or the store has lost, is overdue
                           long last = committed;
-                          to.upload(last, now.archived == null ? last : due);
+                          to.upload(last, uploader == null ? last : due);
                           to.deleteTails();
                           if (uploader == null || isSurveyDue(to.inspector())) {
                             survey(to);

@@ -222,6 +222,26 @@ class InspectorTest {
     assertThatThrownBy(restored::upload).hasMessageContaining("no era that leads to entry 31");
   }
 
+  @Test
+  void aRestoredMasterTakesNoShorterArchiveAtItsFirstStart() throws IOException {
+    SourceLog old = new SourceLog(store).fill(10);
+    MemoryStore shorter = new MemoryStore();
+    SourceLog begunAgain = new SourceLog(shorter);
+    begunAgain.log.restartAt(new ArchivedLog(old.directory).startAt(21));
+    begunAgain.fill(10);
+    old.fill(10);
+    Disk disk = new SimDisk("restored");
+    SourceLog restored = SourceLog.restore(store, disk, 31, 40);
+    store.resetTo(shorter);
+
+    Archive archive = archive(restored, Archive.DEADLINE);
+    Archiver archiver = archive.lead(restored.epoch, new ArchiveNote(disk));
+    archiver.tick(40, 0, 0);
+    archiver.tick(40, 0, 0);
+
+    assertThat(archive.status().lastError()).contains("lacks the entries before 21");
+  }
+
   @ParameterizedTest(name = "restored from entry {0}")
   @ValueSource(longs = {1, 35})
   void aRestoredEraDoesNotInheritTheTrimOfALaterOne(long from) throws IOException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import io.replog.archive.Archive;
+import io.replog.archive.ArchivedCluster;
 import io.replog.archive.ArchivedLog;
 import io.replog.archive.Gap;
 import io.replog.archive.MemoryStore;
@@ -11,6 +12,8 @@ import io.replog.archive.ObjectStore;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRequests;
 import io.replog.node.api.MasterApi.TrimResult;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -280,6 +283,61 @@ class ArchiveMishapTest {
     assertThat(run.trim(gap.last() + 1))
         .isEqualTo(new TrimResult.Done(gap.last() + 1, null, gap.last() + 1));
     run.assertHealthyFrom(gap.last() + 1);
+  }
+
+  @Test
+  void theArchiveDoesNotEndWhileOnlyTheMastersLogHasAStream() {
+    ArchivingCluster run = new ArchivingCluster(1).start();
+    SimNode standby = run.standby();
+    SimNode secondary = run.cluster.secondaries().getFirst();
+    write(run, StreamRequests.put("a"));
+    long append = run.active().committed();
+    run.append(300);
+    assertThat(run.clock.until(Duration.ofMinutes(1), () -> firstOf(secondary) > append)).isTrue();
+    run.cluster.masters().forEach(SimNode::kill);
+    run.clock.run(Duration.ofSeconds(10));
+    run.urls.put(standby, ArchivingCluster.NONE);
+    standby.start();
+    assertThat(run.first()).isLessThan(append);
+    run.clock.run(Duration.ofSeconds(5));
+
+    // without its note, the secondary would answer 410
+    assertThat(secondary.node().archiveNote().hasArchive()).isTrue();
+    assertThat(run.status().lastError()).contains("cannot end", "the stream old;");
+
+    write(run, StreamRequests.DELETE);
+    assertThat(run.status()).isNull();
+    assertThat(secondary.node().archiveNote().hasArchive()).isFalse();
+  }
+
+  private static void write(ArchivingCluster run, StreamRequest.Action action) {
+    var request = new StreamRequest("old", action, null, null);
+    run.active().node().streams().write(request, _ -> {}, Runnable::run, () -> {}, Runnable::run);
+    run.clock.run(Duration.ofSeconds(2));
+  }
+
+  private static long firstOf(SimNode node) {
+    return node.node().log().firstSequence();
+  }
+
+  @Test
+  void aGapAtTheEndCanBeAcceptedAsSoonAsTheMasterReportsIt() {
+    ArchivingCluster run = new ArchivingCluster(1).start();
+    MemoryStore earlier = run.store.copy();
+    run.load(25);
+    run.interval = Duration.ofHours(1);
+    run.packBytes = 1 << 20;
+    run.restartWith("memory:/orders");
+    run.clock.run(Duration.ofSeconds(5));
+    run.store.objects.clear();
+    assertThat(run.trim(2)).isInstanceOf(TrimResult.ArchiveFailed.class);
+
+    run.store.resetTo(earlier);
+    run.clock.run(Duration.ofSeconds(5));
+
+    assertThat(run.status().gaps())
+        .isNotEmpty()
+        .isEqualTo(new ArchivedCluster(run.store, null).era(null).gaps());
   }
 
   @Test

@@ -45,6 +45,9 @@ final class ArchivingCluster implements SimNode.Watcher {
   /** The store as the masters see it from their next start on. */
   ObjectStore port = store;
 
+  Duration interval = Duration.ofMillis(300);
+  int packBytes = 1500;
+
   /** While true, the upload threads are stuck in a request. */
   boolean isSilent;
 
@@ -77,7 +80,7 @@ final class ArchivingCluster implements SimNode.Watcher {
       node.node()
           .requireArchive(
               new Archive(
-                  new Archive.Options(url, port, Duration.ofMillis(300), 1500, uploadThread(node)),
+                  new Archive.Options(url, port, interval, packBytes, uploadThread(node)),
                   node.node().log(),
                   node.directory()::state));
     }
@@ -144,6 +147,14 @@ final class ArchivingCluster implements SimNode.Watcher {
 
   void load(int seconds) {
     for (int i = 0; i < 5 * seconds; i++) {
+      append(1);
+      clock.run(Duration.ofMillis(200));
+    }
+  }
+
+  /** Sends requests to the active master, if there is one, and lets no time pass. */
+  void append(int requests) {
+    for (int i = 0; i < requests; i++) {
       var request =
           new AppendRequest(
               Collections.nCopies(1 + random.nextInt(3), new byte[random.nextInt(90)]),
@@ -153,7 +164,6 @@ final class ArchivingCluster implements SimNode.Watcher {
               null,
               null);
       leader().ifPresent(node -> node.node().append(request, _ -> {}));
-      clock.run(Duration.ofMillis(200));
     }
   }
 

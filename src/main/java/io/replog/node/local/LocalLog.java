@@ -81,6 +81,7 @@ public final class LocalLog {
   private volatile Watermarks watermarks;
   private volatile @Nullable Archive archive;
   private final ArchiveNote archiveNote;
+  private long secondariesStart;
 
   /**
    * @param directory open and recovered
@@ -130,16 +131,21 @@ public final class LocalLog {
   public void tickStreams() {
     streams.advance();
     checkpoints.tick();
-    decideEndOfArchive();
+    decideEndOfArchive(secondariesStart);
   }
 
-  /** Does nothing unless the operator wants to end the use of the archive. */
-  public void decideEndOfArchive() {
+  /**
+   * Does nothing unless the operator wants to end the use of the archive.
+   *
+   * @param start the latest beginning of a secondary's log, as far as this node knows
+   */
+  public void decideEndOfArchive(long start) {
+    secondariesStart = start;
     if (archiveNote.isEnding()) {
       StreamHold.Limit oldest = streams.hold().beginnings();
       String stream = oldest.stream();
       archiveNote.decideEnd(
-          oldest.keepFrom() < log().firstSequence(),
+          oldest.keepFrom() < Math.max(start, log().firstSequence()),
           stream == null ? null : StreamName.toPath(stream));
     }
   }

@@ -107,13 +107,23 @@ final class Retention {
           context.loop().nanoTime(),
           context.loop().currentTimeMillis());
     }
-    context.localLog().decideEndOfArchive(); // with the log that this master has adopted
+    context.localLog().decideEndOfArchive(latestStartOfSecondaries());
     ArchiveNote note = context.localLog().archiveNote();
     if (note.isWorthTelling()) {
       for (long part : note.asSequences()) {
         replicators.keySet().forEach(session -> session.send(new HashRequest(part)));
       }
     }
+  }
+
+  /** This master may have kept entries that the others have left to the archive. */
+  private long latestStartOfSecondaries() {
+    long latest = 0;
+    for (PeerSession session : replicators.keySet()) {
+      var status = session.replicaStatus();
+      latest = Math.max(latest, status == null ? 0 : status.start().sequence());
+    }
+    return latest;
   }
 
   /** The master no longer leads. */

@@ -121,7 +121,7 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
         log.durableMark()
             .write(log.mark().endingAt(end.before(), hash).withCommitted(end.before(), hash));
       }
-      ArchiveNote.write(disk, source.cluster(), url);
+      ArchiveNote.write(disk, source.cluster(), url, source.first());
       new StateFile(disk).write(state);
       disk.delete(LogFiles.RESTORING);
       disk.syncDirectory("");

@@ -32,8 +32,11 @@ final class RecordedStreams implements StreamApi {
       Executor via,
       Runnable onTaken,
       Executor readers) {
-    var _ = outcome.thenAccept(onResult);
+    // a test that has the answer finds the request, and one that finds it may choose the next
+    // outcome
+    CompletableFuture<StreamOutcome> chosen = outcome;
     requests.add(request);
+    var _ = chosen.thenAccept(onResult);
     onTaken.run();
     return () -> {};
   }

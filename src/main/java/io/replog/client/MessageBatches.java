@@ -32,7 +32,7 @@ final class MessageBatches implements Producer.Target<String, Appended> {
 
   @Override
   public int size(String message) {
-    return message.length();
+    return message.getBytes(UTF_8).length;
   }
 
   @Override

@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the result for one item
  */
 public final class Producer<T, R> implements AutoCloseable {
-  private static final int BATCH_BYTES = 256 << 10;
+  /** Leaves room for the escapes of JSON below 1 MiB, the default limit of common proxies. */
+  private static final int BATCH_BYTES = 512 << 10;
 
-  /** The memory of an item beside its content. It also limits a batch to 4,096 items. */
+  /** The memory of an item beside its content. It also limits a batch to 8,192 items. */
   private static final int ITEM_BYTES = 64;
 
   private final Object lock = new Object();

@@ -7,13 +7,15 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Fsyncs appended entries in rounds. {@code LocalLog} requests a round after each append. One round
  * covers all entries that were appended before it: it fsyncs the segments and then calls the
- * listener. At most one round runs at a time. Requests during a round cause one more round.
+ * listener. At most one round runs at a time. Requests during a round cause one more round, which
+ * {@link FsyncPace} may delay.
  *
  * <p>The listener does not wait for the durable mark ({@link MarkFile}), so that an append costs
  * one fsync: a round writes the mark after it has called the listener, and only if {@link
@@ -38,6 +40,7 @@ public final class GroupCommit {
   private final SegmentedLog log;
   private final Executor syncThread;
   private final Consumer<SyncResult> listener;
+  private final FsyncPace pace = new FsyncPace();
   private State state = State.IDLE;
   private long roundBeganNanos;
   private Committed committed = new Committed(0, Mark.NO_HASH);
@@ -128,6 +131,7 @@ public final class GroupCommit {
   }
 
   private void round() {
+    LockSupport.parkNanos(pace.pauseNanos(System.nanoTime()));
     Committed toSave; // read before the fsync, which therefore includes this entry
     synchronized (this) {
       toSave = markRequested ? committed : null;
@@ -180,7 +184,9 @@ public final class GroupCommit {
     if (view.last() != log.mark().durableSequence()) {
       long startNanos = System.nanoTime();
       view = log.sync();
-      roundNanos.addAndGet(System.nanoTime() - startNanos);
+      long tookNanos = System.nanoTime() - startNanos;
+      pace.synced(view.last() - log.mark().durableSequence(), startNanos, tookNanos);
+      roundNanos.addAndGet(tookNanos);
       rounds.incrementAndGet();
     }
     Hash hash = view.lastHash();

@@ -12,7 +12,8 @@ package io.replog.storage.log;
  * @param openSegments maximum number of sealed segments that {@link SealedSegmentCache} keeps open
  */
 public record LogOptions(int segmentBytes, int firstChunkBytes, int chunkBytes, int openSegments) {
-  public static final LogOptions DEFAULT = new LogOptions(64 << 20, 256 << 10, 1 << 20, 16);
+  /** The next fsync has to write a whole chunk of zeros, and all appends wait for it. */
+  public static final LogOptions DEFAULT = new LogOptions(64 << 20, 256 << 10, 256 << 10, 16);
 
   private static final int MAX_SEGMENT_BYTES = 1 << 30;
   private static final int MIN_SEGMENT_BYTES = 256;

@@ -284,7 +284,8 @@ public final class FrameCodec {
     }
   }
 
-  private static int checkedSize(ByteBuffer in) throws DamagedFrameException {
+  /** Checks the length and the CRC of the frame at the buffer's position, and returns its size. */
+  public static int checkedSize(ByteBuffer in) throws DamagedFrameException {
     int size = frameSize(in);
     if (size <= 0 || size > in.remaining()) {
       throw new DamagedFrameException(size == 0 ? "no frame here" : "the frame is cut off");
@@ -370,8 +371,14 @@ public final class FrameCodec {
   /** CRC-32C of the frame without the four bytes of the checksum itself. */
   private static int crc(ByteBuffer frame, int start, int crcAt, int end) {
     CRC32C crc = new CRC32C();
-    crc.update(frame.duplicate().limit(crcAt).position(start));
-    crc.update(frame.duplicate().limit(end).position(crcAt + CRC_BYTES));
+    int bodyAt = crcAt + CRC_BYTES;
+    if (frame.hasArray()) {
+      crc.update(frame.array(), frame.arrayOffset() + start, crcAt - start);
+      crc.update(frame.array(), frame.arrayOffset() + bodyAt, end - bodyAt);
+    } else {
+      crc.update(frame.slice(start, crcAt - start));
+      crc.update(frame.slice(bodyAt, end - bodyAt));
+    }
     return (int) crc.getValue();
   }
 

@@ -199,10 +199,11 @@ final class EntryCodec {
 
   private static List<Long> sequences(@Nullable String distances, long from) {
     List<Long> sequences = new ArrayList<>();
-    if (distances != null) {
-      for (String distance : distances.split(",", -1)) {
-        sequences.add(before(from, distance));
-      }
+    for (int begin = 0; distances != null && begin <= distances.length(); ) {
+      int comma = distances.indexOf(',', begin);
+      int end = comma < 0 ? distances.length() : comma;
+      sequences.add(before(from, distances.substring(begin, end)));
+      begin = end + 1;
     }
     return sequences;
   }

@@ -18,18 +18,23 @@ record EntryHeader(String kind, String name, List<String> fields, ByteBuffer bod
   private static final String PREFIX = "\u001estream";
 
   static EntryHeader parse(byte[] payload) {
+    List<String> words = new ArrayList<>();
+    int begin = 0;
     int end = 0;
-    while (end < payload.length && payload[end] != '\n') {
-      end++;
+    for (; end < payload.length && payload[end] != '\n'; end++) {
+      if (payload[end] == ' ') {
+        words.add(new String(payload, begin, end - begin, ISO_8859_1));
+        begin = end + 1;
+      }
     }
-    List<String> words = List.of(new String(payload, 0, end, ISO_8859_1).split(" ", -1));
-    if (words.size() < 3 || !words.getFirst().equals(PREFIX)) {
+    words.add(new String(payload, begin, end - begin, ISO_8859_1));
+    if (words.size() < 3 || !words.removeFirst().equals(PREFIX)) {
       throw new IllegalArgumentException("no stream entry");
     }
     return new EntryHeader(
-        words.get(1),
-        decode(words.get(2)),
-        words.subList(3, words.size()),
+        words.removeFirst(),
+        decode(words.removeFirst()),
+        words,
         ByteBuffer.wrap(payload).position(Math.min(end + 1, payload.length)).slice());
   }
 
@@ -91,7 +96,8 @@ record EntryHeader(String kind, String name, List<String> fields, ByteBuffer bod
   }
 
   @Nullable String optional(String key) {
-    for (String field : fields) {
+    for (int i = 0; i < fields.size(); i++) {
+      String field = fields.get(i);
       if (hasKey(field, key)) {
         return field.substring(key.length() + 1);
       }
@@ -123,6 +129,8 @@ record EntryHeader(String kind, String name, List<String> fields, ByteBuffer bod
   }
 
   private static boolean hasKey(String field, String key) {
-    return field.startsWith(key) && field.startsWith("=", key.length());
+    return field.length() > key.length()
+        && field.charAt(key.length()) == '='
+        && field.startsWith(key);
   }
 }

@@ -48,16 +48,24 @@ public final class StreamBody {
 
   /** Returns what a read sends for these appends: their bytes, or one JSON array. */
   public static byte[] join(List<byte[]> appends, boolean json) {
-    int punctuation = json ? 1 + Math.max(1, appends.size()) : 0;
-    ByteBuffer out =
-        ByteBuffer.allocate(punctuation + appends.stream().mapToInt(data -> data.length).sum());
-    if (!json) {
-      appends.forEach(out::put);
-      return out.array();
+    int length = json ? 1 + Math.max(1, appends.size()) : 0;
+    for (byte[] data : appends) {
+      length += data.length;
     }
-    out.put((byte) '[');
-    appends.forEach(data -> out.put(data).put((byte) ','));
-    return out.put(out.capacity() - 1, (byte) ']').array();
+    byte[] out = new byte[length];
+    int at = 0;
+    for (byte[] data : appends) {
+      if (json) {
+        out[at++] = ',';
+      }
+      System.arraycopy(data, 0, out, at, data.length);
+      at += data.length;
+    }
+    if (json) {
+      out[0] = '[';
+      out[length - 1] = ']';
+    }
+    return out;
   }
 
   public boolean isEmpty() {

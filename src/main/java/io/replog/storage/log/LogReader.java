@@ -257,8 +257,7 @@ final class LogReader {
     if (!active.file().retain()) {
       return null;
     }
-    String path = disk.describe(LogFiles.segment(active.first()));
-    return new OpenSegment(active.file(), active.first(), view.end(), path) {
+    return new OpenSegment(active.file(), active.first(), view.end(), disk) {
       @Override
       SparseIndex index() {
         return active.index();

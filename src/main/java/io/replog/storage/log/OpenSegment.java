@@ -1,6 +1,7 @@
 package io.replog.storage.log;
 
 import io.replog.core.FrameHeader;
+import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -15,14 +16,14 @@ abstract class OpenSegment implements Closeable {
   private final ReferenceCountedFile file;
   private final long first;
   private final int end;
-  private final String path;
+  private final Disk disk;
 
   /** Takes over one reference to the file. */
-  OpenSegment(ReferenceCountedFile file, long first, int end, String path) {
+  OpenSegment(ReferenceCountedFile file, long first, int end, Disk disk) {
     this.file = file;
     this.first = first;
     this.end = end;
-    this.path = path;
+    this.disk = disk;
   }
 
   abstract SparseIndex index() throws IOException;
@@ -81,7 +82,7 @@ abstract class OpenSegment implements Closeable {
   }
 
   DamagedLogException damaged(long offset, long sequence, String what) {
-    return new DamagedLogException(path, offset, sequence, what);
+    return new DamagedLogException(disk.describe(LogFiles.segment(first)), offset, sequence, what);
   }
 
   @Override

@@ -194,8 +194,7 @@ public final class SealedSegmentCache {
     }
 
     OpenSegment opened() {
-      return new OpenSegment(
-          file, segment.first(), segment.end(), disk.describe(LogFiles.segment(segment.first()))) {
+      return new OpenSegment(file, segment.first(), segment.end(), disk) {
         @Override
         SparseIndex index() throws IOException {
           return Sealed.this.index();

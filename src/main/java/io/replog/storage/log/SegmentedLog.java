@@ -454,6 +454,11 @@ public final class SegmentedLog {
     return new LogCursor(reader, from);
   }
 
+  /** Returns a lookup for many single entries. */
+  public PayloadLookup lookup() {
+    return new PayloadLookup(reader);
+  }
+
   /** Returns the disk of the data directory. */
   Disk disk() {
     return disk;

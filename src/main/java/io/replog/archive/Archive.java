@@ -210,6 +210,16 @@ public final class Archive {
         run.bytes().slice(), run.start().sequence(), run.end().before(), run.end().hashBefore());
   }
 
+  /**
+   * Fetches the blocks after that of an entry in the background. Returns their last sequence, or
+   * the highest long if the local log has all later entries.
+   */
+  public long readAhead(long sequence) {
+    long last = local.firstSequence() - 1;
+    long near = sequence < last ? log().readAhead(sequence, last) : last;
+    return near < last ? near : Long.MAX_VALUE;
+  }
+
   void publish(Status next) {
     if (!next.equals(status)) {
       status = next;

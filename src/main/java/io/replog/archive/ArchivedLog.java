@@ -1,11 +1,9 @@
 package io.replog.archive;
 
 import io.replog.archive.ObjectIndex.Block;
-import io.replog.core.DamagedFrameException;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -33,17 +31,17 @@ import org.slf4j.LoggerFactory;
 public final class ArchivedLog {
   private static final Logger LOG = LoggerFactory.getLogger(ArchivedLog.class);
 
-  /** A slow client keeps one run in memory. */
-  private static final int RUN_BYTES = 128 << 10;
+  /** A reader fetches this many spans ahead; see {@link BlockCache#SPAN_BLOCKS}. */
+  private static final int SPANS_AHEAD = 3;
 
-  private static final int BLOCKS_AHEAD = 4;
+  private static final int NEAR_BLOCKS = 8;
   private static final int MAX_NAMES = 4 * EraDirectory.PAGE;
 
   /** Drops what it has no room for: the reader then fetches the block itself. */
   private static final Executor READ_AHEAD =
       new ThreadPoolExecutor(
-          BLOCKS_AHEAD,
-          BLOCKS_AHEAD,
+          SPANS_AHEAD,
+          SPANS_AHEAD,
           0,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(16),
@@ -54,8 +52,7 @@ public final class ArchivedLog {
   private final Origin origin;
   private final List<Part> parts = new ArrayList<>();
   private final BoundedCache<ObjectName, ObjectIndex> indexes = new BoundedCache<>(1024, _ -> 1);
-  private final BoundedCache<Block, List<FrameRun>> blocks =
-      new BoundedCache<>(16 << 20, block -> Math.max(block.length(), 4096));
+  private final BlockCache blocks;
   private final AtomicLong first = new AtomicLong();
 
   /** The sequences that one era contributes, and the names of its objects from recent listings. */
@@ -63,6 +60,7 @@ public final class ArchivedLog {
 
   ArchivedLog(EraDirectory directory) {
     this.directory = directory;
+    this.blocks = new BlockCache(directory.store());
     this.origin = directory.origin();
     addParts(directory, origin, Long.MAX_VALUE);
     readFloor();
@@ -271,31 +269,49 @@ public final class ArchivedLog {
             block.key(), "entry " + sequence + " does not continue the hash chain");
       }
       if (sequence == block.start().sequence()) {
-        readAhead(block.end().sequence(), last, BLOCKS_AHEAD);
+        readAhead(block.end().sequence(), last, SPANS_AHEAD);
       }
     }
     return run;
   }
 
   private FrameRun read(long sequence) {
-    return withBlock(sequence, block -> blocks.get(block, () -> fetch(block))).stream()
+    return withBlock(sequence, blocks::get).stream()
         .filter(run -> sequence < run.end().sequence())
         .findFirst()
         .orElseThrow()
         .upTo(partOf(sequence).last);
   }
 
-  private void readAhead(long sequence, long last, int count) {
-    if (count == 0 || sequence > last) {
+  /**
+   * Fetches the blocks after that of a sequence in the background, up to {@code last}. Returns the
+   * last sequence of the nearer ones.
+   */
+  long readAhead(long sequence, long last) {
+    long near = blockOf(sequence).end().before();
+    readAhead(near + 1, last, SPANS_AHEAD);
+    try {
+      for (int i = 0; i < NEAR_BLOCKS && near < last; i++) {
+        near = Math.min(blockOf(near + 1).end().before(), partOf(near + 1).last);
+      }
+    } catch (ArchiveException.Damaged e) {
+      LOG.debug("not read ahead; the reader may not need it: {}", e.getMessage());
+    }
+    return near;
+  }
+
+  private void readAhead(long sequence, long last, int spans) {
+    if (spans == 0 || sequence > last) {
       return;
     }
     READ_AHEAD.execute(
         () -> {
           try {
-            Block block = blockOf(sequence);
-            if (block.length() <= 2 * ObjectIndex.BLOCK_BYTES) {
-              readAhead(block.end().sequence(), last, count - 1);
-              var _ = blocks.load(block, () -> fetch(block));
+            long end = Math.min(last, partOf(sequence).last);
+            List<Block> span = indexOf(sequence).span(sequence, end, BlockCache.SPAN_BLOCKS);
+            if (!span.isEmpty()) {
+              readAhead(Math.min(span.getLast().end().before(), end) + 1, last, spans - 1);
+              blocks.load(span);
             }
           } catch (ArchiveException e) {
             LOG.debug("not read ahead; the reader tries again: {}", e.getMessage());
@@ -320,7 +336,10 @@ public final class ArchivedLog {
   private ObjectIndex indexOf(long sequence) {
     ObjectName name = find(sequence).orElseThrow(() -> missing(sequence));
     return indexes.get(
-        name, () -> ObjectIndex.decode(name, fetch(name.key(), 0, Envelope.MAX_BYTES)));
+        name,
+        () ->
+            ObjectIndex.decode(
+                name, BlockCache.fetch(directory.store(), name.key(), 0, Envelope.MAX_BYTES)));
   }
 
   /** Asks for packs twice, because one may replace a tail between two listings. */
@@ -376,29 +395,5 @@ public final class ArchivedLog {
         .mapToLong(name -> Math.max(low, name.first()))
         .min()
         .orElse(Long.MAX_VALUE);
-  }
-
-  private List<FrameRun> fetch(Block block) {
-    ByteBuffer bytes = ByteBuffer.wrap(fetch(block.key(), block.position(), block.length()));
-    try {
-      List<FrameRun> runs = FrameRun.split(block.start(), bytes, RUN_BYTES);
-      if (!FrameRun.checkChain(block.start(), bytes).equals(block.end())) {
-        throw new DamagedFrameException("the frames do not end where the index says");
-      }
-      return runs.stream().map(FrameRun::compact).toList();
-    } catch (DamagedFrameException e) {
-      throw new ArchiveException.Damaged(
-          block.key(),
-          "in entries %d to %d, %s"
-              .formatted(block.start().sequence(), block.end().before(), e.getMessage()));
-    }
-  }
-
-  private byte[] fetch(String key, int position, int length) {
-    byte[] bytes = directory.store().read(key, position, length);
-    if (bytes == null) {
-      throw new ArchiveException.Damaged("the archive has no object " + key);
-    }
-    return bytes;
   }
 }

@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the most recently used values up to a total weight. Threads that miss the same key share
@@ -21,25 +22,24 @@ final class BoundedCache<K, V> {
     this.weigher = weigher;
   }
 
+  /** Loads a missing value on this thread. */
   V get(K key, Supplier<V> loader) {
-    return Deadline.await(load(key, loader));
+    CompletableFuture<V> mine = new CompletableFuture<>();
+    CompletableFuture<V> other = putIfAbsent(key, mine);
+    return Deadline.await(other != null ? other : mine.completeAsync(loader, Runnable::run));
   }
 
-  /** Loads a missing value on this thread, but does not wait for another thread's load. */
-  CompletableFuture<V> load(K key, Supplier<V> loader) {
-    CompletableFuture<V> value;
-    synchronized (this) {
-      value = values.get(key);
-      if (value != null && !value.isCompletedExceptionally()) {
-        return value;
-      }
-      weight += value == null ? weigher.applyAsInt(key) : 0;
-      value = new CompletableFuture<>();
-      values.put(key, value);
-      while (weight > maxWeight && values.size() > 1) {
-        weight -= weigher.applyAsInt(values.pollFirstEntry().getKey());
-      }
+  /** Returns the key's earlier load, or else null: the caller must then complete its own. */
+  synchronized @Nullable CompletableFuture<V> putIfAbsent(K key, CompletableFuture<V> load) {
+    CompletableFuture<V> earlier = values.get(key);
+    if (earlier != null && !earlier.isCompletedExceptionally()) {
+      return earlier;
     }
-    return value.completeAsync(loader, Runnable::run);
+    weight += earlier == null ? weigher.applyAsInt(key) : 0;
+    values.put(key, load);
+    while (weight > maxWeight && values.size() > 1) {
+      weight -= weigher.applyAsInt(values.pollFirstEntry().getKey());
+    }
+    return null;
   }
 }

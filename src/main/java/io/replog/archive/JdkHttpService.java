@@ -74,6 +74,9 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
     ProxyVariables proxies = new ProxyVariables(variables);
     return new Client(
         HttpClient.newBuilder()
+            // bodies are in memory, so no task waits for them; a pool would switch threads for each
+            // 16 KiB
+            .executor(Runnable::run)
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(3))
             .sslContext(StrictSslContext.of(trusting(variables.getOrDefault("AWS_CA_BUNDLE", ""))))

@@ -70,6 +70,18 @@ record ObjectIndex(List<Block> blocks) {
         .orElseThrow();
   }
 
+  /**
+   * Divides the object evenly into spans of about {@code count} blocks, and returns the rest of the
+   * span that has a sequence. Ends with the block of {@code last}, or before one of a long frame.
+   */
+  List<Block> span(long sequence, long last, int count) {
+    int size = Math.ceilDiv(blocks.size(), Math.max(1, (blocks.size() + count / 2) / count));
+    int from = blocks.indexOf(blockOf(sequence));
+    return blocks.subList(from, Math.min(blocks.size(), (from / size + 1) * size)).stream()
+        .takeWhile(block -> block.start.sequence() <= last && block.length <= 2 * BLOCK_BYTES)
+        .toList();
+  }
+
   private static void write(LogStart start, ByteBuffer out) {
     start.hashBefore().write(out.putLong(start.sequence()));
     out.putLong(start.epochBefore()).putLong(start.timestampBefore());

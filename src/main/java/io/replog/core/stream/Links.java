@@ -18,16 +18,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Links<E extends Exception> {
   /** The usual limit of appends in a page. */
-  public static final int PAGE_APPENDS = 1000;
+  public static final int PAGE_APPENDS = 4000;
 
   /** The usual limit of bytes in a page. */
   public static final int PAGE_BYTES = 1 << 20;
+
+  /** A page may have this many appends however far apart they lie. */
+  private static final int FAR_APPENDS = 32;
 
   /** The committed log. */
   @FunctionalInterface
   public interface Lookup<E extends Exception> {
     /** Returns the payload of an entry, or null if the log begins after it. */
     byte @Nullable [] payloadAt(long sequence) throws E;
+
+    /** Returns the last entry that is cheap to look up after this one, which has been read. */
+    default long nearUpTo(long sequence) throws E {
+      return Long.MAX_VALUE;
+    }
   }
 
   /**
@@ -101,7 +109,7 @@ public final class Links<E extends Exception> {
     }
     long before = first.append().end().n() - 1;
     long limit = maxBytes + first.append().bytes() - first.body().length();
-    long count = Math.min(maxAppends, row.end().n() - before);
+    long count = nearAppends(before, Math.min(maxAppends, row.end().n() - before));
     while (count > 1 && bytesUpTo(before + count) > limit) {
       count /= 2;
     }
@@ -116,6 +124,16 @@ public final class Links<E extends Exception> {
     }
     appends.add(first.body().data());
     return new Page(appends.reversed(), next);
+  }
+
+  /** Returns how many appends after {@code before} are cheap to read. Searches from near to far. */
+  private long nearAppends(long before, long max) throws UnreadableStreamException, E {
+    long near = max <= FAR_APPENDS ? Long.MAX_VALUE : log.nearUpTo(find(before + 1));
+    long count = near == Long.MAX_VALUE ? max : FAR_APPENDS;
+    while (count < max && find(before + Math.min(2 * count, max)) <= near) {
+      count *= 2;
+    }
+    return Math.min(count, max);
   }
 
   private ForkPoint forkPoint(Offset at, long subOffset) throws UnreadableStreamException, E {

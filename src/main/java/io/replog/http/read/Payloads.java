@@ -2,9 +2,11 @@ package io.replog.http.read;
 
 import io.replog.core.DamagedFrameException;
 import io.replog.core.EntryCursor;
+import io.replog.core.stream.Links;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.storage.log.LogRead;
+import io.replog.storage.log.PayloadLookup;
 import io.replog.storage.log.SegmentedLog;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Looks up committed entries in any order, for one {@link ReadableLog#walk}. Keeps the frames of
  * the last read, because the parts of a long append share one.
  */
-public final class Payloads {
+public final class Payloads implements Links.Lookup<RuntimeException> {
   /** What a walk may read on its threads. Each includes those before it. */
   enum Reach {
     SHORT_FRAMES,
@@ -33,23 +35,30 @@ public final class Payloads {
 
   private final ReadableLog whole;
   private final SegmentedLog local;
+  private final PayloadLookup shortFrames;
   private final Reach reach;
   private LogRead.@Nullable Frames last;
 
   Payloads(ReadableLog whole, SegmentedLog local, Reach reach) {
     this.whole = whole;
     this.local = local;
+    this.shortFrames = local.lookup();
     this.reach = reach;
   }
 
-  /** Returns whether the walk has reached the archive, where each lookup can fetch a block. */
-  public boolean isSlow() {
-    return reach == Reach.ARCHIVE;
+  /** In the archive, each lookup can fetch a block. The near blocks are fetched ahead. */
+  @Override
+  public long nearUpTo(long sequence) {
+    return reach == Reach.ARCHIVE ? whole.readAhead(sequence) : Long.MAX_VALUE;
   }
 
-  /** Returns the payload of an entry, or null if it has been trimmed. */
-  public byte @Nullable [] at(long sequence) {
+  @Override
+  public byte @Nullable [] payloadAt(long sequence) {
     if (last == null || sequence < last.firstSequence() || sequence > last.lastSequence()) {
+      byte[] payload = shortFrames.at(sequence);
+      if (payload != null) {
+        return payload;
+      }
       last = read(sequence);
     }
     if (last == null) {

@@ -225,6 +225,11 @@ public final class ReadableLog {
         : archive.read(sequence, hashBefore, upTo);
   }
 
+  /** See {@link Archive#readAhead}. */
+  long readAhead(long sequence) {
+    return requireNonNull(node.archive()).readAhead(sequence);
+  }
+
   /** Returns the response for an entry before the first one that this node serves. */
   Problem missing(long sequence, long first) {
     return unlessArchived(Problem.trimmed(sequence, first));

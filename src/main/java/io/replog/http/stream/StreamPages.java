@@ -29,9 +29,6 @@ import org.slf4j.LoggerFactory;
 final class StreamPages {
   private static final Logger LOG = LoggerFactory.getLogger(StreamPages.class);
 
-  /** Most appends in a page from the archive, where each can cost a request to the store. */
-  private static final int ARCHIVE_APPENDS = 32;
-
   private static final long SHARED_BYTES = Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 64);
 
   /** The memory of a shared page beside its body, with the longest name. */
@@ -107,13 +104,12 @@ final class StreamPages {
 
   private static Page page(
       StreamRow row, @Nullable Offset from, long last, int maxBytes, Payloads payloads) {
-    int maxAppends = payloads.isSlow() ? ARCHIVE_APPENDS : Links.PAGE_APPENDS;
     try {
       Links.Page page =
           from == null || from.equals(Offset.BEGINNING)
               ? Links.lastPage(
-                  row, from == null ? last : Long.MAX_VALUE, maxAppends, maxBytes, payloads::at)
-              : Links.page(row, from, maxAppends, maxBytes, payloads::at);
+                  row, from == null ? last : Long.MAX_VALUE, Links.PAGE_APPENDS, maxBytes, payloads)
+              : Links.page(row, from, Links.PAGE_APPENDS, maxBytes, payloads);
       return new Page(
           StreamBody.join(page.appends(), row.isJson()), page.appends().isEmpty(), page.next());
     } catch (UnreadableStreamException e) {

@@ -12,6 +12,7 @@ import java.util.SplittableRandom;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LinksTest {
@@ -69,6 +70,20 @@ class LinksTest {
       Links.page(log.table.get("s"), offset, 1, 1, log);
       assertThat(log.lookups).isLessThanOrEqualTo(offset.n() == 1024 ? 0 : 11);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 32", "126, 64", "127, 128", "299, 300"})
+  void aPageHasOnlyFewAppendsThatAreFarApart(long nearEntries, int appends) throws Exception {
+    log.create("s", "text/plain");
+    for (int n = 1; n <= 300; n++) {
+      log.append("s", new byte[] {'x'});
+    }
+    log.nearEntries = nearEntries;
+
+    Links.Page page = all(log.table.get("s"));
+    assertThat(page.appends()).hasSize(appends);
+    assertThat(page.next().n()).isEqualTo(appends);
   }
 
   @Test

@@ -18,6 +18,7 @@ final class StreamLog implements Links.Lookup<RuntimeException> {
   final StreamTable table = new StreamTable(7);
   final List<Entry> entries = new ArrayList<>();
   long firstSequence = 1;
+  long nearEntries = Long.MAX_VALUE;
   int lookups;
 
   /** Builds a frame and applies it. */
@@ -43,6 +44,11 @@ final class StreamLog implements Links.Lookup<RuntimeException> {
     StreamRow row = table.get(name);
     write(frame -> frame.append(row, StreamBody.of(data, row.isJson()), RowChange.NONE));
     return table.get(name);
+  }
+
+  @Override
+  public long nearUpTo(long sequence) {
+    return nearEntries == Long.MAX_VALUE ? nearEntries : sequence + nearEntries;
   }
 
   @Override

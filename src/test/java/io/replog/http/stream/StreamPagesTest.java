@@ -40,8 +40,8 @@ class StreamPagesTest {
       log.setOrigin(HashChain.origin(UUID.randomUUID()));
       StreamRow row = StreamRow.of("s", 1, StreamSettings.of("text/plain"), null, 0);
       StringBuilder written = new StringBuilder();
-      for (int n = 1; n <= 2500; n++) {
-        String text = n == 2400 ? "x".repeat(2 << 20) : n + "y".repeat(60);
+      for (int n = 1; n <= 5500; n++) {
+        String text = n == 5400 ? "x".repeat(2 << 20) : n + "y".repeat(60);
         StreamFrame frame = new StreamFrame(log.lastSequence() + 1);
         row = frame.append(row, StreamBody.of(text.getBytes(UTF_8), false), RowChange.NONE);
         log.append(encode(log, frame.payloads()));
@@ -66,7 +66,7 @@ class StreamPagesTest {
       StringBuilder read = new StringBuilder();
       for (Offset from = Offset.BEGINNING; !from.equals(row.end()); ) {
         Page page = pages.read(row, from, 0, () -> true).join();
-        assertThat(longReads.get() == 0 || from.n() >= 1000).isTrue();
+        assertThat(longReads.get() == 0 || from.n() >= 4000).isTrue();
         read.append(new String(page.body(), UTF_8));
         from = page.next();
       }

@@ -182,14 +182,18 @@ class StreamReadTest {
   @Test
   void pagesContinueFromTheArchive() {
     var options =
-        new Archive.Options("memory", new MemoryStore(), Duration.ZERO, 65_536, Runnable::run);
+        new Archive.Options(
+            "memory", new MemoryStore(), Duration.ofNanos(1), 65_536, Runnable::run);
     var state = NodeState.formatted("master-0", FakeNode.CLUSTER).withCluster(FakeNode.CLUSTER);
     Archive archive = new Archive(options, api.node.log(), () -> state);
     streams.create("s", "text/plain");
     for (int i = 0; i < 40; i++) {
-      streams.append("s", "a");
+      streams.append("s", "a".repeat(20_000)); // in more blocks than one page reads
     }
-    archive.lead(1, new ArchiveNote(new SimDisk("note"))).tick(41, 0, 0);
+    var archiver = archive.lead(1, new ArchiveNote(new SimDisk("note")));
+    for (int i = 0; i < 40; i++) {
+      archiver.tick(41, i, 0);
+    }
     api.node.log().restartAt(new LogStart(42, api.node.log().lastHash(), 1, 1041));
     streams.append("s", "b");
     assertThat(api.get(PATH).status()).isEqualTo(410);
@@ -200,7 +204,7 @@ class StreamReadTest {
     Answer first = api.get(PATH);
     assertThat(first.header("Stream-Up-To-Date")).isNull();
     assertThat(first.body() + api.get(PATH + "?offset=" + first.header(NEXT)).body())
-        .isEqualTo("a".repeat(40) + "b");
+        .isEqualTo("a".repeat(40 * 20_000) + "b");
   }
 
   @Test

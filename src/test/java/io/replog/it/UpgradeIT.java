@@ -1,5 +1,6 @@
 package io.replog.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class UpgradeIT {
   private static final long SEED = Long.getLong("replog.it.upgrade.seed", System.nanoTime());
   private static final String TOKEN = "operator-token-0123456789";
+  private static final String STREAM = "/v1/stream/s";
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
@@ -79,6 +81,36 @@ class UpgradeIT {
           HistoryCheck.check(clients, cluster.active().api().records(), directories));
     }
     assertVersionsWorkTogether(cluster);
+    if (!isSecure) {
+      assertStreamsPassThroughTheRelease(cluster);
+    }
+  }
+
+  /**
+   * Released nodes store stream frames and lead with them; upgraded nodes then serve the stream.
+   */
+  private static void assertStreamsPassThroughTheRelease(TestCluster cluster) {
+    TestNode upgraded = cluster.awaitActive();
+    upgraded.api().send("PUT", STREAM, "text/plain", "a".getBytes(UTF_8)).expect(201);
+    upgraded.api().send("POST", STREAM, "text/plain", "b".getBytes(UTF_8)).expect(204);
+    cluster.assertEqualLogs();
+
+    upgraded.process().stop();
+    cluster.awaitActive();
+    upgraded.start();
+    replace(cluster, cluster.secondary(0), ReplogProcess.jar());
+    assertThat(cluster.awaitActive()).isNotSameAs(upgraded);
+    assertForwards(cluster);
+    for (TestNode node : List.of(upgraded, cluster.secondary(0))) {
+      Wait.untilAsserted(
+          "the released master confirms the stream",
+          TestNode.TO_START,
+          () -> {
+            Answer page = node.api().get(STREAM).expect(200);
+            assertThat(page.body()).isEqualTo("ab");
+            assertThat(page.header("Stream-Up-To-Date")).contains("true");
+          });
+    }
   }
 
   /** A new standby serves an old master; a new master serves the released client and standby. */
@@ -93,6 +125,7 @@ class UpgradeIT {
         () -> {
           upgraded.api().get("/messages?concern=linearizable&limit=1").expect(200);
           upgraded.api().get("/cluster/verify").expect(200);
+          upgraded.api().get(STREAM).expect(404);
           upgraded.api().post("/trim", "{\"before\":1}").expect(200);
         });
     old.process().stop();

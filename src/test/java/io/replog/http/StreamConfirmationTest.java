@@ -187,6 +187,7 @@ class StreamConfirmationTest {
     var _ = later("/short?offset=now&live=sse");
 
     await().until(() -> written.renewed.stream().filter("s/short"::equals).count() >= 3);
+    await().until(() -> written.renewed.contains("s"));
     assertThat(written.renewed).containsOnlyOnce("s");
   }
 

@@ -286,7 +286,7 @@ class StreamWriteTest {
   }
 
   @Test
-  void streamsShareTheRateOfATokenAndOnlyAnOperatorImports() {
+  void streamsShareTheRateOfATokenAndOnlyAnOperatorImports() throws IOException {
     Tokens tokens =
         Tokens.parse("bulk append token-of-a-bulk-loader\nadmin operate token-of-an-operator");
     String[] bulk = {TYPE, TEXT, "Authorization", "Bearer token-of-a-bulk-loader"};
@@ -303,7 +303,7 @@ class StreamWriteTest {
 
       assertThat(send(guarded, "POST", PATH, DATA, bulk).status()).isEqualTo(204);
       assertThat(own.requests.getFirst().token()).isEqualTo("bulk");
-      byte[] longest = new byte[BodyCollector.MAX_BYTES];
+      byte[] longest = OrdinaryBodiesTest.gzip(new byte[BodyCollector.MAX_BYTES]);
       String[] packed = {bulk[0], bulk[1], bulk[2], bulk[3], "Content-Encoding", "gzip"};
       await()
           .atMost(Duration.ofMinutes(1))
@@ -311,7 +311,7 @@ class StreamWriteTest {
           .until(
               () -> {
                 own.requests.clear();
-                return send(guarded, "POST", PATH, OrdinaryBodiesTest.gzip(longest), packed)
+                return send(guarded, "POST", PATH, longest, packed)
                     .body()
                     .contains("replog.max-token-bytes-per-second");
               });

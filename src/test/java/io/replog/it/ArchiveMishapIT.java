@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,20 +76,19 @@ class ArchiveMishapIT {
     assertThat(succeed("archive", "verify", url)).contains("entries 1 to 120 are intact");
     assertThat(cluster.secondary(1).process().wholeOutput()).doesNotContain("closing a link");
 
-    List<Path> objects;
-    try (Stream<Path> files = Files.walk(mount)) {
-      objects = files.filter(file -> file.toString().matches(".*/(pack|tail)/0.*")).toList();
-    }
-    Path plain = Files.createFile(mount.resolveSibling("plain"));
-    for (Path object : objects) {
-      if (object.getFileName().toString().startsWith("%020d".formatted(120))) {
-        assertThat(Files.getPosixFilePermissions(object))
-            .as("the umask decides")
-            .isEqualTo(Files.getPosixFilePermissions(plain));
-      } else if (object.toString().contains("-%020d-".formatted(1))) {
-        Files.delete(object);
-      }
-    }
+    var umask = permissions(Files.createFile(mount.resolveSibling("plain")));
+    // the master may still replace a tail, which fails a walk
+    Wait.untilAsserted(
+        "the umask decides, and the first object is deleted",
+        TO_HAPPEN,
+        () -> {
+          assertThat(objects(mount, "%020d-.*".formatted(120)))
+              .map(ArchiveMishapIT::permissions)
+              .containsOnly(umask);
+          for (Path object : objects(mount, "0[0-9]+-%020d-.*".formatted(1))) {
+            Files.deleteIfExists(object);
+          }
+        });
     awaitError(master, "the archive lacks entr");
     Json gap = master.api().cluster().list("archive", "gaps").getFirst();
     assertThat(gap.number("from")).isEqualTo(1);
@@ -108,6 +110,20 @@ class ArchiveMishapIT {
     master.awaitReady();
     fillUntilTrimmed(master);
     assertThat(succeed("archive", "verify", url)).contains("entries 110 to 200 are intact");
+  }
+
+  private static List<Path> objects(Path mount, String name) throws IOException {
+    try (Stream<Path> files = Files.walk(mount)) {
+      return files.filter(file -> file.toString().matches(".*/(pack|tail)/" + name)).toList();
+    }
+  }
+
+  private static Set<PosixFilePermission> permissions(Path file) {
+    try {
+      return Files.getPosixFilePermissions(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static void fill(TestNode master) {

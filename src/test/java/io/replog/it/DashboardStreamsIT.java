@@ -107,16 +107,17 @@ class DashboardStreamsIT {
 
   @Test
   void namesAndContentStayTextAndTheListHasPages() {
+    // these sort after the streams that the other tests expect on the first page
     for (int i = 10; i < 22; i++) {
-      write("PUT", "blob/" + i, "application/octet-stream", "A\n");
+      write("PUT", "raw/" + i, "application/octet-stream", "A\n");
     }
     page = chromium.open(cluster.master().url(), 390, ColorScheme.DARK);
     Locator names = page.locator("#streams button");
 
-    page.locator("#stream-prefix").fill("blob/");
+    page.locator("#stream-prefix").fill("raw/");
     assertThat(names).hasCount(10);
     page.locator("#streams-next").click();
-    assertThat(names).hasText(new String[] {"blob/20", "blob/21"});
+    assertThat(names).hasText(new String[] {"raw/20", "raw/21"});
     names.last().click();
     assertThat(page.locator("#stream-text")).hasText("41 0a");
 

@@ -96,7 +96,7 @@ class ProducerTest {
     node.answersOnce(due, 504, PROBLEM, "{}").answers(507, PROBLEM, "{\"title\":\"No room\"}");
     var producer = client.producer();
     var first = producer.send("a");
-    var second = producer.send("b".repeat(300_000));
+    var second = producer.send("b".repeat(600_000)); // too long to share a batch
     due.complete(null);
 
     assertThatThrownBy(producer::flush)

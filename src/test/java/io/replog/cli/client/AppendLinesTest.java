@@ -28,7 +28,7 @@ class AppendLinesTest {
   @Test
   void theKeyOfAFailedRunRepeatsExactlyTheBatchInDoubt() {
     // each long line fills a batch
-    byte[] input = ("a\n".repeat(10) + ("b".repeat(200_000) + "\n").repeat(3)).getBytes(UTF_8);
+    byte[] input = ("a\n".repeat(10) + ("b".repeat(400_000) + "\n").repeat(3)).getBytes(UTF_8);
     confirm(10);
     node.answers(412, PROBLEM, "{}");
     confirm(1);

@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
@@ -48,10 +49,11 @@ import software.amazon.awssdk.utils.AttributeMap;
 public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Builder<JdkHttpService> {
   private static final Pattern SET_BY_THE_JDK =
       Pattern.compile("(?i)host|content-length|expect|connection");
+  private static final Pattern RANGE = Pattern.compile("bytes=([0-9]+)-([0-9]+)");
   private static final int MAX_RESPONSE_BYTES = 32 << 20;
   private static final int TIMEOUT_SECONDS = 20;
 
-  /** An upload gets one more second for each of these bytes. */
+  /** An upload or download gets one more second for each of these bytes. */
   private static final int SLOWEST_BYTES_PER_SECOND = 128 << 10;
 
   private final Map<String, String> variables;
@@ -104,6 +106,14 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
     }
   }
 
+  /** Returns how long a request with this body and this {@code Range} header may take. */
+  static long timeoutSeconds(long bodyBytes, String range) {
+    Matcher ends = RANGE.matcher(range);
+    long wanted =
+        ends.matches() ? Long.parseLong(ends.group(2)) - Long.parseLong(ends.group(1)) + 1 : 0;
+    return TIMEOUT_SECONDS + (bodyBytes + wanted) / SLOWEST_BYTES_PER_SECOND;
+  }
+
   private record Client(HttpClient http, ProxyVariables proxies) implements SdkHttpClient {
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
@@ -135,7 +145,7 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
       proxies.authorization(target).ifPresent(value -> out.header("Proxy-Authorization", value));
       return new Call(
           proxies.describe(target),
-          TIMEOUT_SECONDS + length / SLOWEST_BYTES_PER_SECOND,
+          timeoutSeconds(length, head.firstMatchingHeader("Range").orElse("")),
           http.sendAsync(
               out.build(), BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES)));
     }

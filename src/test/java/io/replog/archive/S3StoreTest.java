@@ -96,6 +96,12 @@ class S3StoreTest {
         .hasMessage(style + " must be path, virtual or auto, not dns");
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, '', 20", "0, bytes=0-4095, 20", "0, bytes=1-4194304, 52", "4194304, '', 52"})
+  void aLongDownloadGetsAsMuchTimeAsAnUpload(long bodyBytes, String range, long seconds) {
+    assertThat(JdkHttpService.timeoutSeconds(bodyBytes, range)).isEqualTo(seconds);
+  }
+
   private ObjectStore connect(String place, Map<String, String> variables) {
     return S3Stores.connect(
         "http://127.0.0.1:" + server.getAddress().getPort(), place, "secret", variables);

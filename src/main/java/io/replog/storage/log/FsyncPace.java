@@ -3,7 +3,7 @@ package io.replog.storage.log;
 /**
  * Spaces the fsyncs of a busy log on a fast disk. Back to back, each would cover only a few
  * entries, and cost the same processor time, device requests and acknowledgement as one that covers
- * many. A log with few writers never waits, and neither does one on a slow disk.
+ * many. A log never waits after an fsync of few entries, nor on a slow disk.
  *
  * <p>For one round of {@link GroupCommit} at a time.
  */

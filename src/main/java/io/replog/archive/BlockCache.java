@@ -14,14 +14,15 @@ import java.util.concurrent.CompletableFuture;
 final class BlockCache {
   /**
    * About this many blocks form a span, which one request fetches. A request costs as much
-   * processor time as a block. A small heap gets short spans.
+   * processor time as a block. A span is in memory twice while it arrives, so the default heap gets
+   * three blocks, and a smaller one fewer.
    */
-  static final int SPAN_BLOCKS = Math.clamp(Runtime.getRuntime().maxMemory() / (80 << 20), 1, 4);
+  static final int SPAN_BLOCKS = Math.clamp(Runtime.getRuntime().maxMemory() / (120 << 20), 1, 4);
 
   /** A slow client keeps one run in memory. */
   private static final int RUN_BYTES = 128 << 10;
 
-  private static final int MAX_BYTES = 8 * Math.max(2, SPAN_BLOCKS) * ObjectIndex.BLOCK_BYTES;
+  private static final int MAX_BYTES = (SPAN_BLOCKS < 4 ? 16 : 32) * ObjectIndex.BLOCK_BYTES;
 
   private final ObjectStore store;
   private final BoundedCache<Block, List<FrameRun>> blocks =

@@ -503,7 +503,7 @@ paths:
       responses:
         "200":
           description: >-
-            The appends after the offset, in the stream's content type: at most 1,000 and 1 MiB, but
+            The appends after the offset, in the stream's content type: at most 4,000 and 1 MiB, but
             at least one if there is any. JSON messages form one array.
           headers: &position
             Stream-Next-Offset: {description: Where to continue, schema: {type: string}}

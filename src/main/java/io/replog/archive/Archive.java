@@ -98,7 +98,7 @@ public final class Archive {
           stream == null
               ? "this node lacks the URL of its cluster's archive, and as the master trims nothing;"
                   + " set replog.archive.url again, or to none"
-              : ("the archive cannot end, because a node's log lacks appends of the stream"
+              : ("the archive cannot end, because a node is absent or lacks appends of the stream"
                       + " %s; set replog.archive.url again, or delete the stream")
                   .formatted(stream);
       return new Status("", null, null, null, error, List.of());

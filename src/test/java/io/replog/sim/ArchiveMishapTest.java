@@ -310,6 +310,23 @@ class ArchiveMishapTest {
     assertThat(secondary.node().archiveNote().hasArchive()).isFalse();
   }
 
+  @Test
+  void theArchiveDoesNotEndWhileAnAbsentSecondaryMayNeedItForAStream() {
+    ArchivingCluster run = new ArchivingCluster(1).start();
+    write(run, StreamRequests.put("a"));
+    SimNode secondary = run.cluster.secondaries().getFirst();
+    secondary.kill();
+    run.cluster.masters().forEach(SimNode::kill);
+    run.cluster.masters().forEach(master -> run.urls.put(master, ArchivingCluster.NONE));
+    run.cluster.masters().forEach(SimNode::start);
+    run.clock.run(Duration.ofSeconds(15));
+    assertThat(run.status().lastError()).contains("cannot end", "absent", "the stream old;");
+
+    secondary.start();
+    run.clock.run(Duration.ofSeconds(15));
+    assertThat(run.status()).isNull();
+  }
+
   private static void write(ArchivingCluster run, StreamRequest.Action action) {
     var request = new StreamRequest("old", action, null, null);
     run.active().node().streams().write(request, _ -> {}, Runnable::run, () -> {}, Runnable::run);

@@ -15,7 +15,9 @@ import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.storage.log.SealedSegment;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -116,12 +118,26 @@ final class Retention {
     }
   }
 
-  /** This master may have kept entries that the others have left to the archive. */
+  /**
+   * This master may have kept entries that the others have left to the archive. A seat that has not
+   * reported may lack every entry.
+   */
   private long latestStartOfSecondaries() {
     long latest = 0;
+    Set<UUID> reported = new HashSet<>();
     for (PeerSession session : replicators.keySet()) {
       var status = session.replicaStatus();
-      latest = Math.max(latest, status == null ? 0 : status.start().sequence());
+      if (status != null) {
+        latest = Math.max(latest, status.start().sequence());
+        reported.add(status.store());
+      }
+    }
+    for (Configuration configuration : context.state().membership().inForce()) {
+      if (configuration.seats().stream()
+          .map(Seat::store)
+          .anyMatch(store -> store != null && !reported.contains(store))) {
+        return context.localLog().committedSequence() + 1;
+      }
     }
     return latest;
   }

@@ -127,7 +127,7 @@ groups:
           severity: warning
         annotations:
           summary: The archive of replog has an error
-          description: The store fails, has vanished or has a gap, or a master lacks the URL. That master trims nothing.
+          description: The object storage fails, has vanished or has a gap, or a master lacks the URL. That master trims nothing.
           runbook: docs/operations.md#the-archive-is-behind
       - alert: ReplogStreamHoldsRetention
         expr: max by (stream) (replog_stream_holds_retention) > 0

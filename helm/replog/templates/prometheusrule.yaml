@@ -165,7 +165,7 @@ spec:
             severity: warning
           annotations:
             summary: The archive of {{ include "replog.fullname" $ }} has an error
-            description: The store fails, has vanished or has a gap, or a master lacks the URL. That master trims nothing.
+            description: The object storage fails, has vanished or has a gap, or a master lacks the URL. That master trims nothing.
             runbook: docs/operations.md#the-archive-is-behind
         - alert: ReplogStreamHoldsRetention
           expr: max by (stream) (replog_stream_holds_retention{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0

@@ -187,7 +187,7 @@ class ForwardTest {
 
   /** In TLS 1.3 the standby learns of the rejection only after it has sent the request. */
   @ParameterizedTest
-  @ValueSource(ints = {1, 1_000_000})
+  @ValueSource(ints = {1, 40_000, 1_000_000})
   void aMasterThatRejectsTheStandbysCertificateGivesNotActive(int length) {
     var trustsBoth = new AccessSettings(null, TestIdentities.tls("old", "new"), false, false);
     var trustsNew = new AccessSettings(null, TestIdentities.tls("new"), false, false);

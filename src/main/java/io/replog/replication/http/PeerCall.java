@@ -173,6 +173,7 @@ public final class PeerCall {
       return;
     }
     boolean isLast = rest.readableBytes() <= PART_BYTES;
+    boolean hasBytes = rest.isReadable();
     unsent = isLast ? null : rest;
     hasBegun = isLast; // a node acts only on a complete request
     connection
@@ -183,6 +184,9 @@ public final class PeerCall {
         .addListener(
             written -> {
               if (!written.isSuccess()) {
+                if (hasBytes) { // the other node has not got the end of the body
+                  hasBegun = false;
+                }
                 abort(written.cause());
               } else if (!isLast) {
                 PeerHttp.LOOP.execute(() -> sendPart(connection));

@@ -98,6 +98,9 @@ class NodeIdentityTest {
   })
   void onlyTrustedAuthoritiesMaySignInAChain(String keyType, String algorithm) throws Exception {
     KeyPairGenerator keys = KeyPairGenerator.getInstance(keyType);
+    if (keyType.equals("RSA")) {
+      keys.initialize(2048); // longer keys take most of a minute without the optimizing compiler
+    }
     KeyPair root = keys.generateKeyPair();
     KeyPair middle = keys.generateKeyPair();
     X509Certificate leaf = issue(keys.generateKeyPair(), middle, algorithm, false);

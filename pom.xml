@@ -161,7 +161,7 @@
       <artifactId>micronaut-management</artifactId>
     </dependency>
     <dependency>
-      <!-- BoringSSL, the TLS of nodes (docs/adr/0019) -->
+      <!-- BoringSSL, the TLS of nodes (docs/internals/adr/0019) -->
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>
     </dependency>

@@ -1,6 +1,6 @@
 name: release
 
-# The tag v1.2.3 publishes version 1.2.3: docs/releasing.md
+# The tag v1.2.3 publishes version 1.2.3: docs/internals/releasing.md
 on:
   push:
     tags: ["v*"]

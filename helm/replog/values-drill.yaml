@@ -1,4 +1,4 @@
-# Turns the values of a release into those of a restore drill beside it. See "Drill" in docs/production.md.
+# Turns the values of a release into those of a restore drill beside it. See "Drill" in docs/kubernetes-operations.md.
 # The copy must not write to the archive: later restores would find two histories.
 archive:
   url: ""

@@ -29,7 +29,7 @@ class DocsTest {
   void everyRelativeLinkHasATarget() throws IOException {
     List<String> broken = new ArrayList<>();
     List<Path> documents = documents();
-    assertThat(documents).contains(Path.of("README.md"), Path.of("docs/protocol.md"));
+    assertThat(documents).contains(Path.of("README.md"), Path.of("docs/internals/protocol.md"));
     for (Path document : documents) {
       LINK.matcher(CODE.matcher(prose(document)).replaceAll(""))
           .results()

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs every fuzz target on its stored inputs, and on truncated and slightly changed copies of
- * them. Inputs on which a fuzzer failed are added to the stored ones (docs/testing.md).
+ * them. Inputs on which a fuzzer failed are added to the stored ones (docs/internals/testing.md).
  */
 class FuzzCorpusTest {
   private static final Path CORPUS = Path.of("src", "test", "fuzz");

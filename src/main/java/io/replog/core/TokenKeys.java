@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The newest idempotency keys of each token, like the producer state of a Kafka broker. All tokens
  * share the window of the {@link Deduplicator}, so one large batch moves the keys of other tokens
- * out of that window. This cache evicts only keys of the token that has the most (docs/adr/0026).
+ * out of that window. This cache evicts only keys of the token that has the most
+ * (docs/internals/adr/0026).
  *
  * <p>The log does not name tokens, so a new master begins with an empty cache. Not thread-safe.
  */

@@ -1,6 +1,6 @@
 /**
  * Storage of one node on disk. {@link io.replog.storage.DataDirectory} is the entry point. {@code
- * docs/storage-format.md} describes the file formats.
+ * docs/internals/storage-format.md} describes the file formats.
  *
  * <p>Threads: only the node thread appends, truncates and saves state; its log writes go to the
  * page cache. One sync thread fsyncs the appended entries ({@link

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A TLS context whose engines reject a server that does not authenticate itself. In TLS 1.2, the
  * JDK (25.0.3) checks no signature of a key exchange that arrives before the server's certificate,
- * so anybody on the network can pose as any server (docs/adr/0019).
+ * so anybody on the network can pose as any server (docs/internals/adr/0019).
  *
  * <p>The JDK's {@code HttpClient} and Netty use engines. The sockets of this context lack the
  * check. Thread-safe.

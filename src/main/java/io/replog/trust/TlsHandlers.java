@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates Netty's TLS handler for each connection of a node: BoringSSL with TLS 1.3 and 1.2, or
  * else the JDK's engine with TLS 1.2. The JDK serves a platform without the native library, and
- * keys that BoringSSL refuses on either end, such as Ed25519 (docs/adr/0019). Thread-safe.
+ * keys that BoringSSL refuses on either end, such as Ed25519 (docs/internals/adr/0019).
+ * Thread-safe.
  */
 public final class TlsHandlers {
   private static final Logger LOG = LoggerFactory.getLogger(TlsHandlers.class);

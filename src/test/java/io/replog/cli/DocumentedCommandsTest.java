@@ -39,7 +39,7 @@ class DocumentedCommandsTest {
   @Test
   void everyPageWithCommandsSaysWhichOnesATestRuns() throws IOException {
     String table =
-        Files.readString(Path.of("docs/testing.md"))
+        Files.readString(Path.of("docs/internals/testing.md"))
             .replaceAll("(?s).*## Commands in the documents(.*?)\n## .*", "$1");
     for (Path page : pages()) {
       if (code(page).matches("(?s).*(```sh|```console|\\./replog ).*")) {
@@ -54,7 +54,7 @@ class DocumentedCommandsTest {
   }
 
   private static List<Path> pages() throws IOException {
-    try (Stream<Path> docs = Files.list(Path.of("docs"))) {
+    try (Stream<Path> docs = Files.walk(Path.of("docs"))) {
       return Stream.concat(Stream.of(Path.of("README.md")), docs)
           .filter(page -> page.toString().endsWith(".md"))
           .toList();

@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A stream entry as {@code docs/stream-format.md} describes it, read without the nodes' code. The
- * simulator's names need no decoding, and its bodies have no parts.
+ * A stream entry as {@code docs/internals/stream-protocol.md} describes it, read without the nodes'
+ * code. The simulator's names need no decoding, and its bodies have no parts.
  *
  * @param body one character for each byte
  */

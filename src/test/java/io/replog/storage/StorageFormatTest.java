@@ -29,11 +29,11 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that the code, a data directory written by the first release, and {@code
- * docs/storage-format.md} agree.
+ * docs/internals/storage-format.md} agree.
  */
 class StorageFormatTest {
   private static final Path FIXTURE = Path.of("src/test/resources/storage-format-1");
-  private static final Path TEXT = Path.of("docs/storage-format.md");
+  private static final Path TEXT = Path.of("docs/internals/storage-format.md");
   private static final UUID STORE = UUID.fromString("50000000-0000-4000-8000-000000000002");
   private static final UUID MASTER = UUID.fromString("50000000-0000-4000-8000-000000000001");
   private static final List<String> FILES =

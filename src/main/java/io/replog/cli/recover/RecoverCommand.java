@@ -193,7 +193,7 @@ public final class RecoverCommand extends ReplogCommand {
                 + " try again");
       }
       // The new epoch skips a random number of eras. If two data directories are recovered by
-      // mistake, one of the two masters then outranks the other (docs/adr/0008).
+      // mistake, one of the two masters then outranks the other (docs/internals/adr/0008).
       NodeState forced =
           ForcedConfiguration.of(
               shown.state(),

@@ -37,7 +37,10 @@ import org.jspecify.annotations.Nullable;
  * new one. Not thread-safe. Calls block for at most about the timeout.
  */
 final class KubernetesApi {
-  /** Excludes TLS 1.2, in which the JDK's sockets accept a server without a key (docs/adr/0019). */
+  /**
+   * Excludes TLS 1.2, in which the JDK's sockets accept a server without a key
+   * (docs/internals/adr/0019).
+   */
   static final List<ConnectionSpec> CONNECTIONS =
       List.of(
           new ConnectionSpec.Builder(ConnectionSpec.MODERN_TLS)

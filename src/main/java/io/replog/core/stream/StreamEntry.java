@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One entry of a stream frame. An entry states its result: the master decides, and applying an
  * entry decides nothing. Its values hold sequences; only its text holds distances. {@code
- * docs/stream-format.md} describes the text.
+ * docs/internals/stream-protocol.md} describes the text.
  */
 public sealed interface StreamEntry {
   /** The idempotency key of a stream frame. No client can give a message this key. */

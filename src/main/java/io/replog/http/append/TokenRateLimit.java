@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Limits the bytes that each token appends in a second, like Kafka's {@code producer_byte_rate}
- * (docs/adr/0026). All tokens share one log, so the appends of a token wait until the secondaries
- * have stored the earlier batches of other tokens. A token that appends alone has no limit.
+ * (docs/internals/adr/0026). All tokens share one log, so the appends of a token wait until the
+ * secondaries have stored the earlier batches of other tokens. A token that appends alone has no
+ * limit.
  *
  * <p>A leaky bucket that admits an append of any size unless the bucket is full. Thread-safe.
  */

@@ -51,8 +51,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The active master: it assigns sequences, replicates the log to every secondary, answers appends
  * when their write concern is met, and changes the configuration one step at a time
- * (docs/protocol.md, <i>Normal operation</i>). A node enters this phase at the end of a {@link
- * Takeover}, or from {@link BootstrapPhase} as the founder of a new cluster.
+ * (docs/internals/protocol.md, <i>Normal operation</i>). A node enters this phase at the end of a
+ * {@link Takeover}, or from {@link BootstrapPhase} as the founder of a new cluster.
  */
 public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(ActiveMaster.class);

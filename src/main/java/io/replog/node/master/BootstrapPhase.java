@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Phase of a master-capable node that belongs to no cluster yet. The node either joins the cluster
  * that its secondaries belong to, or founds a new cluster with a new log. It never assumes that a
- * cluster is new (docs/membership.md, <i>Bootstrap</i>).
+ * cluster is new (docs/internals/membership.md, <i>Bootstrap</i>).
  *
  * <p>If several nodes may found a cluster (in Kubernetes), they agree by the {@link ClusterRecord}:
  * a node founds a cluster only after it has written its store id into the record. A founder that

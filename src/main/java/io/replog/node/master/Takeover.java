@@ -34,7 +34,8 @@ import org.slf4j.event.Level;
  * reconciles the voters' logs with it. It becomes active once a quorum is reconciled. Without
  * progress the candidate becomes a standby again; its next attempt uses a higher epoch.
  *
- * <p>The numbers in the comments below are the steps in docs/takeover.md, <i>Becoming master</i>.
+ * <p>The numbers in the comments below are the steps in docs/internals/takeover.md, <i>Becoming
+ * master</i>.
  */
 public final class Takeover extends NonLeadingPhase implements SecondaryReplicator.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(Takeover.class);
@@ -311,7 +312,8 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
                       .withMembership(membership);
               // Next, the voters' logs get this epoch. An incumbent saves the epoch first, so that
               // it still counts as the incumbent if this takeover fails. Other candidates save it
-              // only when the takeover is complete (docs/takeover.md, Becoming master, step 2).
+              // only when the takeover is complete (docs/internals/takeover.md, Becoming master,
+              // step 2).
               return incumbent ? next.withIncumbentEpoch(mastership.epoch()) : next;
             });
     reconcileVoters();

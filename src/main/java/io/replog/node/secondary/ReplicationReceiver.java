@@ -29,9 +29,9 @@ import org.slf4j.event.Level;
 /**
  * Receives entries from the master and appends them to the secondary's log in order. {@link
  * SecondaryRole} passes the {@link Replicate} and {@link ReconcileLog} messages to it. Entries that
- * arrive too early wait in a bounded window (docs/protocol.md, <i>Normal operation</i>, rule 2).
- * This class also reconciles the log with that of a new master: it truncates entries that differ
- * and receives the missing ones (<i>Becoming master</i>, step 4).
+ * arrive too early wait in a bounded window (docs/internals/protocol.md, <i>Normal operation</i>,
+ * rule 2). This class also reconciles the log with that of a new master: it truncates entries that
+ * differ and receives the missing ones (<i>Becoming master</i>, step 4).
  *
  * <p>Use on the node's thread only.
  */
@@ -215,7 +215,7 @@ final class ReplicationReceiver {
     Mastership mastership = request.mastership();
     if (!start.mayReplace(localLog.state().logEpoch(), committed, mastership.epoch())) {
       // An operator has forced a configuration since this log was reconciled. The master's log may
-      // lack entries that this secondary committed before (docs/membership.md).
+      // lack entries that this secondary committed before (docs/internals/membership.md).
       role.send(
           peer,
           new Diverged(

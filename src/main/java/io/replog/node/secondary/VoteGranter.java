@@ -10,10 +10,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this secondary votes for a candidate (docs/takeover.md, <i>Becoming master</i>,
- * step 1). It grants a vote if the candidate's epoch is above the promised one and the current
- * master was silent for an election timeout. The master with which this log was reconciled last
- * need not wait for that silence.
+ * Decides whether this secondary votes for a candidate (docs/internals/takeover.md, <i>Becoming
+ * master</i>, step 1). It grants a vote if the candidate's epoch is above the promised one and the
+ * current master was silent for an election timeout. The master with which this log was reconciled
+ * last need not wait for that silence.
  *
  * <p>Use on the node's thread only.
  */

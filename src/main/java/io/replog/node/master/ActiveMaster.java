@@ -27,6 +27,11 @@ import io.replog.node.membership.Reconfiguration;
 import io.replog.node.membership.SecondaryRegistry;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.stream.MasterLog;
+import io.replog.node.stream.StreamHeadroom;
+import io.replog.node.stream.StreamOverlay;
+import io.replog.node.stream.StreamRetention;
+import io.replog.node.stream.StreamWrites;
 import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.Fenced;
@@ -147,7 +152,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             headroom);
     this.admission = new Admission(context, availability, appends);
     this.appendFaults = new AppendFaults(context.faults(), appends);
-    this.streamWrites = new StreamWrites(context, availability, headroom, appends, overlay, reads);
+    MasterLog log = new ActiveLog(availability, appends, appendFaults, reads);
+    this.streamWrites = new StreamWrites(context, log, headroom, overlay);
     this.certification =
         new Certification(
             context, mastership, replicators.values(), tracker, this::scheduleEvaluation);
@@ -158,7 +164,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             appends::deduplicationWindowStart,
             tracker,
             mastership.epoch(),
-            new StreamRetention(context, availability, overlay, streamWrites));
+            new StreamRetention(context, log, overlay, streamWrites));
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {

@@ -7,6 +7,7 @@ import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
 import io.replog.core.stream.StreamEntry;
 import io.replog.node.membership.MasterContext;
+import io.replog.node.stream.StreamImport;
 import org.jspecify.annotations.Nullable;
 
 /**

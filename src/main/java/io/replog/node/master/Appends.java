@@ -21,6 +21,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.master.Admission.Decision;
+import io.replog.node.stream.StreamImport;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import java.time.Duration;

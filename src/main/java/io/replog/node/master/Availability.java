@@ -14,6 +14,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.stream.StreamHeadroom;
 import io.replog.replication.PeerMessage.Mastership;
 import java.util.ArrayList;
 import java.util.Comparator;

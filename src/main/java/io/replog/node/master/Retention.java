@@ -12,6 +12,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.stream.StreamRetention;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.storage.log.SealedSegment;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.stream;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;

@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.stream;
 
 import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamRow;
@@ -17,9 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the stream clock of an {@link ActiveMaster}, renews streams and deletes those that have
- * expired. The clock starts at the latest use in the table and follows monotonic time, so neither a
- * wrong wall clock nor an outage ends a TTL early. A scan of the table only suggests an expiry: the
+ * Keeps the stream clock of the active master, renews streams and deletes those that have expired.
+ * The clock starts at the latest use in the table and follows monotonic time, so neither a wrong
+ * wall clock nor an outage ends a TTL early. A scan of the table only suggests an expiry: the
  * overlay decides.
  *
  * <p>On the node's thread only.
@@ -39,8 +39,7 @@ final class StreamUpkeep {
 
   private final MasterContext context;
   private final StreamApplier applier;
-  private final Availability availability;
-  private final Appends appends;
+  private final MasterLog log;
   private final StreamOverlay overlay;
   private final Consumer<StreamFrame> append;
   private final TreeSet<Due> deadlines =
@@ -66,15 +65,10 @@ final class StreamUpkeep {
    * @param append gives a frame its sequences, and adds its rows to the overlay
    */
   StreamUpkeep(
-      MasterContext context,
-      Availability availability,
-      Appends appends,
-      StreamOverlay overlay,
-      Consumer<StreamFrame> append) {
+      MasterContext context, MasterLog log, StreamOverlay overlay, Consumer<StreamFrame> append) {
     this.context = context;
     this.applier = context.localLog().streams();
-    this.availability = availability;
-    this.appends = appends;
+    this.log = log;
     this.overlay = overlay;
     this.append = append;
   }
@@ -98,7 +92,7 @@ final class StreamUpkeep {
   /** Returns the rules for the next frame. */
   StreamRules rules() {
     return new StreamRules(
-        overlay::row, appends.nextSequence(), clockMillis(), context.random()::nextInt);
+        overlay::row, log.nextSequence(), clockMillis(), context.random()::nextInt);
   }
 
   /** Called at every heartbeat. */
@@ -207,8 +201,8 @@ final class StreamUpkeep {
   private boolean mayAppend() {
     return isReady
         && !hasEnded
-        && availability.refusalOfAll() == null
-        && appends.waiting() <= context.config().appends().maxWaiting() / 2;
+        && log.refusalOfAll() == null
+        && log.waiting() <= context.config().appends().maxWaiting() / 2;
   }
 
   private void recordUse(String name) {

@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.stream;
 
 import io.replog.core.Refusal;
 import io.replog.node.local.LocalLog;
@@ -11,18 +11,18 @@ import org.jspecify.annotations.Nullable;
  * could not take the deletion that frees it. So while there are streams and little room, the master
  * refuses all other appends. On the node's thread only.
  */
-final class StreamHeadroom {
+public final class StreamHeadroom {
   private final MasterContext context;
   private final LocalLog localLog;
   private @Nullable Refusal refusal;
 
-  StreamHeadroom(MasterContext context) {
+  public StreamHeadroom(MasterContext context) {
     this.context = context;
     this.localLog = context.localLog();
   }
 
   /** Returns the refusal for all appends but deletions, null if the disk has enough room. */
-  @Nullable Refusal refusal() {
+  public @Nullable Refusal refusal() {
     return localLog.streams().isEmpty() ? null : refusal;
   }
 
@@ -32,7 +32,7 @@ final class StreamHeadroom {
   }
 
   /** Called at every heartbeat. */
-  void tick() {
+  public void tick() {
     refusal = localLog.streams().isEmpty() ? null : measure();
   }
 

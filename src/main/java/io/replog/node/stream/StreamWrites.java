@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.stream;
 
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
@@ -27,24 +27,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream requests of an {@link ActiveMaster}, from the request to the answer. {@link
- * StreamRules} decides each on the {@link StreamOverlay}. A write becomes one frame of {@link
- * Appends}. An answer that writes nothing waits until the entries that it relies on are committed,
- * and a quorum has confirmed that this master still leads; otherwise it could report a state that
- * later vanishes.
+ * The stream requests of the active master, from the request to the answer. {@link StreamRules}
+ * decides each on the {@link StreamOverlay}. A write becomes one frame of the {@link MasterLog}. An
+ * answer that writes nothing waits until the entries that it relies on are committed, and a quorum
+ * has confirmed that this master still leads; otherwise it could report a state that later
+ * vanishes.
  *
  * <p>On the node's thread only.
  */
-final class StreamWrites {
+public final class StreamWrites {
   private static final WriteConcern MAJORITY = new WriteConcern.Majority();
 
   private final MasterContext context;
-  private final Availability availability;
+  private final MasterLog log;
   private final StreamHeadroom headroom;
-  private final Appends appends;
-  private final AppendFaults faults;
   private final StreamOverlay overlay;
-  private final LinearizableReads reads;
   private final StreamUpkeep upkeep;
   private final Set<Wait> waits = new LinkedHashSet<>();
 
@@ -102,64 +99,55 @@ final class StreamWrites {
     }
   }
 
-  StreamWrites(
-      MasterContext context,
-      Availability availability,
-      StreamHeadroom headroom,
-      Appends appends,
-      StreamOverlay overlay,
-      LinearizableReads reads) {
+  public StreamWrites(
+      MasterContext context, MasterLog log, StreamHeadroom headroom, StreamOverlay overlay) {
     this.context = context;
-    this.availability = availability;
+    this.log = log;
     this.headroom = headroom;
-    this.appends = appends;
-    this.faults = new AppendFaults(context.faults(), appends);
     this.overlay = overlay;
-    this.reads = reads;
-    this.upkeep =
-        new StreamUpkeep(
-            context, availability, appends, overlay, frame -> appendOwn(frame, _ -> {}));
+    this.upkeep = new StreamUpkeep(context, log, overlay, frame -> appendOwn(frame, _ -> {}));
   }
 
   /** Called when the master becomes active. */
-  void begin() {
+  public void begin() {
     if (context.config().streams().enabled()) {
       upkeep.begin();
     }
   }
 
   /** Called at every heartbeat. */
-  void tick() {
+  public void tick() {
     overlay.dropApplied();
     upkeep.tick();
   }
 
   /** Called when the master loses its role. */
-  void end() {
+  public void end() {
     upkeep.end();
     for (Wait wait : List.copyOf(waits)) {
       wait.refuse(new Refusal.NotActive("this master has lost its role"));
     }
   }
 
-  /** Returns the number of requests that wait here, and not in {@link Appends}. */
-  int waiting() {
+  /** Returns the number of requests that wait here, and not in the {@link MasterLog}. */
+  public int waiting() {
     return waits.size();
   }
 
   /** Restarts the TTL of a stream that a client has read. */
-  void renew(String name) {
+  public void renew(String name) {
     if (context.config().streams().enabled()) {
       upkeep.renew(name);
     }
   }
 
-  Cancellable write(StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+  public Cancellable write(
+      StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
     int limit = context.config().appends().maxWaiting();
     if (!context.config().streams().enabled()) {
       return answerNow(new StreamOutcome.Disabled(), onResult);
     }
-    if (waiting() + appends.waiting() >= limit) {
+    if (waiting() + log.waiting() >= limit) {
       return refuseNow(new Refusal.Overloaded(limit), onResult);
     }
     if (!upkeep.isReady()) {
@@ -178,7 +166,7 @@ final class StreamWrites {
     StreamRules.Decision decision = upkeep.rules().decide(request, check);
     if (!(decision instanceof StreamRules.Write)
         && reliedOn(request) > context.localLog().lastSequence()) {
-      appends.flush(); // if the disk refuses these entries, others get their sequences
+      log.flush(); // if the disk refuses these entries, others get their sequences
       decision = upkeep.rules().decide(request, check);
     }
     return switch (decision) {
@@ -202,10 +190,10 @@ final class StreamWrites {
 
   private Cancellable append(
       StreamRequest request, StreamRules.Write write, Consumer<StreamOutcome> onResult) {
-    Refusal refusal =
-        request.action() instanceof StreamRequest.Delete
-            ? availability.refusalOfAll()
-            : availability.refusal();
+    Refusal refusal = log.refusalOfAll();
+    if (refusal == null && !(request.action() instanceof StreamRequest.Delete)) {
+      refusal = headroom.refusal();
+    }
     if (refusal == null && request.action() instanceof Create) {
       refusal = headroom.refusalOfFirstStream();
     }
@@ -217,9 +205,9 @@ final class StreamWrites {
       return answerNow(new StreamOutcome.TableFull(limit), onResult);
     }
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
-    long first = appends.nextSequence();
+    long first = log.nextSequence();
     Cancellable handle =
-        faults.append(
+        log.append(
             toAppend(write.frame(), request.timeout(), request.token()),
             outcome -> onResult.accept(outcomeOf(outcome, success)));
     if (record(write.frame(), first, write.addedBytes()) && request.action() instanceof Create) {
@@ -230,21 +218,21 @@ final class StreamWrites {
 
   /** Begins a frame for {@link #appendOwn}, which must follow before any other append. */
   StreamFrame newFrame() {
-    return new StreamFrame(appends.nextSequence());
+    return new StreamFrame(log.nextSequence());
   }
 
   /** Appends a frame that no client waits for. If that fails, a later scan finds its streams. */
   void appendOwn(StreamFrame frame, Consumer<AppendOutcome> onResult) {
-    long first = appends.nextSequence();
-    var _ = appends.assignSequence(toAppend(frame, null, null), onResult);
+    long first = log.nextSequence();
+    log.appendOwn(toAppend(frame, null, null), onResult);
     record(frame, first, 0);
   }
 
   /** Adds the frame's rows to the overlay, unless a fault or the disk has refused it already. */
   private boolean record(StreamFrame frame, long firstSequence, long addedBytes) {
-    boolean hasSequence = appends.nextSequence() > firstSequence;
+    boolean hasSequence = log.nextSequence() > firstSequence;
     if (hasSequence) {
-      overlay.put(frame.rows(), appends.nextSequence() - 1, addedBytes);
+      overlay.put(frame.rows(), log.nextSequence() - 1, addedBytes);
     }
     return hasSequence;
   }
@@ -268,12 +256,12 @@ final class StreamWrites {
 
   private Cancellable confirm(
       StreamRequest request, StreamOutcome outcome, Consumer<StreamOutcome> onResult) {
-    if (availability.refusalOfAll() instanceof Refusal.NotActive founding) {
+    if (log.refusalOfAll() instanceof Refusal.NotActive founding) {
       return refuseNow(founding, onResult); // a founder has no quorum to ask yet
     }
     Wait wait = new Wait(request.timeout(), onResult);
     long relied = reliedOn(request);
-    reads.requestReadIndex(
+    log.requestReadIndex(
         permit -> {
           switch (permit) {
             case ReadPermit.Granted _ -> wait.afterCommitOf(relied, () -> wait.answer(outcome));

@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.stream;
 
 import io.replog.core.AppendOutcome;
 import io.replog.core.stream.StreamFrame;
@@ -15,13 +15,13 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Keeps streams whole under {@link Retention}. No node trims an anchor, and the master never gives
- * up the last copy of a live stream's first append. When only anchors are in the way, the master
- * writes a {@code state} entry for each of these streams, one frame at a time.
+ * Keeps streams whole under retention. No node trims an anchor, and the master never gives up the
+ * last copy of a live stream's first append. When only anchors are in the way, the master writes a
+ * {@code state} entry for each of these streams, one frame at a time.
  *
  * <p>On the node's thread only.
  */
-final class StreamRetention {
+public final class StreamRetention {
   /** Memory of the rows in one frame, which is about twice as large. */
   private static final long ROW_BYTES_PER_FRAME = 96 << 10;
 
@@ -30,7 +30,7 @@ final class StreamRetention {
 
   private final MasterContext context;
   private final StreamApplier applier;
-  private final Availability availability;
+  private final MasterLog master;
   private final StreamOverlay overlay;
   private final StreamWrites writes;
   private final ArrayDeque<String> names = new ArrayDeque<>();
@@ -42,24 +42,23 @@ final class StreamRetention {
   private boolean hasEnded;
 
   /**
+   * The first sequence that the streams need.
+   *
    * @param why the reason for users, if this is the lowest limit
    */
-  record Limit(long keepFrom, String why) {}
+  public record Limit(long keepFrom, String why) {}
 
-  StreamRetention(
-      MasterContext context,
-      Availability availability,
-      StreamOverlay overlay,
-      StreamWrites writes) {
+  public StreamRetention(
+      MasterContext context, MasterLog master, StreamOverlay overlay, StreamWrites writes) {
     this.context = context;
     this.applier = context.localLog().streams();
-    this.availability = availability;
+    this.master = master;
     this.overlay = overlay;
     this.writes = writes;
   }
 
   /** The master no longer leads. */
-  void end() {
+  public void end() {
     hasEnded = true;
     applier.reportHold(null);
   }
@@ -69,7 +68,7 @@ final class StreamRetention {
    *
    * @param givesUp whether the trimmed entries are lost, and not kept by the archive
    */
-  Limit limit(long wanted, boolean givesUp) {
+  public Limit limit(long wanted, boolean givesUp) {
     StreamHold.Limit anchors = applier.hold().anchors();
     StreamHold.Limit beginnings = givesUp ? applier.hold().beginnings() : null;
     if (beginnings != null && beginnings.keepFrom() < wanted) {
@@ -89,7 +88,7 @@ final class StreamRetention {
    * Begins to replace the anchors in the segments that could go otherwise. It waits until the log
    * after them is four times the size of the table, or the new entries would chase each other.
    */
-  void moveAnchors(long wanted, boolean givesUp) {
+  public void moveAnchors(long wanted, boolean givesUp) {
     if (movingBefore > 0 || applier.isEmpty() || !context.config().streams().enabled()) {
       return;
     }
@@ -106,7 +105,7 @@ final class StreamRetention {
   /**
    * Reports the stream that keeps the configured retention from deleting a segment, if one does.
    */
-  void reportHold(long wanted, boolean givesUp) {
+  public void reportHold(long wanted, boolean givesUp) {
     StreamHold.Limit oldest = givesUp ? applier.hold().beginnings() : null;
     applier.reportHold(
         oldest != null && oldest.stream() != null && oldest.keepFrom() < endOfSegments(wanted)
@@ -143,7 +142,7 @@ final class StreamRetention {
 
   /** The scan has only suggested the names: each row comes from the overlay. */
   private void writeFrame() {
-    if (hasEnded || availability.refusalOfAll() != null) {
+    if (hasEnded || master.refusalOfAll() != null) {
       stop();
       return;
     }

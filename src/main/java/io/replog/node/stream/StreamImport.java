@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.stream;
 
 import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
@@ -11,16 +11,16 @@ import org.jspecify.annotations.Nullable;
  * The rules for an append that imports stream frames from an export. Its key is empty, and its
  * payloads are the entries of whole frames. Each stays a frame of its own.
  */
-final class StreamImport {
+public final class StreamImport {
   private StreamImport() {}
 
   /** Tells an admitted import from the stream frames that the master builds itself. */
-  static boolean isImport(AppendRequest request) {
+  public static boolean isImport(AppendRequest request) {
     return request.expectedSequence() != null && StreamEntry.KEY.equals(request.key());
   }
 
   /** Returns why the master refuses the import, null if it does not. */
-  static @Nullable Refusal check(AppendRequest request, boolean areStreamsEnabled) {
+  public static @Nullable Refusal check(AppendRequest request, boolean areStreamsEnabled) {
     if (areStreamsEnabled) {
       return new Refusal.BadImport(
           "an import of streams needs replog.streams.enabled=false on the master; otherwise a"
@@ -38,7 +38,7 @@ final class StreamImport {
   }
 
   /** Returns the payloads of each frame. The last frame may lack entries. */
-  static List<List<byte[]>> frames(AppendRequest request) {
+  public static List<List<byte[]>> frames(AppendRequest request) {
     List<byte[]> payloads = request.payloads();
     List<List<byte[]>> frames = new ArrayList<>();
     int at = 0;

@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.stream;
 
 import io.replog.core.stream.StreamRow;
 import io.replog.node.local.LocalLog;
@@ -8,10 +8,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of streams as an {@link ActiveMaster} sees it: with the rows that result from entries
- * which have a sequence but are not applied yet. On the node's thread only.
+ * The table of streams as the active master sees it: with the rows that result from entries which
+ * have a sequence but are not applied yet. On the node's thread only.
  */
-final class StreamOverlay {
+public final class StreamOverlay {
   /**
    * @param row null if the stream was removed
    * @param sequence the last entry of the frame that made this version
@@ -32,7 +32,7 @@ final class StreamOverlay {
   private final ArrayDeque<Growth> growths = new ArrayDeque<>();
   private long addedBytes;
 
-  StreamOverlay(LocalLog localLog) {
+  public StreamOverlay(LocalLog localLog) {
     this.localLog = localLog;
   }
 
@@ -66,7 +66,7 @@ final class StreamOverlay {
   }
 
   /** The log has all frames that have a sequence. */
-  void onWritten() {
+  public void onWritten() {
     if (!unwritten.isEmpty()) {
       dropApplied();
       unwritten.forEach(written::putLast);
@@ -75,7 +75,7 @@ final class StreamOverlay {
   }
 
   /** The frames of this turn are not in the log, and later ones get their sequences. */
-  void onRefused() {
+  public void onRefused() {
     unwritten.clear();
     while (!growths.isEmpty() && growths.getLast().sequence() > localLog.lastSequence()) {
       addedBytes -= growths.removeLast().bytes();

@@ -49,7 +49,8 @@ public final class ForcedConfiguration {
         new NodeState.Epoch(epoch, store),
         new NodeState.Epoch(epoch, store),
         epoch,
-        new Membership(forced, null));
+        new Membership(forced, null),
+        copy.format());
   }
 
   private static long highestEpoch(NodeState copy) {

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     other node has led since then, the master already saves the epoch of its next takeover before
  *     that takeover is complete
  * @param membership the configurations in force
+ * @param format of the data directory; it never decreases
  */
 public record NodeState(
     String node,
@@ -31,7 +32,13 @@ public record NodeState(
     Epoch promised,
     Epoch log,
     long incumbentEpoch,
-    Membership membership) {
+    Membership membership,
+    int format) {
+  /** The format that every release opens. */
+  public static final int FIRST_FORMAT = 1;
+
+  /** The format of a node that may have kept files. Releases up to 0.3.0 refuse it. */
+  public static final int KEPT_FILES_FORMAT = 2;
 
   /**
    * An epoch.
@@ -61,12 +68,14 @@ public record NodeState(
 
   /** The state of a newly formatted store. */
   public static NodeState formatted(String node, UUID store) {
-    return new NodeState(node, null, store, null, Epoch.NONE, Epoch.NONE, 0, Membership.FOUNDING);
+    return new NodeState(
+        node, null, store, null, Epoch.NONE, Epoch.NONE, 0, Membership.FOUNDING, FIRST_FORMAT);
   }
 
   /** Returns a copy with another role. */
   public NodeState withRole(NodeRole now) {
-    return new NodeState(node, now, store, clusterId, promised, log, incumbentEpoch, membership);
+    return new NodeState(
+        node, now, store, clusterId, promised, log, incumbentEpoch, membership, format);
   }
 
   /**
@@ -87,13 +96,39 @@ public record NodeState(
     return log.master() != null;
   }
 
+  /** Returns whether compaction has ever been on, so that every peer must know kept files. */
+  public boolean usesKeptFiles() {
+    return format >= KEPT_FILES_FORMAT;
+  }
+
+  public NodeState withKeptFiles() {
+    return new NodeState(
+        node,
+        role,
+        store,
+        clusterId,
+        promised,
+        log,
+        incumbentEpoch,
+        membership,
+        Math.max(format, KEPT_FILES_FORMAT));
+  }
+
   public NodeState withCluster(UUID id) {
-    return new NodeState(node, role, store, id, promised, log, incumbentEpoch, membership);
+    return new NodeState(node, role, store, id, promised, log, incumbentEpoch, membership, format);
   }
 
   public NodeState withPromise(long epoch, UUID to) {
     return new NodeState(
-        node, role, store, clusterId, new Epoch(epoch, to), log, incumbentEpoch, membership);
+        node,
+        role,
+        store,
+        clusterId,
+        new Epoch(epoch, to),
+        log,
+        incumbentEpoch,
+        membership,
+        format);
   }
 
   public NodeState withLogEpoch(long epoch, UUID master) {
@@ -105,15 +140,16 @@ public record NodeState(
         promised,
         new Epoch(epoch, master),
         incumbentEpoch,
-        membership);
+        membership,
+        format);
   }
 
   public NodeState withIncumbentEpoch(long epoch) {
-    return new NodeState(node, role, store, clusterId, promised, log, epoch, membership);
+    return new NodeState(node, role, store, clusterId, promised, log, epoch, membership, format);
   }
 
   public NodeState withMembership(Membership next) {
-    return new NodeState(node, role, store, clusterId, promised, log, incumbentEpoch, next);
+    return new NodeState(node, role, store, clusterId, promised, log, incumbentEpoch, next, format);
   }
 
   /**
@@ -122,7 +158,7 @@ public record NodeState(
    */
   public NodeState withoutFounding() {
     return new NodeState(
-        node, role, store, clusterId, promised, Epoch.NONE, 0, Membership.FOUNDING);
+        node, role, store, clusterId, promised, Epoch.NONE, 0, Membership.FOUNDING, format);
   }
 
   /**
@@ -139,6 +175,7 @@ public record NodeState(
         promised,
         new Epoch(Era.first(Era.of(log.number())), null),
         0,
-        membership);
+        membership,
+        format);
   }
 }

@@ -22,6 +22,7 @@ import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.ProofFiles;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
@@ -217,6 +218,11 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
   @Override
   public final SegmentedLog log() {
     return localLog.log();
+  }
+
+  @Override
+  public final KeptLog kept() {
+    return localLog.kept();
   }
 
   @Override

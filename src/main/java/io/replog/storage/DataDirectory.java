@@ -10,6 +10,8 @@ import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.GroupCommit;
@@ -52,6 +54,7 @@ public final class DataDirectory implements Closeable {
   private final StateFile stateFile;
   private final ReserveFile reserve;
   private final SegmentedLog log;
+  private final KeptLog kept;
   private final @Nullable LostTail lostTail;
   private volatile NodeState state;
   private @Nullable GroupCommit groupCommit;
@@ -64,7 +67,9 @@ public final class DataDirectory implements Closeable {
       ReserveFile reserve,
       NodeState state,
       SegmentedLog log,
+      KeptDirectory keptFiles,
       @Nullable LostTail lost) {
+    this.kept = new KeptLog(keptFiles, log::firstSequence);
     this.disk = disk;
     this.lock = lock;
     this.stateFile = stateFile;
@@ -172,6 +177,7 @@ public final class DataDirectory implements Closeable {
       state = state.withRole(role);
       stateFile.write(state);
     }
+    KeptDirectory kept = KeptDirectory.recover(disk);
     SegmentedLog log = recovery.apply(options, origin);
     ReserveFile reserve = new ReserveFile(disk, options);
     try {
@@ -186,7 +192,7 @@ public final class DataDirectory implements Closeable {
         state.store(),
         log.firstSequence(),
         log.lastSequence());
-    return new DataDirectory(disk, lock, stateFile, reserve, state, log, lost);
+    return new DataDirectory(disk, lock, stateFile, reserve, state, log, kept, lost);
   }
 
   private static void checkRole(Disk disk, NodeState state, @Nullable NodeRole role) {
@@ -359,6 +365,11 @@ public final class DataDirectory implements Closeable {
     return log;
   }
 
+  /** Returns the entries that compaction has moved out of the log. */
+  public KeptLog kept() {
+    return kept;
+  }
+
   /** Returns the acknowledged entries that the log had lost when it was opened, or null if none. */
   public @Nullable LostTail lostTail() {
     return lostTail;
@@ -389,6 +400,7 @@ public final class DataDirectory implements Closeable {
       return;
     }
     closed = true;
+    kept.directory().close();
     try {
       if (log.failure() == null) {
         GroupCommit last =

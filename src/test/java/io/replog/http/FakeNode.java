@@ -25,6 +25,7 @@ import io.replog.replication.PeerLinkHandler;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.SimDisk;
 import io.replog.storage.disk.FileDisk;
+import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.RollbackFile;
@@ -275,6 +276,11 @@ final class FakeNode implements Node, AutoCloseable {
   public void requireArchive(Archive configured) {
     archiveNote.require();
     archive = configured;
+  }
+
+  @Override
+  public KeptLog kept() {
+    return directory.kept();
   }
 
   @Override

@@ -48,7 +48,8 @@ class DataDirectoryTest {
         new NodeState.Epoch(5, new UUID(5, 6)),
         new NodeState.Epoch(4, new UUID(7, 8)),
         3,
-        new Membership(committed, proposed));
+        new Membership(committed, proposed),
+        NodeState.FIRST_FORMAT);
   }
 
   @Test

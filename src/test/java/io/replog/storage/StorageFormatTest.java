@@ -117,7 +117,7 @@ class StorageFormatTest {
   void aFileOfALaterReleaseIsRejectedWithAClearMessage() {
     byte[] state = written().content("state");
     int checksum = new String(state, UTF_8).indexOf("crc32c=");
-    String later = new String(state, 0, checksum, UTF_8).replace("format=1", "format=2");
+    String later = new String(state, 0, checksum, UTF_8).replace("format=1", "format=3");
     byte[] covered = later.getBytes(UTF_8);
     later += "crc32c=%08x\n".formatted(Checksum.of(covered, 0, covered.length));
     refused("state", later.getBytes(UTF_8));
@@ -151,6 +151,7 @@ class StorageFormatTest {
 
   private void refused(String file, byte[] content) {
     SimDisk disk = written();
+    int known = file.equals("state") ? 2 : 1;
     disk.put(file, content);
     for (ThrowingCallable reading :
         List.<ThrowingCallable>of(
@@ -159,9 +160,9 @@ class StorageFormatTest {
       assertThatThrownBy(reading)
           .isInstanceOf(UnsupportedFormatException.class)
           .hasMessage(
-              ("data/%s has format version 2, and this release of replog reads up to version 1;"
+              ("data/%s has format version %d, and this release of replog reads up to version %d;"
                       + " use a newer release")
-                  .formatted(file));
+                  .formatted(file, known + 1, known));
     }
   }
 

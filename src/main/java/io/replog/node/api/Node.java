@@ -9,6 +9,7 @@ import io.replog.core.Refusal;
 import io.replog.evidence.Equivocation;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
+import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.SegmentedLog;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -32,6 +33,9 @@ public interface Node extends MasterApi, RepairApi, ExperimentApi, Lifecycle {
 
   /** The log. Read it up to {@link #watermarks()} only. Reads never block the node. */
   SegmentedLog log();
+
+  /** The entries that compaction has moved out of the log. Threads as for {@link #log}. */
+  KeptLog kept();
 
   /** The archive, which has the entries before {@link #log()}; null if the node has none. */
   @Nullable Archive archive();

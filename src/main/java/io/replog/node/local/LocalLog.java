@@ -15,6 +15,7 @@ import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.GroupCommit;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.RollbackFile;
@@ -120,6 +121,11 @@ public final class LocalLog {
 
   public SegmentedLog log() {
     return directory.log();
+  }
+
+  /** The entries that compaction has moved out of the log. From any thread. */
+  public KeptLog kept() {
+    return directory.kept();
   }
 
   /** The streams in the committed part of this log. */

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p>While a node runs, only the node thread writes this file. Any thread may read it.
  */
 public final class StateFile {
-  static final int VERSION = 1;
+  static final int VERSION = NodeState.KEPT_FILES_FORMAT;
 
   private static final int MAX_BYTES = 1 << 20;
   private static final String NONE = "-";
@@ -102,7 +102,7 @@ public final class StateFile {
 
   public static String format(NodeState state) {
     StringBuilder out = new StringBuilder();
-    line(out, "format", VERSION);
+    line(out, "format", state.format());
     line(out, "node", escape(state.node()));
     NodeRole role = state.role();
     if (role != null) {
@@ -184,10 +184,10 @@ public final class StateFile {
     NodeState state() {
       checkCrc(); // first: a damaged version is not the version of another release
       long version = number("format");
-      if (version != VERSION) {
-        if (version > VERSION) {
-          throw new UnsupportedFormatException(file, version, VERSION);
-        }
+      if (version > VERSION) {
+        throw new UnsupportedFormatException(file, version, VERSION);
+      }
+      if (version < NodeState.FIRST_FORMAT) {
         throw damaged("format version " + version);
       }
       NodeState state =
@@ -199,7 +199,8 @@ public final class StateFile {
               new NodeState.Epoch(number("promised.epoch"), id("promised.to")),
               new NodeState.Epoch(number("log.epoch"), id("log.epoch.store")),
               number("incumbent.epoch"),
-              membership());
+              membership(),
+              (int) version);
       if (next != lines.size() - 2) {
         throw damaged("an unknown line");
       }

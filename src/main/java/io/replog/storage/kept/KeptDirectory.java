@@ -1,0 +1,323 @@
+package io.replog.storage.kept;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.replog.core.FrameCodec;
+import io.replog.core.Hash;
+import io.replog.core.HashChain;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.storage.disk.Disk;
+import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.StorageException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The directory {@code kept}: kept files and catalogs under their hashes, and in {@code current}
+ * the {@link CatalogEntry} that the node obeys. It knows which files are durable and not known as
+ * damaged. The first write creates the directory. Failures are {@link StorageException}s.
+ * Thread-safe.
+ */
+public final class KeptDirectory {
+  public static final String NAME = "kept";
+
+  private static final Logger LOG = LoggerFactory.getLogger(KeptDirectory.class);
+  private static final String CURRENT = NAME + "/current";
+  private static final String DRAFT = ".tmp";
+  private static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
+
+  private final Disk disk;
+  private final Set<Hash> intact = ConcurrentHashMap.newKeySet();
+  private final AtomicLong drafts = new AtomicLong();
+  private final AtomicLong changes = new AtomicLong();
+  private volatile boolean exists;
+  private volatile boolean isClosed;
+
+  private interface Operation {
+    void run() throws IOException;
+  }
+
+  /** A file that has no name yet. Closing deletes it, unless it got one. One thread at a time. */
+  public final class Draft implements AutoCloseable {
+    private final String path = NAME + "/" + drafts.incrementAndGet() + DRAFT;
+    private @Nullable DiskFile file;
+    private long size;
+
+    private Draft() {}
+
+    public long size() {
+      return size;
+    }
+
+    public void write(byte[] bytes) {
+      write(ByteBuffer.wrap(bytes));
+    }
+
+    public void write(ByteBuffer bytes) {
+      int length = bytes.remaining();
+      change(path, () -> file().write(bytes.duplicate(), size));
+      size += length;
+    }
+
+    /** Like {@link #install}, but first throws {@link KeptFileException} for other content. */
+    public void checkAndInstall(Hash name, boolean isCatalog) {
+      if (isCatalog) {
+        var _ = readCatalog(name, path);
+      } else {
+        new KeptFile(name, size, (at, length) -> read(path, at, length)).verify();
+      }
+      install(name);
+    }
+
+    /** Makes the file durable under its name. It replaces a damaged one. */
+    public void install(Hash name) {
+      change(path, () -> file().force());
+      synchronized (KeptDirectory.this) {
+        rename(path(name));
+        intact.add(name);
+        changes.incrementAndGet();
+      }
+    }
+
+    @Override
+    public void close() {
+      try {
+        if (file != null) {
+          file.close();
+          if (!isClosed) {
+            disk.delete(path);
+          }
+        }
+      } catch (IOException e) {
+        LOG.warn("the next start deletes an unfinished file file={} why={}", path, e.getMessage());
+      }
+    }
+
+    private DiskFile file() throws IOException {
+      if (!exists) {
+        disk.createDirectory(NAME);
+        disk.syncDirectory("");
+        exists = true;
+      }
+      if (file == null) {
+        file = disk.open(path, Disk.Access.CREATE);
+      }
+      return file;
+    }
+
+    private void rename(String to) {
+      change(
+          to,
+          () -> {
+            disk.rename(path, to);
+            disk.syncDirectory(NAME);
+          });
+    }
+  }
+
+  /** Lists the files, and changes nothing. */
+  public KeptDirectory(Disk disk) throws IOException {
+    this.disk = disk;
+    intact.addAll(list());
+  }
+
+  /** Opens the directory for the process that has locked the disk, after any crash. */
+  public static KeptDirectory recover(Disk disk) throws IOException {
+    if (disk.exists(NAME)) {
+      for (String name : disk.list(NAME)) {
+        if (name.endsWith(DRAFT)) {
+          disk.delete(NAME + "/" + name);
+        }
+      }
+      disk.syncDirectory(NAME); // the last process may have died between rename and fsync
+    }
+    return new KeptDirectory(disk);
+  }
+
+  public static String path(Hash name) {
+    return NAME + "/" + name;
+  }
+
+  public boolean has(Hash name) {
+    return intact.contains(name);
+  }
+
+  /** Returns a number that grows whenever an answer of {@link #has} changes. */
+  public long changes() {
+    return changes.get();
+  }
+
+  /** Counts a file as missing until it is replaced. Its other blocks stay readable. */
+  public void markDamaged(Hash name, StorageException why) {
+    if (intact.remove(name)) {
+      changes.incrementAndGet();
+      LOG.warn("a kept file needs repair why={}", why.getMessage());
+    }
+  }
+
+  /**
+   * Reads a kept file or a catalog completely, and returns whether it is intact. Remembers that.
+   */
+  public boolean check(Hash name, boolean isCatalog) {
+    try {
+      if (isCatalog) {
+        var _ = readCatalog(name);
+      } else {
+        new KeptFile(name, size(name), source(name)).verify();
+      }
+    } catch (StorageException e) {
+      markDamaged(name, e);
+      return false;
+    }
+    synchronized (this) {
+      change(
+          NAME,
+          () -> {
+            if (!has(name) && disk.exists(path(name))) {
+              disk.syncDirectory(NAME);
+              intact.add(name);
+              changes.incrementAndGet();
+            }
+          });
+    }
+    return has(name);
+  }
+
+  /** Returns the length of a file; 0 if it does not exist. */
+  public long size(Hash name) {
+    try (DiskFile file = disk.open(path(name), Disk.Access.READ)) {
+      return file.size();
+    } catch (NoSuchFileException missing) {
+      return 0;
+    } catch (IOException e) {
+      throw StorageException.of(disk.describe(path(name)), e);
+    }
+  }
+
+  /** Returns the unchecked bytes of a file. No file stays open between two reads. */
+  public KeptFile.Source source(Hash name) {
+    return (position, length) -> read(path(name), position, length);
+  }
+
+  public Catalog readCatalog(Hash name) {
+    return readCatalog(name, path(name));
+  }
+
+  /**
+   * Returns the saved entry, or null if there is none.
+   *
+   * @throws KeptFileException if its file is damaged
+   */
+  public @Nullable CatalogEntry readCurrent() {
+    byte[] bytes;
+    try {
+      if (!disk.exists(CURRENT)) {
+        return null;
+      }
+      bytes = read(CURRENT, 0, 2 * FrameCodec.MAX_PAYLOAD);
+    } catch (IOException e) {
+      throw StorageException.of(disk.describe(CURRENT), e);
+    }
+    byte[] line = new String(bytes, US_ASCII).split("\n", 2)[0].getBytes(US_ASCII);
+    CatalogEntry entry = CatalogEntry.decode(line);
+    if (entry == null || !Arrays.equals(bytes, withHash(line))) {
+      throw new KeptFileException(CURRENT + " is damaged");
+    }
+    return entry;
+  }
+
+  /** The entry is durable on return. */
+  public void saveCurrent(CatalogEntry entry) {
+    try (Draft draft = draft()) {
+      draft.write(withHash(entry.encode()));
+      change(CURRENT, () -> draft.file().force());
+      synchronized (this) {
+        draft.rename(CURRENT);
+      }
+    }
+  }
+
+  /** Makes a catalog durable, and returns its name. */
+  public Hash save(Catalog catalog) {
+    byte[] bytes = catalog.encode();
+    if (bytes.length > Catalog.MAX_BYTES) {
+      throw new KeptFileException("the catalog cannot list more files; trim the log");
+    }
+    Hash name = HashChain.ofContent(bytes);
+    try (Draft draft = draft()) {
+      draft.write(bytes);
+      draft.install(name);
+    }
+    return name;
+  }
+
+  public Draft draft() {
+    return new Draft();
+  }
+
+  /** Deletes all other kept files and catalogs. */
+  public synchronized void retain(Set<Hash> names) {
+    change(
+        NAME,
+        () -> {
+          for (Hash name : list()) {
+            if (!names.contains(name)) {
+              intact.remove(name);
+              changes.incrementAndGet();
+              disk.delete(path(name));
+            }
+          }
+        });
+  }
+
+  /** Waits for a rename or deletion that runs, and makes all later changes fail. */
+  public synchronized void close() {
+    isClosed = true;
+  }
+
+  private List<Hash> list() throws IOException {
+    return disk.list(NAME).stream().filter(HASH.asMatchPredicate()).map(Hash::parse).toList();
+  }
+
+  private Catalog readCatalog(Hash name, String path) {
+    try {
+      return Catalog.decode(name, read(path, 0, Catalog.MAX_BYTES));
+    } catch (IOException e) {
+      throw KeptFileException.unreadable(name, e);
+    }
+  }
+
+  private byte[] read(String path, long position, int length) throws IOException {
+    try (DiskFile file = disk.open(path, Disk.Access.READ)) {
+      ByteBuffer bytes = ByteBuffer.allocate(Math.clamp(file.size() - position, 0, length));
+      file.read(bytes, position);
+      return bytes.array();
+    }
+  }
+
+  private void change(String path, Operation operation) {
+    try {
+      if (isClosed) {
+        throw new IOException("the node has stopped");
+      }
+      operation.run();
+    } catch (IOException e) {
+      throw StorageException.of(disk.describe(path), e);
+    }
+  }
+
+  private static byte[] withHash(byte[] line) {
+    return (new String(line, US_ASCII) + "\n" + HashChain.ofContent(line) + "\n")
+        .getBytes(US_ASCII);
+  }
+}

@@ -1,0 +1,29 @@
+package io.replog.storage.kept;
+
+import io.replog.core.Hash;
+import io.replog.storage.disk.StorageException;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import org.jspecify.annotations.Nullable;
+
+/** A kept file or a catalog is missing or damaged here. Its entries have not been trimmed. */
+public final class KeptFileException extends StorageException {
+  private static final long serialVersionUID = 1;
+
+  KeptFileException(Hash name, String problem, @Nullable Throwable cause) {
+    super(KeptDirectory.path(name), KeptDirectory.path(name) + " " + problem, cause);
+  }
+
+  KeptFileException(String message) {
+    super(KeptDirectory.NAME, message, null);
+  }
+
+  static KeptFileException unreadable(Hash name, IOException cause) {
+    return new KeptFileException(
+        name,
+        cause instanceof NoSuchFileException
+            ? "is missing"
+            : "cannot be read: " + cause.getMessage(),
+        cause);
+  }
+}

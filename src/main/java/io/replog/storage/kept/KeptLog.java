@@ -1,0 +1,172 @@
+package io.replog.storage.kept;
+
+import static java.util.Objects.requireNonNull;
+
+import io.replog.core.Hash;
+import java.io.IOException;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The kept files as readers see them. The node publishes a catalog here before it deletes the files
+ * of the previous one, and before it trims its log to the new boundary. So a reader asks the log
+ * first, and this class second. Thread-safe.
+ */
+public final class KeptLog {
+  private static final int CACHE_BYTES = 8 << 20;
+
+  /** The kept files in the archive. Its calls block, and may throw the archive's exceptions. */
+  public interface Remote {
+    KeptFile.Source source(Catalog.File file);
+
+    /** Returns the bytes of a catalog, unchecked. */
+    byte[] catalog(Hash name) throws IOException;
+  }
+
+  /** Ends a read that has to begin again on threads that may wait for the archive. */
+  public static final class NeedsArchive extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private NeedsArchive() {
+      super(null, null, false, false);
+    }
+  }
+
+  /**
+   * @param isExpected whether the cluster has a catalog, or may have one
+   */
+  private record View(@Nullable Catalog catalog, boolean isExpected) {}
+
+  private final KeptDirectory directory;
+  private final LongSupplier logStart;
+  private final KeptCache cache = new KeptCache(CACHE_BYTES);
+  private volatile View view = new View(null, false);
+  private volatile @Nullable Remote remote;
+  private volatile @Nullable Hash lastMissed;
+
+  /**
+   * @param logStart returns the first sequence of the node's log
+   */
+  public KeptLog(KeptDirectory directory, LongSupplier logStart) {
+    this.directory = directory;
+    this.logStart = logStart;
+  }
+
+  public KeptDirectory directory() {
+    return directory;
+  }
+
+  public @Nullable Remote remote() {
+    return remote;
+  }
+
+  public void setRemote(@Nullable Remote archive) {
+    remote = archive;
+  }
+
+  /**
+   * Sets the catalog for all later reads.
+   *
+   * @param isExpected whether the cluster may have a catalog, even if this node has none
+   */
+  public void publish(@Nullable Catalog catalog, boolean isExpected) {
+    view = new View(catalog, isExpected || catalog != null);
+  }
+
+  /** Returns the published catalog, even if it does not reach the log. */
+  public @Nullable Catalog published() {
+    return view.catalog();
+  }
+
+  /**
+   * Returns the catalog for the entries before the log; null if the cluster has none.
+   *
+   * @throws KeptFileException if this node does not have it yet
+   */
+  public @Nullable Catalog catalog() {
+    long first = logStart.getAsLong();
+    View now = view;
+    Catalog catalog = now.catalog();
+    if (now.isExpected() && first > (catalog == null ? 1 : catalog.boundary().sequence())) {
+      throw new KeptFileException(
+          "this node still fetches the catalog of the entries before " + first);
+    }
+    return catalog;
+  }
+
+  /** Returns the first sequence of the log or of a kept file; 1 while the catalog is unknown. */
+  public long firstSequence() {
+    long first = logStart.getAsLong();
+    try {
+      Catalog catalog = catalog();
+      return catalog == null || catalog.files().isEmpty()
+          ? first
+          : Math.min(first, catalog.files().getFirst().first());
+    } catch (KeptFileException unknown) {
+      return 1;
+    }
+  }
+
+  /** Runs a read of a catalog's files, and again on the next catalog if a step has replaced one. */
+  @SuppressWarnings("ReferenceEquality") // equals would compare all files
+  public <T extends @Nullable Object> T retrying(Catalog catalog, Function<Catalog, T> read) {
+    try {
+      return read.apply(catalog);
+    } catch (KeptFileException e) {
+      Catalog next = catalog();
+      if (next == null || next == catalog) {
+        throw e;
+      }
+      return retrying(next, read);
+    }
+  }
+
+  /**
+   * Reads from the local copy of a file, or else from the archive. Reports damage for repair.
+   *
+   * @throws NeedsArchive unless the local copy suffices or the read may use the archive
+   */
+  public <T extends @Nullable Object> T read(
+      Catalog.File file, boolean mayUseArchive, Function<KeptFile, T> read) {
+    Remote archive = remote;
+    if (archive == null || directory.has(file.name())) {
+      try {
+        return readLocal(file, read);
+      } catch (KeptFileException e) {
+        if (archive == null) {
+          throw e;
+        }
+      }
+    }
+    if (!mayUseArchive) {
+      throw new NeedsArchive();
+    }
+    return read.apply(
+        new KeptFile(file.name(), file.bytes(), requireNonNull(archive).source(file), cache));
+  }
+
+  /** Reads from the local copy of a file, and reports damage for repair. */
+  public <T extends @Nullable Object> T readLocal(Catalog.File file, Function<KeptFile, T> read) {
+    try {
+      return read.apply(
+          new KeptFile(file.name(), file.bytes(), directory.source(file.name()), cache));
+    } catch (KeptFileException e) {
+      if (e.file().equals(KeptDirectory.path(file.name()))) {
+        directory.markDamaged(file.name(), e);
+        lastMissed = file.name();
+      }
+      throw e;
+    }
+  }
+
+  /** Returns the file that a reader has missed last, which the node fetches first. */
+  public @Nullable Hash lastMissed() {
+    return lastMissed;
+  }
+
+  /** Returns a lookup for the entries of one read of a stream. */
+  public KeptLookup lookup(boolean mayUseArchive) {
+    return new KeptLookup(this, mayUseArchive);
+  }
+}

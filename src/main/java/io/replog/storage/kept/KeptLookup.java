@@ -1,0 +1,46 @@
+package io.replog.storage.kept;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks up appends and parts that have left the log. It keeps its last block, which usually has the
+ * stream's next entry too. Its methods throw like those of {@link KeptLog}. One thread at a time.
+ */
+public final class KeptLookup {
+  private final KeptLog kept;
+  private final boolean mayUseArchive;
+  private @Nullable Block last;
+
+  KeptLookup(KeptLog kept, boolean mayUseArchive) {
+    this.kept = kept;
+    this.mayUseArchive = mayUseArchive;
+  }
+
+  /** Returns whether {@link #payloadAt} decides about an entry before the log. */
+  public boolean covers(long sequence) {
+    Catalog catalog = kept.catalog();
+    return catalog != null && catalog.covers(sequence);
+  }
+
+  /** Returns the payload of a covered entry, or null if the entry is dead. */
+  public byte @Nullable [] payloadAt(long sequence) {
+    int index = last == null ? -1 : last.search(sequence);
+    if (index < 0) {
+      last =
+          kept.retrying(requireNonNull(kept.catalog()), catalog -> blockWith(catalog, sequence))
+              .orElse(null);
+      index = last == null ? -1 : last.search(sequence);
+    }
+    return last == null ? null : last.copy(index);
+  }
+
+  private Optional<Block> blockWith(Catalog catalog, long sequence) {
+    Catalog.File file = catalog.fileOf(sequence);
+    return file == null
+        ? Optional.empty()
+        : kept.read(file, mayUseArchive, open -> Optional.ofNullable(open.blockWith(sequence)));
+  }
+}

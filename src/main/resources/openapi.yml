@@ -1138,7 +1138,12 @@ paths:
     post:
       tags: [cluster]
       operationId: replicate
-      summary: The stream between nodes; entries by hand on a secondary that belongs to no cluster
+      summary: The replication link between nodes; entries by hand on a secondary that belongs to no cluster
+      parameters:
+        - name: Replog-Features
+          in: header
+          description: The extensions of the protocol that the caller knows. The response names the secondary's in the same header
+          schema: {type: string}
       requestBody:
         required: true
         content:
@@ -1155,7 +1160,7 @@ paths:
               second: {value: {sequence: 2, message: two}}
       responses:
         "200":
-          description: The other direction of the stream; by hand, the end of the contiguous list
+          description: The other direction of the link; by hand, the end of the contiguous list
           content:
             application/vnd.replog.stream;version=1: {schema: {type: string, format: binary}}
             application/json:
@@ -1334,9 +1339,9 @@ components:
             master:
               value:
                 type: urn:replog:problem:not-secondary
-                title: This node does not accept streams
+                title: This node does not accept replication links
                 status: 421
-                detail: only a secondary accepts streams
+                detail: only a secondary accepts replication links
     KeyReused:
       description: The key belongs to another message
       content:

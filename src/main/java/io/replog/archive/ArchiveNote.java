@@ -1,15 +1,16 @@
 package io.replog.archive;
 
+import java.util.TreeSet;
+import java.util.NavigableSet;
+import java.util.Comparator;
+import io.replog.core.ArchiveState.Use;
+import io.replog.core.ArchiveState;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Collections;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,36 +25,19 @@ import org.slf4j.LoggerFactory;
  * <p>On the node's thread only, except for {@link #hasArchive} and {@link #neededBy}.
  */
 public final class ArchiveNote {
-  /** Exists unless the note is {@link #NONE}. Earlier releases leave it empty. */
+  /** Exists while the cluster has an archive. Earlier releases leave it empty. */
   public static final String FILE = "needs-archive";
 
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNote.class);
-  private static final long NONE = 0;
-
-  /** A node has the setting, but no master is known to have reached the store. */
-  private static final long WANTED = 1;
-
-  /** The note of an earlier release: an archive has begun at some URL. */
-  private static final long SOMEWHERE = 2;
-
-  /** From this value on, a note is the {@link #digest} of the URL at which an archive has begun. */
-  private static final long FIRST_DIGEST = 3;
-
-  /** From this value on, which is above every digest, a message has the {@link #beginning}. */
-  private static final long FIRST_BEGINNING = FIRST_DIGEST + (1L << 62);
-
-  private static final long SEQUENCES = 1L << 50;
-  private static final long MAX_CHANGES = (1L << 11) - 1;
+  private static final ArchiveState WANTED = new ArchiveState(Use.WANTED, 0, 0, 0);
+  private static final ArchiveState SOMEWHERE = new ArchiveState(Use.AT_UNKNOWN_URL, 0, 0, 0);
 
   private final Disk disk;
-  private final Set<Long> heard = new HashSet<>();
-  private volatile long value;
 
-  /**
-   * The first sequence of the archive's origin, 0 if unknown, plus {@link #SEQUENCES} for each time
-   * that it has changed. So the highest number is the latest, whichever way the origin has moved.
-   */
-  private long beginning;
+  /** The uses and URLs that peers have reported. The last one says most. */
+  private final NavigableSet<ArchiveState> heard = new TreeSet<>(Comparator.comparingLong(ArchiveState::packedUse));
+
+  private volatile ArchiveState state = ArchiveState.NONE;
 
   /** The operator has asked to end the use of the archive. */
   private boolean isEnding;
@@ -72,13 +56,11 @@ public final class ArchiveNote {
     this.disk = disk;
     try {
       if (disk.exists(FILE)) {
-        ByteBuffer bytes = read(disk);
-        value = bytes.getLong(0) > NONE ? bytes.getLong(0) : SOMEWHERE;
-        beginning = bytes.getLong(Long.BYTES);
+        state = read(disk);
       }
-    } catch (IOException e) {
+    } catch (IOException | IllegalArgumentException e) {
       LOG.warn("cannot read {}: {}", disk.describe(FILE), e.toString());
-      value = SOMEWHERE;
+      state = SOMEWHERE;
     }
   }
 
@@ -88,23 +70,25 @@ public final class ArchiveNote {
    * @param first the sequence with which that archive begins
    */
   public static void write(Disk disk, UUID cluster, String url, long first) throws IOException {
-    write(disk, digest(cluster, url), first < SEQUENCES ? first : 0);
+    write(disk, at(cluster, url).withOrigin(first));
   }
 
   /** Returns whether the cluster has an archive. */
   public boolean hasArchive() {
-    return value != NONE;
+    return state.hasArchive();
   }
 
   /** This node has the setting. */
   public void require() {
-    set(Math.max(value, WANTED));
+    if (!hasArchive()) {
+set(state.withUseOf(WANTED));
+}
   }
 
   /** The operator wants to end the use of the archive. {@link #decideEnd} does it. */
   public void giveUp() {
     isEnding = true;
-    heard.add(value);
+    heard.add(state);
   }
 
   public boolean isEnding() {
@@ -122,9 +106,9 @@ public final class ArchiveNote {
   public void decideEnd(boolean isNeeded, @Nullable String stream) {
     isGivenUp = !isNeeded;
     if (!isNeeded) {
-      set(NONE);
-    } else if (stream != null && value == NONE) {
-      set(Collections.max(heard));
+      set(state.withUseOf(ArchiveState.NONE));
+    } else if (stream != null && !hasArchive()) {
+      set(state.withUseOf(heard.getLast()));
     }
     neededBy = isNeeded ? stream : null;
   }
@@ -139,117 +123,92 @@ public final class ArchiveNote {
     return hasArchive() || isGivenUp;
   }
 
-  /**
-   * Returns the note as negative sequences. Each travels in a request for a hash, or in the answer,
-   * because earlier releases take these for an unknown entry, but close a link on a new message.
-   */
-  public List<Long> asSequences() {
-    return hasArchive() && beginning > 0
-        ? List.of(~value, ~(FIRST_BEGINNING + beginning))
-        : List.of(~value);
+  public ArchiveState state() {
+    return state;
   }
 
-  /** A secondary takes the note of its master. */
-  public void adopt(long sequence) {
-    if (~sequence >= FIRST_BEGINNING) {
-      learn(sequence);
-    } else if (isEnding) {
-      heard.add(~sequence);
+  /** A secondary takes the state of its master. */
+  public void adopt(ArchiveState told) {
+    if (isEnding) {
+      learn(told);
     } else {
-      beginning = ~sequence == NONE ? 0 : beginning;
-      set(~sequence);
+      set(told.hasArchive() ? told.withNewerOriginOf(state) : ArchiveState.NONE);
     }
   }
 
-  /** A master or standby adds the note of a secondary to its own. It never forgets this way. */
-  public void learn(long sequence) {
-    if (~sequence >= FIRST_BEGINNING) {
-      raiseBeginning(~sequence - FIRST_BEGINNING);
-      return;
-    }
-    heard.add(~sequence);
-    if (!isEnding && value < Math.min(~sequence, FIRST_DIGEST)) {
-      set(~sequence);
-    }
+  /** A master or standby adds the state of a secondary to its own. It never forgets this way. */
+  public void learn(ArchiveState told) {
+    heard.add(told);
+    ArchiveState known = told.hasArchive() ? state.withNewerOriginOf(told) : state;
+    boolean saysMore = told.use().compareTo(state.use()) > 0;
+    set(saysMore && !isEnding ? known.withUseOf(told) : known);
   }
 
   Past past(UUID cluster, String url) {
-    long here = digest(cluster, url);
+    ArchiveState here = at(cluster, url);
     if (heard.contains(here)) {
-      set(here);
+      set(state.withUseOf(here));
     }
-    if (value == here || value == SOMEWHERE) {
-      return Past.HERE;
-    }
-    return value < SOMEWHERE ? Past.NOWHERE : Past.ELSEWHERE;
+    return switch (state.use()) {
+      case NONE, WANTED -> Past.NOWHERE;
+      case AT_UNKNOWN_URL -> Past.HERE;
+      case AT_URL -> state.urlDigest() == here.urlDigest() ? Past.HERE : Past.ELSEWHERE;
+    };
   }
 
   void onArchiveOpened(UUID cluster, String url) {
-    set(digest(cluster, url));
+    set(state.withUseOf(at(cluster, url)));
   }
 
   /** Returns the first sequence of the origin that a master has last taken; null if unknown. */
   @Nullable Long originFirst() {
-    return beginning % SEQUENCES > 0 ? beginning % SEQUENCES : null;
+    return state.originFirst() > 0 ? state.originFirst() : null;
   }
 
   void onOriginTaken(long first) {
-    long sequence = first < SEQUENCES ? first : 0;
-    if (sequence != beginning % SEQUENCES) {
-      raiseBeginning(Math.min(beginning / SEQUENCES + 1, MAX_CHANGES) * SEQUENCES + sequence);
-    }
+    set(state.withOrigin(first));
   }
 
-  private void raiseBeginning(long next) {
-    if (next > beginning) {
-      beginning = next;
-      if (hasArchive()) {
-        save();
+  private void set(ArchiveState next) {
+    boolean changesFile = !next.equals(state) && (hasArchive() || next.hasArchive());
+    if (hasArchive() != next.hasArchive()) {
+      LOG.info("the cluster {} an archive", next.hasArchive() ? "has" : "no longer has");
+    }
+    state = next;
+    if (changesFile) {
+      try {
+        write(disk, next);
+      } catch (IOException e) {
+        LOG.warn("cannot update {}: {}", disk.describe(FILE), e.toString());
       }
     }
   }
 
-  private void set(long next) {
-    if (next == value) {
-      return;
-    }
-    if (value == NONE || next == NONE) {
-      LOG.info("the cluster {} an archive", next == NONE ? "no longer has" : "has");
-    }
-    value = next;
-    save();
-  }
-
-  private void save() {
-    try {
-      write(disk, value, beginning);
-    } catch (IOException e) {
-      LOG.warn("cannot update {}: {}", disk.describe(FILE), e.toString());
-    }
-  }
-
-  private static long digest(UUID cluster, String url) {
+  private static ArchiveState at(UUID cluster, String url) {
     String place = cluster + (url + "/").replaceAll("/+", "/");
     long bits = UUID.nameUUIDFromBytes(place.getBytes(UTF_8)).getMostSignificantBits();
-    return FIRST_DIGEST + (bits >>> 2);
+    return new ArchiveState(Use.AT_URL, bits >>> (Long.SIZE - ArchiveState.DIGEST_BITS), 0, 0);
   }
 
-  /** Returns both numbers; 0 for one that the file lacks. */
-  private static ByteBuffer read(Disk disk) throws IOException {
+  /** The file has two numbers, of which earlier releases write none or the first. */
+  private static ArchiveState read(Disk disk) throws IOException {
     try (DiskFile file = disk.open(FILE, Disk.Access.READ)) {
       ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES);
       int length = file.read(bytes, 0);
-      return length % Long.BYTES == 0 ? bytes.clear() : ByteBuffer.allocate(bytes.capacity());
+      return length % Long.BYTES == 0 && bytes.getLong(0) > 0
+          ? ArchiveState.unpack(bytes.getLong(0), bytes.getLong(Long.BYTES))
+          : SOMEWHERE;
     }
   }
 
-  private static void write(Disk disk, long value, long beginning) throws IOException {
-    if (value == NONE) {
+  private static void write(Disk disk, ArchiveState state) throws IOException {
+    if (!state.hasArchive()) {
       disk.delete(FILE);
     } else {
       try (DiskFile file =
           disk.open(FILE, disk.exists(FILE) ? Disk.Access.WRITE : Disk.Access.CREATE)) {
-        file.write(ByteBuffer.allocate(2 * Long.BYTES).putLong(value).putLong(beginning).flip(), 0);
+        ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES);
+file.write(bytes.putLong(state.packedUse()).putLong(state.packedOrigin()).flip(), 0);
         file.force();
       }
     }

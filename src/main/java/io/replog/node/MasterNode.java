@@ -1,5 +1,6 @@
 package io.replog.node;
 
+import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.cluster.Member;
 import io.replog.cluster.MemberListener;
 import io.replog.core.AppendOutcome;
@@ -38,7 +39,6 @@ import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
-import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.WrongCluster;
@@ -251,6 +251,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     return phases.phaseOrNull();
   }
 
+  /** On the node's thread only. */
+  SecondarySessions secondaries() {
+    return context.secondaries();
+  }
+
   /** The simulator also checks a master that becomes active and steps down in one turn. */
   long takeovers() {
     return phases.takeovers();
@@ -299,7 +304,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     switch (message) {
       case GossipMessage gossip -> detector.onGossip(session.node(), gossip, session::send);
       case StatusRequest(String node, _, String url, _) -> context.otherMasters().heard(node, url);
-      case HashResponse(long note, _, _) when note < 0 -> localLog.archiveNote().learn(note);
+      case ArchiveReport report -> localLog.archiveNote().learn(report.state());
       case WrongCluster(UUID cluster) ->
           LOG.warn(
               "refused by a secondary of another cluster secondary={} itsCluster={} ours={}",

@@ -89,6 +89,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     localLog.saveMark();
     role.requestLeave();
     localLog.checkDisk();
+    role.reportFreeSpace();
     localLog.tickStreams();
     gossip();
     updateView();

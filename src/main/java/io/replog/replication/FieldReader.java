@@ -1,5 +1,6 @@
 package io.replog.replication;
 
+import io.replog.core.ArchiveState;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
@@ -169,6 +170,14 @@ final class FieldReader {
     byte[] bytes = new byte[Signature.BYTES];
     in.get(bytes);
     return Signature.of(bytes);
+  }
+
+  ArchiveState archiveState() throws MalformedMessageException {
+    try {
+      return new ArchiveState(ArchiveState.Use.of(number()), number(), number(), number());
+    } catch (IllegalArgumentException e) {
+      throw new MalformedMessageException("invalid state of the archive: " + e.getMessage());
+    }
   }
 
   LogStart start() {

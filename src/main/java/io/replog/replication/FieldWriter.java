@@ -1,5 +1,6 @@
 package io.replog.replication;
 
+import io.replog.core.ArchiveState;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
@@ -116,6 +117,10 @@ final class FieldWriter {
         .hash(value.hashBefore())
         .number(value.epochBefore())
         .number(value.timestampBefore());
+  }
+
+  FieldWriter archiveState(ArchiveState state) {
+    return number(state.use().code()).number(state.urlDigest()).number(state.originFirst()).number(state.originChanges());
   }
 
   FieldWriter startOrNull(@Nullable LogStart value) {

@@ -35,7 +35,7 @@ public final class PeerHello {
     byte[] magic = new byte[MAGIC.length];
     in.get(magic);
     if (!Arrays.equals(magic, MAGIC)) {
-      throw new MalformedMessageException("the peer's stream does not start with \"replog\"");
+      throw new MalformedMessageException("the peer's bytes do not start with \"replog\"");
     }
     int version = in.getShort() & 0xffff;
     if (version != VERSION) {

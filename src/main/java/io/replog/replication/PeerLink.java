@@ -1,13 +1,17 @@
 package io.replog.replication;
 
+import java.util.Set;
 /**
  * One end of an ordered, full-duplex stream of messages between a master or standby and a
  * secondary. After a failure, the link is closed and the node opens a new one.
  */
 public interface PeerLink {
+  /** Returns the features that both ends have named. They never change on an open link. */
+  Set<PeerFeature> features();
+
   /**
    * Sends a message after all earlier ones. Never blocks. Does nothing if the link is closed; the
-   * handler learns that from {@link PeerLinkHandler#closed}.
+   * handler learns that from {@link PeerLinkHandler#closed}. A {@link FeatureAdapter} omits what the peer would not understand.
    */
   void send(PeerMessage message);
 

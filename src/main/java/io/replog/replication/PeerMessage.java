@@ -1,5 +1,6 @@
 package io.replog.replication;
 
+import io.replog.core.ArchiveState;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.Membership;
@@ -14,6 +15,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages between a master node (active or standby) and a secondary. */
 public sealed interface PeerMessage {
+
+  /** Returns the feature that a peer needs for this message; null if every release knows it. */
+  default @Nullable PeerFeature feature() {
+    return null;
+  }
 
   /** A message from a master or standby to a secondary. */
   sealed interface ToSecondary extends PeerMessage {}
@@ -133,8 +139,7 @@ public sealed interface PeerMessage {
   record Configure(Mastership mastership, Membership membership) implements ToSecondary {}
 
   /**
-   * Asks for the hash at a sequence. It needs no promised epoch. Here and in {@link HashResponse},
-   * a negative sequence is no question or answer, but the sender's {@code ArchiveNote}.
+   * Asks for the hash at a sequence. It needs no promised epoch.
    */
   record HashRequest(long sequence) implements ToSecondary {}
 
@@ -325,4 +330,29 @@ public sealed interface PeerMessage {
 
   /** Sends the proof that a node has signed two contradicting statements. */
   record ReportEquivocation(Equivocation proof) implements GossipMessage {}
+
+  /**
+   * The active master sends its state of the archive at every heartbeat, and a secondary sends its
+   * own after each {@link StatusResponse} that a node has asked for.
+   */
+  record ArchiveReport(ArchiveState state) implements ToSecondary, FromSecondary {
+    @Override
+    public PeerFeature feature() {
+      return PeerFeature.ARCHIVE_STATE;
+    }
+  }
+
+  /**
+   * The room on a secondary's disk. The secondary sends it to every master at the interval of
+   * heartbeats.
+   *
+   * @param lastSequence the end of the secondary's log at the measurement
+   * @param segmentBytes the size of the secondary's segments
+   */
+  record FreeSpace(long usableBytes, long lastSequence, long segmentBytes) implements FromSecondary {
+    @Override
+    public PeerFeature feature() {
+      return PeerFeature.FREE_SPACE;
+    }
+  }
 }

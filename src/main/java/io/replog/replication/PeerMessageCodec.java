@@ -1,5 +1,7 @@
 package io.replog.replication;
 
+import io.replog.replication.PeerMessage.FreeSpace;
+import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
@@ -77,6 +79,7 @@ public final class PeerMessageCodec {
   private static final int CERTIFY_REQUEST = 12;
   private static final int HEADS = 33;
   private static final int REPORT_EQUIVOCATION = 34;
+  private static final int ARCHIVE_REPORT = 35;
   private static final int STATUS_RESPONSE = 65;
   private static final int VOTE_RESPONSE = 66;
   private static final int ACKNOWLEDGE = 67;
@@ -88,6 +91,7 @@ public final class PeerMessageCodec {
   private static final int DELIVERY_FAILED = 73;
   private static final int LEAVE_REQUEST = 74;
   private static final int ATTEST = 75;
+  private static final int FREE_SPACE = 76;
 
   private PeerMessageCodec() {}
 
@@ -218,6 +222,8 @@ public final class PeerMessageCodec {
       case Attest m -> out.type(ATTEST).attestation(m.attestation());
       case Heads m -> out.type(HEADS).heads(m.heads());
       case ReportEquivocation m -> out.type(REPORT_EQUIVOCATION).proof(m.proof());
+      case ArchiveReport m -> out.type(ARCHIVE_REPORT).archiveState(m.state());
+      case FreeSpace m -> out.type(FREE_SPACE).number(m.usableBytes()).number(m.lastSequence()).number(m.segmentBytes());
     }
   }
 
@@ -299,6 +305,8 @@ public final class PeerMessageCodec {
       case ATTEST -> new Attest(fields.attestation());
       case HEADS -> new Heads(fields.heads());
       case REPORT_EQUIVOCATION -> new ReportEquivocation(fields.proof());
+      case ARCHIVE_REPORT -> new ArchiveReport(fields.archiveState());
+      case FREE_SPACE -> new FreeSpace(fields.number(), fields.number(), fields.number());
       default -> throw new MalformedMessageException("unknown message type " + type);
     };
   }

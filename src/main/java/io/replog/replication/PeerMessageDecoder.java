@@ -24,7 +24,7 @@ public final class PeerMessageDecoder {
     default void receiving() {}
 
     /** Called for each message. */
-    void received(PeerMessage message);
+    void received(PeerMessage message) throws MalformedMessageException;
   }
 
   /**

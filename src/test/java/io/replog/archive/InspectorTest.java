@@ -304,16 +304,16 @@ class InspectorTest {
     ArchiveNote master = new ArchiveNote(new SimDisk("master"));
     master.onArchiveOpened(SourceLog.CLUSTER, "s3://a");
     master.onOriginTaken(500);
-    List<Long> outdated = master.asSequences();
+    var outdated = master.state();
     master.onOriginTaken(7);
     Disk disk = new SimDisk("secondary");
-    master.asSequences().forEach(new ArchiveNote(disk)::adopt);
+    new ArchiveNote(disk).adopt(master.state());
 
     ArchiveNote restarted = new ArchiveNote(disk);
-    outdated.forEach(restarted::learn);
+    restarted.learn(outdated);
     assertThat(restarted.originFirst()).isEqualTo(7);
 
-    new ArchiveNote(new SimDisk("none")).asSequences().forEach(restarted::adopt);
+    restarted.adopt(new ArchiveNote(new SimDisk("none")).state());
     assertThat(restarted.originFirst()).isNull();
   }
 

@@ -1,5 +1,6 @@
 package io.replog.node;
 
+import io.replog.node.replicator.PeerSession;
 import io.replog.node.api.Node;
 import io.replog.node.master.ActiveMaster;
 
@@ -24,5 +25,10 @@ public final class NodeProbe {
     return node instanceof MasterNode master
         ? String.valueOf(master.phase())
         : String.valueOf(node.role());
+  }
+
+  /** Returns a master's session with a secondary. */
+  public static PeerSession session(Node master, String secondary) {
+    return ((MasterNode) master).secondaries().byNode(secondary).orElseThrow();
   }
 }

@@ -24,6 +24,18 @@ class PeerMessageCodecTest {
     return RandomMessages.types();
   }
 
+  static List<Class<?>> typesWithFrames() {
+    return List.of(Replicate.class, FetchResponse.class);
+  }
+
+  static List<Class<?>> typesWithoutFrames() {
+    return types().stream().filter(type -> !typesWithFrames().contains(type)).toList();
+  }
+
+  private static ByteBuffer withExtraByte(ByteBuffer bytes) {
+    return ByteBuffer.allocate(bytes.remaining() + 1).put(bytes.duplicate()).put((byte) 7).flip();
+  }
+
   /** Encodes a whole message, with its length field. */
   static ByteBuffer encoded(PeerMessage message) {
     int head = PeerMessageCodec.headBytes(message);
@@ -71,14 +83,17 @@ class PeerMessageCodecTest {
   }
 
   @ParameterizedTest
-  @MethodSource("types")
-  void rejectsExtraBytes(Class<?> type) {
+  @MethodSource("typesWithFrames")
+  void extraBytesBelongToTheFrames(Class<?> type) throws MalformedMessageException {
     PeerMessage message = new RandomMessages(3).next(type);
-    ByteBuffer body = body(message);
-    ByteBuffer longer = ByteBuffer.allocate(body.limit() + 1).put(body).rewind();
-    if (message instanceof Replicate || message instanceof FetchResponse) {
-      return; // additional bytes belong to the frames
-    }
+    PeerMessage longer = PeerMessageCodec.decode(withExtraByte(body(message)), false);
+    assertThat(PeerMessageCodec.frames(longer)).isEqualTo(withExtraByte(PeerMessageCodec.frames(message)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("typesWithoutFrames")
+  void rejectsExtraBytes(Class<?> type) {
+    ByteBuffer longer = withExtraByte(body(new RandomMessages(3).next(type)));
     assertThatThrownBy(() -> PeerMessageCodec.decode(longer, false))
         .isInstanceOf(MalformedMessageException.class)
         .hasMessageContaining("1 extra bytes");

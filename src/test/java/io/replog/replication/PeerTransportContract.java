@@ -85,6 +85,13 @@ public abstract class PeerTransportContract {
   }
 
   @Test
+  void bothEndsKnowTheFeaturesWhenTheLinkOpens() {
+    connect();
+    assertThat(opener.link().features()).isEqualTo(PeerFeature.ALL);
+    assertThat(accepter.link().features()).isEqualTo(PeerFeature.ALL);
+  }
+
+  @Test
   void deliversMessagesInOrderInBothDirections() {
     connect();
     List<PeerMessage> requests = messages(1, 500);

@@ -1,5 +1,6 @@
 package io.replog.replication;
 
+import io.replog.core.ArchiveState;
 import io.replog.Records;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
@@ -152,6 +153,8 @@ public final class RandomMessages {
       return proof();
     } else if (type == Membership.class) {
       return new Membership(configuration(), random.nextBoolean() ? null : configuration());
+    } else if (type == ArchiveState.class) {
+      return ArchiveState.unpack(random.nextLong(random.nextBoolean() ? 4 : 1L << 62), random.nextLong(1L << 61));
     } else if (type.isRecord()) {
       return record(type);
     }

@@ -20,13 +20,21 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class StreamFormatTest {
   static List<Arguments> released() throws IOException {
-    return Files.readAllLines(Path.of("src/test/resources/released/stream-1.txt")).stream()
+    return lines("released/stream-1.txt");
+  }
+
+  static List<Arguments> ofFeatures() throws IOException {
+    return lines("link-features.txt");
+  }
+
+  private static List<Arguments> lines(String file) throws IOException {
+    return Files.readAllLines(Path.of("src/test/resources", file)).stream()
         .map(line -> Arguments.of((Object[]) line.split(" ", 3)))
         .toList();
   }
 
   @ParameterizedTest(name = "{0} {1}")
-  @MethodSource("released")
+  @MethodSource({"released", "ofFeatures"})
   void writesAndReadsTheReleasedBytes(String name, long seed, String hex) throws Exception {
     Class<?> type =
         RandomMessages.types().stream()
@@ -47,8 +55,10 @@ class StreamFormatTest {
   @Test
   void theHelloAndEveryMessageArePinned() throws IOException {
     assertThat(HexFormat.of().formatHex(PeerHello.bytes().array())).isEqualTo("7265706c6f670001");
-    assertThat(released())
-        .map(line -> (String) line.get()[0])
-        .containsAll(RandomMessages.types().stream().map(Class::getSimpleName).toList());
+    for (Class<?> type : RandomMessages.types()) {
+      assertThat(new RandomMessages(1).next(type).feature() == null ? released() : ofFeatures())
+          .map(line -> (String) line.get()[0])
+          .contains(type.getSimpleName());
+    }
   }
 }

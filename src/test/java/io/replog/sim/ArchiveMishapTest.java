@@ -247,9 +247,10 @@ class ArchiveMishapTest {
     run.assertHealthyFrom(1);
   }
 
-  @Test
-  void aStandbyThatNeverHadTheSettingTrimsNothing() {
-    ArchivingCluster run = new ArchivingCluster(1).start();
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 5, 9}) // the last three have a node without features
+  void aStandbyThatNeverHadTheSettingTrimsNothing(int seed) {
+    ArchivingCluster run = new ArchivingCluster(seed).start();
     SimNode standby = run.standby();
     standby.kill();
     standby.loseDisk();
@@ -265,9 +266,10 @@ class ArchiveMishapTest {
     run.assertHealthyFrom(1);
   }
 
-  @Test
-  void aMasterWithNoneMakesTheClusterForgetAndWhatItTrimsIsAGapAfterwards() {
-    ArchivingCluster run = new ArchivingCluster(1).start();
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3, 5, 9}) // the last three have a node without features
+  void aMasterWithNoneMakesTheClusterForgetAndWhatItTrimsIsAGapAfterwards(int seed) {
+    ArchivingCluster run = new ArchivingCluster(seed).start();
     run.clock.run(Duration.ofSeconds(2));
     long last = run.archived().last();
     run.restartWith(ArchivingCluster.NONE);

@@ -1,5 +1,7 @@
 package io.replog.sim;
 
+import java.util.Set;
+import io.replog.replication.PeerFeature;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.archive.Archive;
@@ -68,6 +70,12 @@ final class ArchivingCluster implements SimNode.Watcher {
             this,
             PlantedPortBug.NONE);
     cluster.masters().forEach(master -> urls.put(master, "memory:/orders"));
+    // the bits of the seed choose the nodes whose links are those of release 0.3.0
+    int bits = seed >> 1;
+    for (SimNode node : cluster.nodes()) {
+      node.setFeatures(bits % 2 == 0 ? PeerFeature.ALL : Set.of());
+      bits >>= 1;
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.replog.sim;
 
+import io.replog.replication.PeerFeature;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -403,7 +404,12 @@ class CertifiedAppendTest {
     }
 
     @Override
-    public long queuedBytes() {
+    public Set<PeerFeature> features() {
+return PeerFeature.ALL;
+}
+
+@Override
+public long queuedBytes() {
       return 0;
     }
 

@@ -1,5 +1,9 @@
 package io.replog.sim;
 
+import io.replog.replication.MalformedMessageException;
+import java.util.Optional;
+import io.replog.replication.FeatureAdapter;
+import io.replog.replication.PeerFeature;
 import static io.replog.replication.PeerLinkHandler.PROGRESS_BYTES;
 
 import io.replog.replication.PeerLink;
@@ -215,7 +219,7 @@ final class SimNetwork {
           link.client.node.id(),
           "refused",
           null,
-          () -> handler.closed("takes no streams"));
+          () -> handler.closed("takes no links"));
       return;
     }
     link.server.handler = accepted;
@@ -236,10 +240,12 @@ final class SimNetwork {
   private static final class End {
     private final SimNode node;
     private final long incarnation;
+    private final FeatureAdapter adapter;
     private @Nullable PeerLinkHandler handler;
     private boolean ended;
 
-    End(SimNode node, long incarnation) {
+    End(SimNode node, long incarnation, FeatureAdapter adapter) {
+this.adapter = adapter;
       this.node = node;
       this.incarnation = incarnation;
     }
@@ -259,8 +265,10 @@ final class SimNetwork {
     private boolean broken;
 
     Link(SimNode client, long incarnation, SimNode server) {
-      this.client = new End(client, incarnation);
-      this.server = new End(server, server.incarnation());
+      Set<PeerFeature> shared = new HashSet<>(client.features());
+shared.retainAll(server.features());
+this.client = new End(client, incarnation, FeatureAdapter.ofOpener(shared));
+      this.server = new End(server, server.incarnation(), FeatureAdapter.ofAccepter(shared));
       this.toServer = new Channel(this, this.client, this.server);
       this.toClient = new Channel(this, this.server, this.client);
     }
@@ -332,7 +340,19 @@ final class SimNetwork {
     }
 
     @Override
+    public Set<PeerFeature> features() {
+      return from.adapter.features();
+    }
+
+    @Override
     public void send(PeerMessage message) {
+      from.adapter.outgoing(message).forEach(this::transmit);
+    }
+
+    private void transmit(PeerMessage message) {
+      if (message.feature() != null && !to.adapter.features().contains(message.feature())) {
+        throw new AssertionError(to.node.id() + " would not understand " + message);
+      }
       if (link.broken || from.ended) {
         return;
       }
@@ -401,7 +421,11 @@ final class SimNetwork {
         if (PeerMessageCodec.frames(message).remaining() > LONG_FRAMES_BYTES) {
           receiver.receiving();
         }
-        receiver.received(message);
+        try {
+          Optional.ofNullable(to.adapter.incoming(message)).ifPresent(receiver::received);
+        } catch (MalformedMessageException e) {
+          throw new AssertionError(e);
+        }
       } else if (to.node.up()) {
         link.breakUp("reset: the other end is another process now");
       }

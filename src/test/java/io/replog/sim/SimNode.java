@@ -1,5 +1,7 @@
 package io.replog.sim;
 
+import java.util.Set;
+import io.replog.replication.PeerFeature;
 import io.replog.core.NodeState;
 import io.replog.node.MasterNode;
 import io.replog.node.NodeProbe;
@@ -72,6 +74,7 @@ final class SimNode {
   private final PlantedPortBug portBug;
   private final ClusterEnvironment outside;
   private final EvidenceKeys keys;
+  private Set<PeerFeature> features = PeerFeature.ALL;
   private long skewMillis;
   private SimDisk disk;
   private boolean diskHarmed;
@@ -132,6 +135,15 @@ final class SimNode {
   /** Returns the keys that the node signs and verifies with. */
   EvidenceKeys keys() {
     return keys;
+  }
+
+  Set<PeerFeature> features() {
+    return features;
+  }
+
+  /** Sets what the node names on its next links. Releases up to 0.3.0 name nothing. */
+  void setFeatures(Set<PeerFeature> named) {
+    features = named;
   }
 
   NodeConfig config() {

@@ -13,7 +13,7 @@ import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.node.stream.StreamRetention;
-import io.replog.replication.PeerMessage.HashRequest;
+import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.storage.log.SealedSegment;
 import java.time.Duration;
 import java.util.HashSet;
@@ -113,9 +113,7 @@ final class Retention {
     context.localLog().decideEndOfArchive(latestStartOfSecondaries());
     ArchiveNote note = context.localLog().archiveNote();
     if (note.isWorthTelling()) {
-      for (long part : note.asSequences()) {
-        replicators.keySet().forEach(session -> session.send(new HashRequest(part)));
-      }
+      replicators.keySet().forEach(session -> session.send(new ArchiveReport(note.state())));
     }
   }
 

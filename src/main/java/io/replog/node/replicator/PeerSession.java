@@ -1,5 +1,7 @@
 package io.replog.node.replicator;
 
+import io.replog.replication.PeerMessage.FreeSpace;
+import io.replog.replication.PeerFeature;
 import io.replog.core.Backoff;
 import io.replog.core.FailureDetector;
 import io.replog.core.NodeStatus;
@@ -70,6 +72,7 @@ public final class PeerSession {
   private @Nullable String node;
   private @Nullable ReplicaStatus replicaStatus;
   private @Nullable PeerLink link;
+  private @Nullable FreeSpace freeSpace;
   private long attempt;
   private boolean hasReported;
   private boolean isInOtherCluster;
@@ -130,6 +133,16 @@ public final class PeerSession {
    */
   public boolean hasReported() {
     return hasReported && replicaStatus != null && replicaStatus.node().equals(node);
+  }
+
+  /** Returns whether a link is open, and both nodes have named the feature. */
+  public boolean has(PeerFeature feature) {
+    return link != null && link.features().contains(feature);
+  }
+
+  /** Returns the secondary's last report on the current link. Earlier releases send none. */
+  public @Nullable FreeSpace freeSpace() {
+    return hasReported() ? freeSpace : null;
   }
 
   /** Returns whether the node at this URL belongs to another cluster. */
@@ -297,6 +310,10 @@ public final class PeerSession {
       reopen();
       return;
     }
+    if (fromSecondary instanceof FreeSpace report) {
+      freeSpace = report;
+      return; // no sign of life: the secondary sends it even if it hears nothing
+    }
     silentTicks = 0;
     if (fromSecondary instanceof WrongCluster) {
       boolean isKnown = isInOtherCluster;
@@ -364,6 +381,7 @@ public final class PeerSession {
   private void forgetLink() {
     boolean wasOpen = link != null;
     link = null;
+    freeSpace = null;
     hasReported = false;
     isInOtherCluster = false;
     if (wasOpen) {

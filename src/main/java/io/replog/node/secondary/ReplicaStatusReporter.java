@@ -1,5 +1,10 @@
 package io.replog.node.secondary;
 
+import io.replog.storage.disk.StorageException;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.Optional;
+import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.core.Hash;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
@@ -23,8 +28,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Use on the node's thread only.
  */
 final class ReplicaStatusReporter {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaStatusReporter.class);
+
   private final NodeConfig config;
   private final LocalLog localLog;
+  private boolean isMeasurable = true;
 
   ReplicaStatusReporter(NodeConfig config, LocalLog localLog) {
     this.config = config;
@@ -56,6 +64,21 @@ final class ReplicaStatusReporter {
         state.membership(),
         active == null ? null : active.node(),
         active == null ? null : active.url());
+  }
+
+  /** Measures the room on the disk. Empty if the file system does not tell. */
+  Optional<FreeSpace> freeSpace() {
+    try {
+      long usableBytes = localLog.usableBytes();
+      isMeasurable = true;
+      return Optional.of(new FreeSpace(usableBytes, localLog.lastSequence(), localLog.log().segmentBytes()));
+    } catch (StorageException e) {
+      if (isMeasurable) {
+        LOG.warn("cannot measure the free space node={} why={}", config.id(), e.getMessage());
+      }
+      isMeasurable = false;
+      return Optional.empty();
+    }
   }
 
   HashResponse hash(HashRequest request) {

@@ -1,5 +1,6 @@
 package io.replog.node.secondary;
 
+import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.core.Membership;
 import io.replog.core.NodeState;
 import io.replog.evidence.Attestation;
@@ -22,7 +23,6 @@ import io.replog.replication.PeerMessage.FetchRequest;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerMessage.HashRequest;
-import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.Heartbeat;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.LeaveResponse;
@@ -216,9 +216,9 @@ public final class SecondaryRole {
       case Replicate replicate -> receiver.replicate(peer, replicate);
       case Heartbeat heartbeat -> onHeartbeat(peer, heartbeat);
       case Configure configure -> onConfigure(peer, configure);
-      case HashRequest(long note) when note < 0 -> {
+      case ArchiveReport report -> {
         if (peer == master) {
-          localLog.archiveNote().adopt(note);
+          localLog.archiveNote().adopt(report.state());
         }
       }
       case HashRequest request -> send(peer, statusReporter.hash(request));
@@ -247,9 +247,7 @@ public final class SecondaryRole {
     } else {
       send(peer, new StatusResponse(replicaStatus()));
       if (localLog.archiveNote().hasArchive()) {
-        for (long note : localLog.archiveNote().asSequences()) {
-          send(peer, new HashResponse(note, null, note));
-        }
+        send(peer, new ArchiveReport(localLog.archiveNote().state()));
       }
       if (cluster != null && cluster.equals(request.clusterId())) {
         peers.except(peer).forEach(other -> send(other, request));
@@ -448,6 +446,11 @@ public final class SecondaryRole {
   }
 
   // ---- answers
+
+  /** Called at every heartbeat. Standbys get the report too, so a new master has it at once. */
+  public void reportFreeSpace() {
+    statusReporter.freeSpace().ifPresent(report -> peers.all().forEach(peer -> send(peer, report)));
+  }
 
   private void onDurableAdvanced() {
     try {

@@ -1,5 +1,7 @@
 package io.replog.replication.http;
 
+import io.replog.replication.FeatureAdapter;
+import io.replog.replication.PeerFeature;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.netty.bootstrap.Bootstrap;
@@ -205,6 +207,7 @@ final class ClientLink extends HttpLink {
           .headers()
           .set(HttpHeaderNames.HOST, target.authority())
           .set(HttpHeaderNames.CONTENT_TYPE, CONTENT_TYPE)
+.set(PeerFeature.HEADER, PeerFeature.header())
           .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
       if (tls != null) {
         request.headers().set(ClientPolicy.HEADER, tls.clientPolicy().name());
@@ -219,8 +222,13 @@ final class ClientLink extends HttpLink {
         end("the peer's response is not HTTP: " + part.decoderResult().cause().getMessage());
         return;
       }
-      if (part instanceof HttpResponse response && !isStream(response)) {
-        rejection = response;
+      if (part instanceof HttpResponse response) {
+        if (isStream(response)) {
+          var shared = PeerFeature.sharedWith(response.headers().getAll(PeerFeature.HEADER));
+          setAdapter(FeatureAdapter.ofOpener(shared));
+        } else {
+          rejection = response;
+        }
       }
       if (part instanceof HttpContent content) {
         if (rejection == null) {
@@ -229,7 +237,7 @@ final class ClientLink extends HttpLink {
           keep(content.content());
         }
         if (content instanceof LastHttpContent) {
-          endWithReason("the peer ended the stream");
+          endWithReason("the peer ended the link");
         }
       }
     }

@@ -1,5 +1,8 @@
 package io.replog.replication.http;
 
+import java.util.Set;
+import io.replog.replication.FeatureAdapter;
+import io.replog.replication.PeerFeature;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -46,6 +49,7 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
   private final AtomicBoolean ended = new AtomicBoolean();
   private final PeerMessageDecoder decoder;
   private volatile @Nullable Channel channel;
+  private volatile FeatureAdapter adapter = FeatureAdapter.ofOpener(Set.of());
 
   // only accessed on the event loop
   private @Nullable PeerLinkHandler handler;
@@ -76,10 +80,11 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
               }
 
               @Override
-              public void received(PeerMessage message) {
+              public void received(PeerMessage message) throws MalformedMessageException {
                 PeerLinkHandler now = handler;
-                if (now != null && !ended.get()) {
-                  now.received(message);
+                PeerMessage adapted = adapter.incoming(message);
+                if (now != null && adapted != null && !ended.get()) {
+                  now.received(adapted);
                 }
               }
             });
@@ -130,6 +135,16 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
     }
   }
 
+  /** Must be called with the peer's headers, before the node gets the link. */
+  final void setAdapter(FeatureAdapter negotiated) {
+    adapter = negotiated;
+  }
+
+  @Override
+  public final Set<PeerFeature> features() {
+    return adapter.features();
+  }
+
   final boolean ended() {
     return ended.get();
   }
@@ -146,7 +161,7 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
               .formatted(queued, queueLimitBytes, MAX_QUEUED_MESSAGES));
       return;
     }
-    outbox.add(message);
+    adapter.outgoing(message).forEach(outbox::add);
     if (drainScheduled.compareAndSet(false, true)) {
       run(
           () -> {

@@ -1,5 +1,7 @@
 package io.replog.replication.http;
 
+import io.replog.replication.FeatureAdapter;
+import io.replog.replication.PeerFeature;
 import static io.micronaut.http.HttpStatus.MISDIRECTED_REQUEST;
 import static io.micronaut.http.HttpStatus.UNSUPPORTED_MEDIA_TYPE;
 
@@ -62,32 +64,34 @@ public final class ReplicationEndpoint implements AutoCloseable {
       return rejection(
           UNSUPPORTED_MEDIA_TYPE,
           "unsupported-media-type",
-          "Unsupported stream version",
+          "Unsupported replication version",
           "requested " + requested + ", supported " + STREAM,
           Map.of("requested", String.valueOf(requested), "supported", STREAM.toString()));
     }
     if (!(request instanceof NettyHttpRequest<?> netty)) {
-      throw new IllegalStateException("a stream needs a Netty request, not " + request.getClass());
+      throw new IllegalStateException("a link needs a Netty request, not " + request.getClass());
     }
     Channel channel = netty.getChannelHandlerContext().channel();
     if (!channel.eventLoop().inEventLoop()) {
       throw new IllegalStateException(
-          "a stream must be opened on the event loop of its connection");
+          "a link must be opened on the event loop of its connection");
     }
     ServerLink link = new ServerLink(channel, HELLO_TIMEOUT, queueLimitBytes, links::remove);
+    var shared = PeerFeature.sharedWith(request.getHeaders().getAll(PeerFeature.HEADER));
+    link.setAdapter(FeatureAdapter.ofAccepter(shared));
     PeerLinkHandler handler = accept.apply(link);
     if (handler == null) {
       return rejection(
           MISDIRECTED_REQUEST,
           "not-secondary",
-          "This node does not accept streams",
-          "only a secondary accepts streams",
+          "This node does not accept replication links",
+          "only a secondary accepts replication links",
           Map.of());
     }
     links.add(link);
     link.setHandler(handler);
     link.read(request.byteBody().toReadBufferPublisher());
-    return HttpResponse.ok(new StreamBody(link)).contentType(STREAM);
+    return HttpResponse.ok(new StreamBody(link)).contentType(STREAM).header(PeerFeature.HEADER, PeerFeature.header());
   }
 
   private static boolean isStream(@Nullable MediaType type) {

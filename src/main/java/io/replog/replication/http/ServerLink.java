@@ -60,7 +60,7 @@ final class ServerLink extends HttpLink implements Publisher<ReadBuffer> {
    */
   private void onHelloTimeout() {
     long ms = openTimeout.toMillis();
-    LOG.info("closed a stream without a hello from={} afterMs={}", channel.remoteAddress(), ms);
+    LOG.info("closed a replication link without a hello from={} afterMs={}", channel.remoteAddress(), ms);
     end("no hello within " + ms + " ms");
   }
 
@@ -148,7 +148,7 @@ final class ServerLink extends HttpLink implements Publisher<ReadBuffer> {
 
     @Override
     public void onComplete() {
-      end("the peer ended the stream");
+      end("the peer ended the link");
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.replog.node.secondary;
 
+import java.util.Set;
+import io.replog.replication.PeerFeature;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.replication.PeerLink;
@@ -20,7 +22,12 @@ class MasterLinksTest {
               public void send(PeerMessage message) {}
 
               @Override
-              public long queuedBytes() {
+              public Set<PeerFeature> features() {
+return PeerFeature.ALL;
+}
+
+@Override
+public long queuedBytes() {
                 return 0;
               }
 

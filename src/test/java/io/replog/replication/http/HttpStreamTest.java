@@ -104,8 +104,8 @@ class HttpStreamTest {
     assertThat(failureOf(unusedUrl())).startsWith("cannot connect: Connection refused");
     assertThat(failureOf(server.listen(link -> null)))
         .isEqualTo(
-            "rejected: 421 Misdirected Request: This node does not accept streams: only a secondary"
-                + " accepts streams");
+            "rejected: 421 Misdirected Request: This node does not accept replication links: only a secondary"
+                + " accepts replication links");
     assertThat(failureOf("http://localhost:" + server.port() + "/elsewhere"))
         .startsWith("rejected: 404 Not Found");
     assertThat(failureOf("https://localhost:" + server.port()))
@@ -137,6 +137,23 @@ class HttpStreamTest {
             "");
     assertThat(failureOf(serverThatSends(answer.getBytes(ISO_8859_1))))
         .isEqualTo("the peer uses protocol version 7, this node uses version 1");
+  }
+
+  @Test
+  void aLinkToAReleasedSecondaryHasNoFeatures() throws IOException {
+    String answer =
+        lines(
+            "HTTP/1.1 200 OK",
+            "Transfer-Encoding: chunked",
+            "Content-Type: application/vnd.replog.stream;version=1",
+            "",
+            "8",
+            "replog\0\1",
+            "");
+    RecordingHandler opener = new RecordingHandler();
+    transport.open(serverThatSends(answer.getBytes(ISO_8859_1)), opener::opened, opener);
+    until(opener::isOpen);
+    assertThat(opener.link().features()).isEmpty();
   }
 
   @Test
@@ -193,6 +210,7 @@ class HttpStreamTest {
     }
     until(() -> !accepter.closedBecause().isEmpty());
     assertThat(accepter.closedBecause()).containsExactly("unknown message type 99");
+    assertThat(accepter.link().features()).isEmpty();
   }
 
   @Test

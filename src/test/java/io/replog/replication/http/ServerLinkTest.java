@@ -86,7 +86,7 @@ class ServerLinkTest {
   void reportsTheEndOfAStreamOnce() {
     request.onComplete();
     advance(LIMIT.multipliedBy(2));
-    assertThat(handler.closedBecause()).containsExactly("the peer ended the stream");
+    assertThat(handler.closedBecause()).containsExactly("the peer ended the link");
     assertThat(ended).hasSize(1);
   }
 

@@ -237,7 +237,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
 
   @Override
   public final void requireArchive(@Nullable Archive archive) {
-    localLog.requireArchive(archive);
+    localLog.archiveLifecycle().require(archive);
     if (archive != null) {
       archive.onChange(this::clusterChanged);
     }

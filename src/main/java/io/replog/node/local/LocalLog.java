@@ -80,9 +80,7 @@ public final class LocalLog {
   private @Nullable String failure;
   private final AtomicLong rolledBack = new AtomicLong();
   private volatile Watermarks watermarks;
-  private volatile @Nullable Archive archive;
-  private final ArchiveNote archiveNote;
-  private long secondariesStart;
+  private final ArchiveLifecycle archiveLifecycle;
 
   /**
    * @param directory open and recovered
@@ -91,7 +89,7 @@ public final class LocalLog {
   public LocalLog(DataDirectory directory, NodeLoop loop, Executor syncThread) {
     this.directory = directory;
     this.loop = loop;
-    this.archiveNote = new ArchiveNote(directory.disk());
+    this.archiveLifecycle = new ArchiveLifecycle(this, loop, new ArchiveNote(directory.disk()));
     this.groupCommit =
         directory.groupCommit(syncThread, result -> loop.execute(() -> onSynced(result)));
     this.committed = Math.min(log().mark().committedSequence(), log().lastSequence());
@@ -104,19 +102,17 @@ public final class LocalLog {
     subscribers.add(streams::advance);
   }
 
-  /** See {@code Node.requireArchive}. */
-  public void requireArchive(@Nullable Archive configured) {
-    archiveNote.require();
-    archive = configured;
+  public ArchiveLifecycle archiveLifecycle() {
+    return archiveLifecycle;
   }
 
   public ArchiveNote archiveNote() {
-    return archiveNote;
+    return archiveLifecycle.note();
   }
 
   /** From any thread. */
   public @Nullable Archive archive() {
-    return archive;
+    return archiveLifecycle.archive();
   }
 
   public SegmentedLog log() {
@@ -137,23 +133,7 @@ public final class LocalLog {
   public void tickStreams() {
     streams.advance();
     checkpoints.tick();
-    decideEndOfArchive(secondariesStart);
-  }
-
-  /**
-   * Does nothing unless the operator wants to end the use of the archive.
-   *
-   * @param start the latest beginning of a secondary's log, as far as this node knows
-   */
-  public void decideEndOfArchive(long start) {
-    secondariesStart = start;
-    if (archiveNote.isEnding()) {
-      StreamHold.Limit oldest = streams.hold().beginnings();
-      String stream = oldest.stream();
-      archiveNote.decideEnd(
-          oldest.keepFrom() < Math.max(start, log().firstSequence()),
-          stream == null ? null : StreamName.toPath(stream));
-    }
+    archiveLifecycle.tick();
   }
 
   /** Returns the free space on the disk of this log, in bytes. */

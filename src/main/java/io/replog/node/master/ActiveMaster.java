@@ -1,5 +1,6 @@
 package io.replog.node.master;
 
+import java.util.Objects;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.CommitTracker;
@@ -163,8 +164,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             replicators,
             appends::deduplicationWindowStart,
             tracker,
-            mastership.epoch(),
-            new StreamRetention(context, log, overlay, streamWrites));
+new StreamRetention(context, log, overlay, streamWrites));
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {
@@ -189,6 +189,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
         mastership.epoch(),
         context.localLog().lastSequence(),
         mastership.clusterId());
+    context.localLog().archiveLifecycle().lead(mastership.epoch());
     context.active(new ClusterView.Active(context.config().id(), context.config().url()));
     streamWrites.begin();
     reconfiguration.proposeOpenTransition();
@@ -211,6 +212,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     context.active(null);
     commitNotifier.end();
     retention.end();
+    context.localLog().archiveLifecycle().resign();
     streamWrites.end();
     appends.failPending();
     certification.failPending();
@@ -439,7 +441,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     recordUpdater.tick();
     certification.tick();
     reconfiguration.tick();
-    retention.archive();
+    tickArchive();
     if (++ticks % HEARTBEATS_PER_MAINTENANCE == 0) {
       logComparison.markDivergedSecondaries();
       retention.tick();
@@ -449,6 +451,12 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
       inviteTakeover();
     }
     scheduleEvaluation();
+  }
+
+  private void tickArchive() {
+    var sessions = replicators.keySet();
+    var reported = sessions.stream().map(PeerSession::replicaStatus).filter(Objects::nonNull).toList();
+    context.localLog().archiveLifecycle().tickAsMaster(reported, report -> sessions.forEach(session -> session.send(report)));
   }
 
   private void sendHeartbeats() {

@@ -1,5 +1,9 @@
 package io.replog.node.master;
 
+import io.replog.node.local.ArchiveLifecycle;
+import static io.replog.node.local.TrimPurpose.FREE_DISK;
+import static io.replog.node.local.TrimPurpose.DELETE;
+import io.replog.node.local.TrimPurpose;
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveNote;
 import io.replog.archive.Archiver;
@@ -31,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * keeps uncommitted and unarchived entries, entries that a seat or a learner does not have on disk,
  * entries in the deduplication window, and entries whose append waits for signatures. Heartbeats
  * carry the limit to the secondaries, and standbys trim like them. Each node deletes whole segments
- * of its own log. With an archive, the retention releases a segment only when the {@link Archiver}
+ * of its own log. With an archive, the retention releases a segment only when the {@link ArchiveLifecycle}
  * has just found its entries in the store.
  *
  * <p>On the node's thread only.
@@ -45,7 +49,7 @@ final class Retention {
   private final LongSupplier oldestKey;
   private final CommitTracker<?> tracker;
   private final StreamRetention streams;
-  private final @Nullable Archiver archiver;
+  private final ArchiveLifecycle archive;
   private long keepFrom;
   private long startByAge;
   private long nextSearchNanos;
@@ -73,11 +77,9 @@ final class Retention {
       Map<PeerSession, SecondaryReplicator> replicators,
       LongSupplier oldestKey,
       CommitTracker<?> tracker,
-      long epoch,
       StreamRetention streams) {
     this.streams = streams;
-    Archive archive = context.localLog().archive();
-    this.archiver = archive == null ? null : archive.lead(epoch, context.localLog().archiveNote());
+    this.archive = context.localLog().archiveLifecycle();
     this.tracker = tracker;
     this.context = context;
     this.replicators = replicators;
@@ -94,60 +96,10 @@ final class Retention {
     return keepFrom;
   }
 
-  /**
-   * Passes the committed entries to the archive, if there is one, and tells the secondaries whether
-   * there is. Called at every heartbeat.
-   */
-  void archive() {
-    // a founder may still give up its cluster
-    if (archiver != null && context.state().incumbentEpoch() > 0) {
-      var marker = context.localLog().streams().hold().marker();
-      if (marker != null) {
-        archiver.markStreams(marker.at(), marker.from());
-      }
-      archiver.tick(
-          context.localLog().committedSequence(),
-          context.loop().nanoTime(),
-          context.loop().currentTimeMillis());
-    }
-    context.localLog().decideEndOfArchive(latestStartOfSecondaries());
-    ArchiveNote note = context.localLog().archiveNote();
-    if (note.isWorthTelling()) {
-      replicators.keySet().forEach(session -> session.send(new ArchiveReport(note.state())));
-    }
-  }
-
-  /**
-   * This master may have kept entries that the others have left to the archive. A seat that has not
-   * reported may lack every entry.
-   */
-  private long latestStartOfSecondaries() {
-    long latest = 0;
-    Set<UUID> reported = new HashSet<>();
-    for (PeerSession session : replicators.keySet()) {
-      var status = session.replicaStatus();
-      if (status != null) {
-        latest = Math.max(latest, status.start().sequence());
-        reported.add(status.store());
-      }
-    }
-    for (Configuration configuration : context.state().membership().inForce()) {
-      if (configuration.seats().stream()
-          .map(Seat::store)
-          .anyMatch(store -> store != null && !reported.contains(store))) {
-        return context.localLog().committedSequence() + 1;
-      }
-    }
-    return latest;
-  }
-
   /** The master no longer leads. */
   void end() {
     hasEnded = true;
     streams.end();
-    if (archiver != null) {
-      archiver.end(context.localLog().committedSequence());
-    }
   }
 
   /** Applies the configured retention. Called every few heartbeats. */
@@ -162,22 +114,22 @@ final class Retention {
     if (age != null) {
       wanted = Math.max(wanted, startByAge(age));
     }
-    boolean givesUp = archiver == null;
-    streams.reportHold(wanted, givesUp);
-    streams.moveAnchors(wanted, givesUp);
-    long allowed = limit(wanted, givesUp).keepFrom();
-    if (archiver == null) {
+    TrimPurpose purpose = archive.isUploading() ? FREE_DISK : DELETE;
+    streams.reportHold(wanted, purpose);
+    streams.moveAnchors(wanted, purpose);
+    long allowed = limit(wanted, purpose).keepFrom();
+    if (purpose == DELETE) {
       trim(allowed);
       return;
     }
-    long before = endOfSegments(allowed);
+    long before = endOfOneCheck(allowed);
     if (before > localLog.log().firstSequence()) {
-      archiver.confirm(before, () -> context.loop().execute(() -> onConfirmed(before)));
+      archive.confirm(before, () -> onConfirmed(before));
     }
   }
 
   /** Returns the sequence after the oldest segments below a limit that one check covers. */
-  private long endOfSegments(long limit) {
+  private long endOfOneCheck(long limit) {
     long end = 0;
     long bytes = 0;
     for (SealedSegment segment : context.localLog().log().view().sealedSegmentsBefore(limit)) {
@@ -190,7 +142,7 @@ final class Retention {
   }
 
   private void onConfirmed(long before) {
-    if (!hasEnded && trim(limit(before, false).keepFrom()) == before) {
+    if (!hasEnded && trim(limit(before, FREE_DISK).keepFrom()) == before) {
       tick();
     }
   }
@@ -219,9 +171,9 @@ final class Retention {
       onResult.accept(new TrimResult.OutOfRange(committed + 1));
       return;
     }
-    streams.moveAnchors(before, true);
-    Limit limit = limit(before, true);
-    if (archiver == null) {
+    streams.moveAnchors(before, DELETE);
+    Limit limit = limit(before, DELETE);
+    if (!archive.isUploading()) {
       onResult.accept(done(before, trim(limit.keepFrom()), limit, null));
       return;
     }
@@ -232,23 +184,20 @@ final class Retention {
             onResult.accept(result);
           }
         };
-    Consumer<String> fail = why -> answer.accept(new TrimResult.ArchiveFailed(why));
-    String silence = "no answer from the archive's store yet; the trim may still take effect";
-    var _ = context.loop().schedule(Archive.DEADLINE, () -> fail.accept(silence));
     LongConsumer finish =
         firstArchived -> {
           long first =
               hasEnded
                   ? context.localLog().log().firstSequence()
-                  : trim(limit(limit.keepFrom(), true).keepFrom());
+                  : trim(limit(limit.keepFrom(), DELETE).keepFrom());
           answer.accept(done(before, Math.min(first, firstArchived), limit, firstArchived));
         };
     long floor = Math.max(context.localLog().log().firstSequence(), limit.keepFrom());
     long forStreams = context.localLog().streams().hold().keepFrom();
-    archiver.trim(
+    archive.giveUpBefore(
         Math.min(before, Math.min(floor, forStreams)),
-        firstArchived -> context.loop().execute(() -> finish.accept(firstArchived)),
-        why -> context.loop().execute(() -> fail.accept(why)));
+        finish,
+        why -> answer.accept(new TrimResult.ArchiveFailed(why)));
   }
 
   private static TrimResult done(long before, long first, Limit limit, @Nullable Long inArchive) {
@@ -268,28 +217,15 @@ final class Retention {
     return context.localLog().trimBefore(from);
   }
 
-  /**
-   * @param givesUp whether the trimmed entries are lost, and not kept by the archive
-   */
-  private Limit limit(long wanted, boolean givesUp) {
-    StreamRetention.Limit forStreams = streams.limit(wanted, givesUp);
+  private Limit limit(long wanted, TrimPurpose purpose) {
+    StreamRetention.Limit forStreams = streams.limit(wanted, purpose);
     Limit limit =
         new Limit(wanted, null)
             .atMost(context.localLog().committedSequence() + 1, "later entries are not committed")
             .atMost(forStreams.keepFrom(), forStreams.why())
             .atMost(oldestKey.getAsLong(), "later entries are in the deduplication window")
-            .atMost(tracker.lowestUncertified(), "a certified append waits for signatures");
-    if (archiver != null) {
-      limit = limit.atMost(archiver.archived() + 1, "later entries are not archived yet");
-    } else if (context.localLog().archiveNote().hasArchive()) {
-      boolean isEnding = context.localLog().archiveNote().isEnding();
-      limit =
-          limit.atMost(
-              1,
-              isEnding
-                  ? "live streams need the archive; set replog.archive.url again, or delete them"
-                  : "this cluster has an archive; set replog.archive.url again, or to none");
-    }
+            .atMost(tracker.lowestUncertified(), "a certified append waits for signatures")
+.atMost(archive.keepFrom(), archive.whyKept());
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {
         limit =

@@ -1,5 +1,7 @@
 package io.replog.node.stream;
 
+import static io.replog.node.local.TrimPurpose.DELETE;
+import io.replog.node.local.TrimPurpose;
 import io.replog.core.AppendOutcome;
 import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamName;
@@ -65,12 +67,10 @@ public final class StreamRetention {
 
   /**
    * Returns how far the streams let the log be trimmed now.
-   *
-   * @param givesUp whether the trimmed entries are lost, and not kept by the archive
    */
-  public Limit limit(long wanted, boolean givesUp) {
+  public Limit limit(long wanted, TrimPurpose purpose) {
     StreamHold.Limit anchors = applier.hold().anchors();
-    StreamHold.Limit beginnings = givesUp ? applier.hold().beginnings() : null;
+    StreamHold.Limit beginnings = purpose == DELETE ? applier.hold().beginnings() : null;
     if (beginnings != null && beginnings.keepFrom() < wanted) {
       return new Limit(
           Math.min(anchors.keepFrom(), beginnings.keepFrom()),
@@ -88,12 +88,12 @@ public final class StreamRetention {
    * Begins to replace the anchors in the segments that could go otherwise. It waits until the log
    * after them is four times the size of the table, or the new entries would chase each other.
    */
-  public void moveAnchors(long wanted, boolean givesUp) {
+  public void moveAnchors(long wanted, TrimPurpose purpose) {
     if (movingBefore > 0 || applier.isEmpty() || !context.config().streams().enabled()) {
       return;
     }
     SegmentedLog log = context.localLog().log();
-    long allowed = givesUp ? Math.min(wanted, applier.hold().beginnings().keepFrom()) : wanted;
+    long allowed = purpose == DELETE ? Math.min(wanted, applier.hold().beginnings().keepFrom()) : wanted;
     long before = endOfSegments(Math.min(allowed, log.startKeeping(4 * applier.memoryBytes())));
     StreamHold.Limit oldest = applier.hold().anchors();
     if (oldest.stream() != null && oldest.keepFrom() < before) {
@@ -105,8 +105,8 @@ public final class StreamRetention {
   /**
    * Reports the stream that keeps the configured retention from deleting a segment, if one does.
    */
-  public void reportHold(long wanted, boolean givesUp) {
-    StreamHold.Limit oldest = givesUp ? applier.hold().beginnings() : null;
+  public void reportHold(long wanted, TrimPurpose purpose) {
+    StreamHold.Limit oldest = purpose == DELETE ? applier.hold().beginnings() : null;
     applier.reportHold(
         oldest != null && oldest.stream() != null && oldest.keepFrom() < endOfSegments(wanted)
             ? new StreamApi.Hold(oldest.stream(), oldest.keepFrom())

@@ -1,0 +1,169 @@
+package io.replog.node.local;
+
+import static java.util.Objects.requireNonNull;
+
+import io.replog.archive.Archive;
+import io.replog.archive.ArchiveNote;
+import io.replog.archive.Archiver;
+import io.replog.core.Seat;
+import io.replog.core.stream.StreamName;
+import io.replog.replication.PeerMessage.ArchiveReport;
+import io.replog.replication.PeerMessage.ReplicaStatus;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's use of its cluster's archive, from the setting to the archive's end. While the node is
+ * the active master, this class runs the {@link Archiver}, and tells {@code Retention} what the
+ * archive has.
+ *
+ * <p>On the node's thread only, as are all callbacks. Any thread may call {@link #archive} and
+ * {@link #note}.
+ */
+public final class ArchiveLifecycle {
+  private final LocalLog localLog;
+  private final NodeLoop loop;
+  private final ArchiveNote note;
+  private volatile @Nullable Archive archive;
+  private @Nullable Archiver archiver;
+
+  /** The latest beginning of a secondary's log, as of this node's last heartbeat as the master. */
+  private long secondariesStart;
+
+  ArchiveLifecycle(LocalLog localLog, NodeLoop loop, ArchiveNote note) {
+    this.localLog = localLog;
+    this.loop = loop;
+    this.note = note;
+  }
+
+  /** See {@code Node.requireArchive}. */
+  public void require(@Nullable Archive configured) {
+    note.require();
+    archive = configured;
+  }
+
+  @Nullable Archive archive() {
+    return archive;
+  }
+
+  ArchiveNote note() {
+    return note;
+  }
+
+  /** Called at every heartbeat. Ends the archive if the operator wants it, and no stream objects. */
+  void tick() {
+    if (note.isEnding()) {
+      StreamHold.Limit oldest = localLog.streams().hold().beginnings();
+      String stream = oldest.stream();
+      note.decideEnd(
+          oldest.keepFrom() < Math.max(secondariesStart, localLog.log().firstSequence()),
+          stream == null ? null : StreamName.toPath(stream));
+    }
+  }
+
+  /** This node has become the active master. */
+  public void lead(long epoch) {
+    Archive configured = archive;
+    archiver = configured == null ? null : configured.lead(epoch, note);
+  }
+
+  /**
+   * Called at every heartbeat of the active master. Passes the committed entries to the archive.
+   *
+   * @param reported the last status of each secondary that has sent one
+   * @param secondaries sends a message to all of them
+   */
+  public void tickAsMaster(List<ReplicaStatus> reported, Consumer<ArchiveReport> secondaries) {
+    // a founder may still give up its cluster
+    if (archiver != null && localLog.state().incumbentEpoch() > 0) {
+      var marker = localLog.streams().hold().marker();
+      if (marker != null) {
+        archiver.markStreams(marker.at(), marker.from());
+      }
+      archiver.tick(localLog.committedSequence(), loop.nanoTime(), loop.currentTimeMillis());
+    }
+    secondariesStart = latestStart(reported);
+    tick();
+    if (note.isWorthTelling()) {
+      secondaries.accept(new ArchiveReport(note.state()));
+    }
+  }
+
+  /** Returns whether this node is the active master, and has the archive's setting. */
+  public boolean isUploading() {
+    return archiver != null;
+  }
+
+  /** Returns the first sequence that the nodes must keep for the archive's sake. */
+  public long keepFrom() {
+    if (archiver != null) {
+      return archiver.archived() + 1;
+    }
+    return note.hasArchive() ? 1 : Long.MAX_VALUE;
+  }
+
+  /** Explains {@link #keepFrom} to an operator. */
+  public String whyKept() {
+    if (archiver != null) {
+      return "later entries are not archived yet";
+    }
+    return note.isEnding()
+        ? "live streams need the archive; set replog.archive.url again, or delete them"
+        : "this cluster has an archive; set replog.archive.url again, or to none";
+  }
+
+  /** See {@link Archiver#confirm}. Only while this node {@link #isUploading}. */
+  public void confirm(long before, Runnable onConfirmed) {
+    requireNonNull(archiver).confirm(before, () -> loop.execute(onConfirmed));
+  }
+
+  /**
+   * Gives up the archived entries below a sequence. Only while this node {@link #isUploading}.
+   *
+   * @param onDone receives the archive's first sequence, even after a timeout
+   * @param onError called if the store fails, or has not answered by the deadline
+   */
+  public void giveUpBefore(long before, LongConsumer onDone, Consumer<String> onError) {
+    String silence = "no answer from the archive's store yet; the trim may still take effect";
+    NodeLoop.Timer deadline = loop.schedule(Archive.DEADLINE, () -> onError.accept(silence));
+    Consumer<Runnable> answer =
+        callback ->
+            loop.execute(
+                () -> {
+                  deadline.cancel();
+                  callback.run();
+                });
+    requireNonNull(archiver)
+        .trim(
+            before,
+            first -> answer.accept(() -> onDone.accept(first)),
+            why -> answer.accept(() -> onError.accept(why)));
+  }
+
+  /** This node is no longer the active master. */
+  public void resign() {
+    if (archiver != null) {
+      archiver.end(localLog.committedSequence());
+      archiver = null;
+    }
+  }
+
+  /**
+   * This master may have kept entries that the others have left to the archive. A seat that has not
+   * reported may lack every entry.
+   */
+  private long latestStart(List<ReplicaStatus> reported) {
+    List<UUID> stores = reported.stream().map(ReplicaStatus::store).toList();
+    boolean isSeatAbsent =
+        localLog.state().membership().inForce().stream()
+            .flatMap(configuration -> configuration.seats().stream())
+            .map(Seat::store)
+            .anyMatch(store -> store != null && !stores.contains(store));
+    return isSeatAbsent
+        ? localLog.committedSequence() + 1
+        : reported.stream().mapToLong(status -> status.start().sequence()).max().orElse(0);
+  }
+}

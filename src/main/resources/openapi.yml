@@ -1423,7 +1423,7 @@ components:
                   unknown member "wait"; allowed are message, msg, messages, key, w, j, timeoutMs, expectedSequence,
                   write_concern, writeConcern, wc
     Trimmed:
-      description: It was trimmed; the log begins with firstSequence
+      description: It was trimmed, or lies in an accepted gap of the archive; the log goes on with firstSequence
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}

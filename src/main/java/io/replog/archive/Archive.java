@@ -168,13 +168,18 @@ public final class Archive {
     return Math.min(log().first(), local.firstSequence());
   }
 
-  /** Returns the place before {@link #firstSequence}. */
+  /** Returns the place before {@link #firstSequence}, or after the accepted gap that hides it. */
   public LogStart start() {
     LogStart start = local.start();
     ArchivedLog log = log();
-    return log.first() == 1
-        ? LogStart.ORIGIN
-        : log.first() < start.sequence() ? log.startAt(log.first()) : start;
+    for (long first = log.first(); first < start.sequence(); ) {
+      try {
+        return first == 1 ? LogStart.ORIGIN : log.startAt(first);
+      } catch (EntriesLostException gap) {
+        first = Math.max(first, gap.last()) + 1;
+      }
+    }
+    return start;
   }
 
   /** Returns the hash of an entry before the local log; empty if the next entry is trimmed. */

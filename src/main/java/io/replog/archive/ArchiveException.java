@@ -18,7 +18,7 @@ public sealed class ArchiveException extends RuntimeException {
   }
 
   /** The store answers, but an object is missing or not valid. */
-  static sealed class Damaged extends ArchiveException {
+  static sealed class Damaged extends ArchiveException permits InGap, EntriesLostException {
     Damaged(String message) {
       super(message);
     }

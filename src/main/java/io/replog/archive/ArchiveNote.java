@@ -1,16 +1,16 @@
 package io.replog.archive;
 
-import java.util.TreeSet;
-import java.util.NavigableSet;
-import java.util.Comparator;
-import io.replog.core.ArchiveState.Use;
-import io.replog.core.ArchiveState;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.replog.core.ArchiveState;
+import io.replog.core.ArchiveState.Use;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +35,8 @@ public final class ArchiveNote {
   private final Disk disk;
 
   /** The uses and URLs that peers have reported. The last one says most. */
-  private final NavigableSet<ArchiveState> heard = new TreeSet<>(Comparator.comparingLong(ArchiveState::packedUse));
+  private final NavigableSet<ArchiveState> heard =
+      new TreeSet<>(Comparator.comparingLong(ArchiveState::packedUse));
 
   private volatile ArchiveState state = ArchiveState.NONE;
 
@@ -81,8 +82,8 @@ public final class ArchiveNote {
   /** This node has the setting. */
   public void require() {
     if (!hasArchive()) {
-set(state.withUseOf(WANTED));
-}
+      set(state.withUseOf(WANTED));
+    }
   }
 
   /** The operator wants to end the use of the archive. {@link #decideEnd} does it. */
@@ -208,7 +209,7 @@ set(state.withUseOf(WANTED));
       try (DiskFile file =
           disk.open(FILE, disk.exists(FILE) ? Disk.Access.WRITE : Disk.Access.CREATE)) {
         ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES);
-file.write(bytes.putLong(state.packedUse()).putLong(state.packedOrigin()).flip(), 0);
+        file.write(bytes.putLong(state.packedUse()).putLong(state.packedOrigin()).flip(), 0);
         file.force();
       }
     }

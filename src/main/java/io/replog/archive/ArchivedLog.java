@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -189,7 +190,12 @@ public final class ArchivedLog {
     }
     // a round number, so that later searches find its index in the cache
     long middle = low == high ? low : high & -Long.highestOneBit(low ^ high);
-    Block block = blockOf(middle);
+    Block block;
+    try {
+      block = blockOf(middle);
+    } catch (EntriesLostException gap) {
+      return search(millis, low, gap.first() - 1, epoch).or(() -> searchAfter(gap, millis, high));
+    }
     Part part = partOf(middle);
     LogStart start = block.start();
     boolean isWhole = block.end().before() <= part.last;
@@ -203,6 +209,15 @@ public final class ArchivedLog {
                     ? Optional.empty()
                     : searchFrames(millis, Math.max(low, start.sequence()), end))
         .or(() -> search(millis, end + 1, high, (isWhole ? block.end() : start).epochBefore()));
+  }
+
+  /** Fails if the time may lie among the lost entries. */
+  private Optional<Long> searchAfter(EntriesLostException gap, long millis, long high) {
+    LogStart after = startAt(gap.last() + 1);
+    if (after.timestampBefore() >= millis) {
+      throw gap;
+    }
+    return search(millis, after.sequence(), high, after.epochBefore());
   }
 
   private static boolean isOlder(long firstEpoch, LogStart end, long millis) {
@@ -327,6 +342,8 @@ public final class ArchivedLog {
   private <T> T withBlock(long sequence, Function<Block, T> reader) {
     try {
       return reader.apply(indexOf(sequence).blockOf(sequence));
+    } catch (EntriesLostException listedJustNow) {
+      throw listedJustNow;
     } catch (ArchiveException.Damaged e) {
       partOf(sequence).listed.clear();
       return reader.apply(indexOf(sequence).blockOf(sequence));
@@ -372,6 +389,11 @@ public final class ArchivedLog {
   }
 
   private ArchiveException missing(long sequence) {
+    // the hash before the first entry is lost with that entry
+    Optional<Gap> lost = acceptedGapAt(Math.max(sequence, first()));
+    if (lost.isPresent()) {
+      return new EntriesLostException(lost.get().first(), lost.get().last());
+    }
     String message =
         "the archive has no object with entry %d in %s"
             .formatted(sequence, partOf(sequence).directory.key(""));
@@ -385,6 +407,28 @@ public final class ArchivedLog {
       }
     }
     return new ArchiveException.Damaged(message);
+  }
+
+  /** Asks the listing for the gap's ends, because some of its objects may have come back. */
+  private Optional<Gap> acceptedGapAt(long sequence) {
+    Part part = partOf(sequence);
+    return part.directory.accepted().stream()
+        .filter(range -> range.has(sequence))
+        .max(Comparator.comparingLong(range -> range.last() - range.first()))
+        .stream()
+        .flatMap(
+            range -> {
+              var near =
+                  Stream.of(EraDirectory.TAIL, EraDirectory.PACK)
+                      .flatMap(
+                          kind ->
+                              part.directory
+                                  .objects(kind, range.first())
+                                  .takeWhile(name -> name.first() <= range.last()));
+              return Gap.in(near, range.first(), Math.min(range.last(), part.last)).stream();
+            })
+        .filter(gap -> gap.has(sequence))
+        .findFirst();
   }
 
   /** Returns the first sequence from {@code low} on that an object has, or the highest long. */

@@ -57,6 +57,7 @@ public final class Archiver {
   private @Nullable Uploader uploader;
 
   private long surveyedNanos;
+  private @Nullable Long downloadedNanos;
 
   /** The master first saw this sequence committed at this time. */
   private record Sample(long sequence, long nanos) {}
@@ -244,12 +245,23 @@ public final class Archiver {
 
   private boolean isSurveyDue(Inspector inspector) {
     Duration limit = inspector.gaps().isEmpty() ? MAX_SURVEY_PAUSE : SURVEY_PAUSE_WITH_GAP;
-    long pause = Math.min(options.interval().toNanos() * INTERVALS_PER_SURVEY, limit.toNanos());
-    return nowNanos - surveyedNanos >= pause * inspector.pages();
+    return hasPaused(surveyedNanos, limit, inspector);
   }
 
+  private boolean hasPaused(long sinceNanos, Duration limit, Inspector inspector) {
+    long pause = Math.min(options.interval().toNanos() * INTERVALS_PER_SURVEY, limit.toNanos());
+    return nowNanos - sinceNanos >= pause * inspector.pages();
+  }
+
+  /** Gaps and errors cause many surveys. Stores bill downloads, so these keep the usual pace. */
   private void survey(Uploader to) throws DamagedFrameException {
-    to.inspector().survey(to.archived());
+    long now = nowNanos;
+    if (downloadedNanos == null || hasPaused(downloadedNanos, MAX_SURVEY_PAUSE, to.inspector())) {
+      downloadedNanos = now;
+      to.inspector().survey(to.archived());
+    } else {
+      to.inspector().findGaps(to.archived());
+    }
     to.markers().refresh(); // the store may have lost them
     surveyedNanos = nowNanos;
   }

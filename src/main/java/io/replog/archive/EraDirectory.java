@@ -92,14 +92,18 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
     var _ = store.create(key(GAP + range), Envelope.wrap(0, _ -> {}));
   }
 
+  /** Returns the ranges that operators have given up. They may overlap, or be filled by now. */
+  List<Gap> accepted() {
+    return store.list(key(GAP), "", Integer.MAX_VALUE).stream()
+        .filter(name -> name.matches(ObjectName.NUMBER + "-" + ObjectName.NUMBER))
+        .map(name -> name.split("-", 2))
+        .map(range -> new Gap(Long.parseLong(range[1]), Long.parseLong(range[0]), true))
+        .toList();
+  }
+
   /** Marks the gaps that lie within accepted ranges. */
   List<Gap> markAccepted(List<Gap> gaps) {
-    List<String[]> ranges =
-        (gaps.isEmpty() ? List.<String>of() : store.list(key(GAP), "", Integer.MAX_VALUE))
-            .stream()
-                .filter(name -> name.matches(ObjectName.NUMBER + "-" + ObjectName.NUMBER))
-                .map(name -> name.split("-", 2))
-                .toList();
+    List<Gap> ranges = gaps.isEmpty() ? List.of() : accepted();
     return gaps.stream()
         .map(
             gap ->
@@ -107,10 +111,7 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
                     gap.first(),
                     gap.last(),
                     ranges.stream()
-                        .anyMatch(
-                            range ->
-                                Long.parseLong(range[1]) <= gap.first()
-                                    && gap.last() <= Long.parseLong(range[0]))))
+                        .anyMatch(range -> range.has(gap.first()) && range.has(gap.last()))))
         .toList();
   }
 

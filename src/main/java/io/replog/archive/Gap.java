@@ -34,6 +34,10 @@ public record Gap(long first, long last, boolean isAccepted) {
     return gaps;
   }
 
+  boolean has(long sequence) {
+    return first <= sequence && sequence <= last;
+  }
+
   @Override
   public String toString() {
     return first == last ? "entry " + first : "entries " + first + " to " + last;

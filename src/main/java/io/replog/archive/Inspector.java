@@ -103,6 +103,11 @@ final class Inspector {
     }
   }
 
+  /** Like {@link #survey}, without the download. */
+  void findGaps(long archived) throws DamagedFrameException {
+    var _ = list(archived);
+  }
+
   /** Returns the object that is next to be downloaded. */
   private Optional<ObjectName> list(long archived) throws DamagedFrameException {
     ArchivedLog stored = new ArchivedLog(directory);

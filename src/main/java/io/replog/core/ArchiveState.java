@@ -54,7 +54,10 @@ public record ArchiveState(Use use, long urlDigest, long originFirst, long origi
     if (urlDigest >>> (use == Use.AT_URL ? DIGEST_BITS : 0) != 0) {
       throw new IllegalArgumentException("invalid digest " + urlDigest + " for the use " + use);
     }
-    if (originFirst < 0 || originFirst >= SEQUENCES || originChanges < 0 || originChanges > MAX_CHANGES) {
+    if (originFirst < 0
+        || originFirst >= SEQUENCES
+        || originChanges < 0
+        || originChanges > MAX_CHANGES) {
       throw new IllegalArgumentException(
           "invalid origin " + originFirst + " after " + originChanges + " changes");
     }

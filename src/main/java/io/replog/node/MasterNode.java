@@ -1,6 +1,5 @@
 package io.replog.node;
 
-import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.cluster.Member;
 import io.replog.cluster.MemberListener;
 import io.replog.core.AppendOutcome;
@@ -36,6 +35,7 @@ import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondarySessions;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
+import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;

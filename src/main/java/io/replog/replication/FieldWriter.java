@@ -120,7 +120,10 @@ final class FieldWriter {
   }
 
   FieldWriter archiveState(ArchiveState state) {
-    return number(state.use().code()).number(state.urlDigest()).number(state.originFirst()).number(state.originChanges());
+    return number(state.use().code())
+        .number(state.urlDigest())
+        .number(state.originFirst())
+        .number(state.originChanges());
   }
 
   FieldWriter startOrNull(@Nullable LogStart value) {

@@ -1,6 +1,7 @@
 package io.replog.replication;
 
 import java.util.Set;
+
 /**
  * One end of an ordered, full-duplex stream of messages between a master or standby and a
  * secondary. After a failure, the link is closed and the node opens a new one.
@@ -11,7 +12,8 @@ public interface PeerLink {
 
   /**
    * Sends a message after all earlier ones. Never blocks. Does nothing if the link is closed; the
-   * handler learns that from {@link PeerLinkHandler#closed}. A {@link FeatureAdapter} omits what the peer would not understand.
+   * handler learns that from {@link PeerLinkHandler#closed}. A {@link FeatureAdapter} omits what
+   * the peer would not understand.
    */
   void send(PeerMessage message);
 

@@ -138,9 +138,7 @@ public sealed interface PeerMessage {
    */
   record Configure(Mastership mastership, Membership membership) implements ToSecondary {}
 
-  /**
-   * Asks for the hash at a sequence. It needs no promised epoch.
-   */
+  /** Asks for the hash at a sequence. It needs no promised epoch. */
   record HashRequest(long sequence) implements ToSecondary {}
 
   /**
@@ -349,7 +347,8 @@ public sealed interface PeerMessage {
    * @param lastSequence the end of the secondary's log at the measurement
    * @param segmentBytes the size of the secondary's segments
    */
-  record FreeSpace(long usableBytes, long lastSequence, long segmentBytes) implements FromSecondary {
+  record FreeSpace(long usableBytes, long lastSequence, long segmentBytes)
+      implements FromSecondary {
     @Override
     public PeerFeature feature() {
       return PeerFeature.FREE_SPACE;

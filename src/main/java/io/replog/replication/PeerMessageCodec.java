@@ -1,8 +1,7 @@
 package io.replog.replication;
 
-import io.replog.replication.PeerMessage.FreeSpace;
-import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Acknowledge;
+import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
 import io.replog.replication.PeerMessage.Configure;
@@ -11,6 +10,7 @@ import io.replog.replication.PeerMessage.Diverged;
 import io.replog.replication.PeerMessage.Fenced;
 import io.replog.replication.PeerMessage.FetchRequest;
 import io.replog.replication.PeerMessage.FetchResponse;
+import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.Heads;
@@ -223,7 +223,11 @@ public final class PeerMessageCodec {
       case Heads m -> out.type(HEADS).heads(m.heads());
       case ReportEquivocation m -> out.type(REPORT_EQUIVOCATION).proof(m.proof());
       case ArchiveReport m -> out.type(ARCHIVE_REPORT).archiveState(m.state());
-      case FreeSpace m -> out.type(FREE_SPACE).number(m.usableBytes()).number(m.lastSequence()).number(m.segmentBytes());
+      case FreeSpace m ->
+          out.type(FREE_SPACE)
+              .number(m.usableBytes())
+              .number(m.lastSequence())
+              .number(m.segmentBytes());
     }
   }
 

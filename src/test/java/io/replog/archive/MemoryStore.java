@@ -11,6 +11,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import software.amazon.awssdk.utils.Md5Utils;
 
@@ -23,6 +24,9 @@ public final class MemoryStore implements ObjectStore {
 
   /** Whether listings have the MD5 of each object, as those of S3 do. */
   public volatile boolean reportsMd5;
+
+  /** The key of each read. */
+  public volatile Consumer<String> onRead = _ -> {};
 
   public volatile Runnable beforeRequest = () -> {};
   public volatile Runnable afterChange = () -> {};
@@ -43,6 +47,7 @@ public final class MemoryStore implements ObjectStore {
   @Override
   public byte[] read(String key, int position, int length) {
     beforeRequest.run();
+    onRead.accept(key);
     byte[] all = objects.get(key);
     return all == null
         ? null

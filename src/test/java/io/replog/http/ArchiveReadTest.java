@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
+import io.replog.archive.ArchivedCluster;
 import io.replog.archive.Archiver;
 import io.replog.archive.MemoryStore;
 import io.replog.cli.Commands;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Reads of entries that only the archive has. The local log begins with entry 7. */
@@ -141,11 +144,41 @@ class ArchiveReadTest {
   }
 
   @Test
-  void anExportKeepsWhatPrecedesAGapAndItsHintLeadsToTheRest(@TempDir Path directory)
-      throws IOException {
+  void anAcceptedGapIsFinalAndHidesNoOtherEntry() {
+    long last = api.node.log().lastTimestamp();
+    trimLocalLog();
+    MemoryStore whole = store.copy();
+    store.objects.keySet().removeIf(key -> key.matches(".*/(pack|tail)/0+4-.*"));
+    acceptGaps();
+
+    for (String path :
+        List.of("/messages?from=1", "/messages?since=0", "/messages/4", "/hash/0", "/hash/2")) {
+      Api.Answer answer = api.get(path);
+      assertThat(answer.problem()).as(path).isEqualTo("trimmed");
+      assertThat(answer.json())
+          .containsEntry("status", 410)
+          .containsEntry("afterGap", 5)
+          .containsEntry("firstSequence", 5);
+      assertThat(answer.response().headers().firstValue("Retry-After")).isEmpty();
+    }
+    assertThat(api.get("/messages?from=1", "Accept", EVENTS, "Cache-Control", "no-cache").status())
+        .isEqualTo(410);
+    assertThat(api.get("/messages?since=" + last).json()).containsEntry("messages", List.of("f"));
+
+    store.resetTo(whole);
+    assertThat(api.get("/messages/4").status()).isEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anExportKeepsWhatPrecedesAGapAndItsHintLeadsToTheRest(
+      boolean isAccepted, @TempDir Path directory) throws IOException {
     trimLocalLog();
     api.node.append("g".repeat(35).split("")); // the fake's /cluster reports 41 as committed
     store.objects.keySet().removeIf(key -> key.matches(".*/(pack|tail)/0+5-.*"));
+    if (isAccepted) {
+      acceptGaps();
+    }
     StringWriter err = new StringWriter();
     CommandLine replog =
         Commands.commandLine(new Top(), (_, _) -> 0).setErr(new PrintWriter(err, true));
@@ -231,6 +264,11 @@ class ArchiveReadTest {
     assertThat(api.get("/messages?last=2&limit=1", "Accept", EVENTS, "Last-Event-ID", "7").body())
         .contains("\"h\"");
     assertThat(api.get("/messages?last=2&from=7").body()).contains("400", "only one of");
+  }
+
+  private void acceptGaps() {
+    var era = new ArchivedCluster(store, null).era(null);
+    era.gaps().forEach(era.log()::accept);
   }
 
   private void trimLocalLog() {

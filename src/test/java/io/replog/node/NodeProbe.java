@@ -1,8 +1,8 @@
 package io.replog.node;
 
-import io.replog.node.replicator.PeerSession;
 import io.replog.node.api.Node;
 import io.replog.node.master.ActiveMaster;
+import io.replog.node.replicator.PeerSession;
 
 /** Gives the simulator access to package-private state of a node. */
 public final class NodeProbe {

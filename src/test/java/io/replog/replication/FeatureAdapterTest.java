@@ -14,7 +14,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class FeatureAdapterTest {
-  private static final ArchiveReport REPORT = new ArchiveReport(new ArchiveState(Use.AT_URL, 0x50, 0x700, 2));
+  private static final ArchiveReport REPORT =
+      new ArchiveReport(new ArchiveState(Use.AT_URL, 0x50, 0x700, 2));
 
   /** What release 0.3.0 sends for {@link #REPORT}. */
   private static final long USE = ~0x53L;
@@ -33,10 +34,12 @@ class FeatureAdapterTest {
 
   @Test
   void aReleasedPeerGetsTheArchivesStateAsNegativeSequences() {
-    assertThat(master.outgoing(REPORT)).containsExactly(new HashRequest(USE), new HashRequest(ORIGIN));
+    assertThat(master.outgoing(REPORT))
+        .containsExactly(new HashRequest(USE), new HashRequest(ORIGIN));
     assertThat(secondary.outgoing(REPORT))
         .containsExactly(new HashResponse(USE, null, USE), new HashResponse(ORIGIN, null, ORIGIN));
-    assertThat(master.outgoing(new ArchiveReport(ArchiveState.NONE.withOrigin(9)))).containsExactly(new HashRequest(-1));
+    assertThat(master.outgoing(new ArchiveReport(ArchiveState.NONE.withOrigin(9))))
+        .containsExactly(new HashRequest(-1));
   }
 
   @Test

@@ -87,7 +87,8 @@ class PeerMessageCodecTest {
   void extraBytesBelongToTheFrames(Class<?> type) throws MalformedMessageException {
     PeerMessage message = new RandomMessages(3).next(type);
     PeerMessage longer = PeerMessageCodec.decode(withExtraByte(body(message)), false);
-    assertThat(PeerMessageCodec.frames(longer)).isEqualTo(withExtraByte(PeerMessageCodec.frames(message)));
+    assertThat(PeerMessageCodec.frames(longer))
+        .isEqualTo(withExtraByte(PeerMessageCodec.frames(message)));
   }
 
   @ParameterizedTest

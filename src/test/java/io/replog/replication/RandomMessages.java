@@ -1,7 +1,7 @@
 package io.replog.replication;
 
-import io.replog.core.ArchiveState;
 import io.replog.Records;
+import io.replog.core.ArchiveState;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.Membership;
@@ -154,7 +154,8 @@ public final class RandomMessages {
     } else if (type == Membership.class) {
       return new Membership(configuration(), random.nextBoolean() ? null : configuration());
     } else if (type == ArchiveState.class) {
-      return ArchiveState.unpack(random.nextLong(random.nextBoolean() ? 4 : 1L << 62), random.nextLong(1L << 61));
+      return ArchiveState.unpack(
+          random.nextLong(random.nextBoolean() ? 4 : 1L << 62), random.nextLong(1L << 61));
     } else if (type.isRecord()) {
       return record(type);
     }

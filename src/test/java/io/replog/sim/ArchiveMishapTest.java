@@ -288,6 +288,28 @@ class ArchiveMishapTest {
   }
 
   @Test
+  void anOpenGapCausesFrequentListingsButNoMoreDownloads() {
+    ArchivingCluster run = new ArchivingCluster(1);
+    run.interval = Duration.ofSeconds(2); // a download every two minutes
+    run.start();
+    String key = run.keys("pack").getFirst();
+    byte[] pack = run.store.objects.remove(key);
+    run.takeOver();
+    run.clock.run(Duration.ofSeconds(5));
+    assertThat(run.status().gaps()).hasSize(1);
+
+    List<String> reads = new ArrayList<>();
+    run.store.onRead = reads::add;
+    run.clock.run(Duration.ofSeconds(150));
+    assertThat(reads.stream().filter(read -> read.matches(".*/(pack|tail)/.*")).distinct())
+        .hasSize(1);
+
+    run.store.objects.put(key, pack);
+    run.clock.run(Duration.ofSeconds(7));
+    assertThat(run.status().gaps()).isEmpty();
+  }
+
+  @Test
   void theArchiveDoesNotEndWhileOnlyTheMastersLogHasAStream() {
     ArchivingCluster run = new ArchivingCluster(1).start();
     SimNode standby = run.standby();

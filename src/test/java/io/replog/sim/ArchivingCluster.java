@@ -1,7 +1,5 @@
 package io.replog.sim;
 
-import java.util.Set;
-import io.replog.replication.PeerFeature;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.archive.Archive;
@@ -13,6 +11,7 @@ import io.replog.archive.ObjectStore;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
 import io.replog.node.api.MasterApi.TrimResult;
+import io.replog.replication.PeerFeature;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 

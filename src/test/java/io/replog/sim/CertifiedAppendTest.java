@@ -1,6 +1,5 @@
 package io.replog.sim;
 
-import io.replog.replication.PeerFeature;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,6 +22,7 @@ import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
@@ -405,11 +405,11 @@ class CertifiedAppendTest {
 
     @Override
     public Set<PeerFeature> features() {
-return PeerFeature.ALL;
-}
+      return PeerFeature.ALL;
+    }
 
-@Override
-public long queuedBytes() {
+    @Override
+    public long queuedBytes() {
       return 0;
     }
 

@@ -30,7 +30,9 @@ class FreeSpaceReportTest {
   void theMasterKnowsTheRoomOfEachConnectedSecondaryWithTheFeature() {
     assertThat(session(current).has(PeerFeature.FREE_SPACE)).isTrue();
     assertThat(session(current).freeSpace())
-        .isEqualTo(new FreeSpace(current.directory().usableBytes(), 0, current.node().log().segmentBytes()));
+        .isEqualTo(
+            new FreeSpace(
+                current.directory().usableBytes(), 0, current.node().log().segmentBytes()));
     assertThat(session(released).status()).isEqualTo(NodeStatus.HEALTHY);
     assertThat(session(released).has(PeerFeature.FREE_SPACE)).isFalse();
     assertThat(session(released).freeSpace()).isNull();

@@ -1,11 +1,10 @@
 package io.replog.sim;
 
-import io.replog.replication.MalformedMessageException;
-import java.util.Optional;
-import io.replog.replication.FeatureAdapter;
-import io.replog.replication.PeerFeature;
 import static io.replog.replication.PeerLinkHandler.PROGRESS_BYTES;
 
+import io.replog.replication.FeatureAdapter;
+import io.replog.replication.MalformedMessageException;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
@@ -16,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -215,11 +215,7 @@ final class SimNetwork {
     PeerLinkHandler accepted = link.server.node.accept(link.toClient);
     if (accepted == null) {
       clock.in(
-          delay(),
-          link.client.node.id(),
-          "refused",
-          null,
-          () -> handler.closed("takes no links"));
+          delay(), link.client.node.id(), "refused", null, () -> handler.closed("takes no links"));
       return;
     }
     link.server.handler = accepted;
@@ -245,7 +241,7 @@ final class SimNetwork {
     private boolean ended;
 
     End(SimNode node, long incarnation, FeatureAdapter adapter) {
-this.adapter = adapter;
+      this.adapter = adapter;
       this.node = node;
       this.incarnation = incarnation;
     }
@@ -266,8 +262,8 @@ this.adapter = adapter;
 
     Link(SimNode client, long incarnation, SimNode server) {
       Set<PeerFeature> shared = new HashSet<>(client.features());
-shared.retainAll(server.features());
-this.client = new End(client, incarnation, FeatureAdapter.ofOpener(shared));
+      shared.retainAll(server.features());
+      this.client = new End(client, incarnation, FeatureAdapter.ofOpener(shared));
       this.server = new End(server, server.incarnation(), FeatureAdapter.ofAccepter(shared));
       this.toServer = new Channel(this, this.client, this.server);
       this.toClient = new Channel(this, this.server, this.client);

@@ -1,7 +1,5 @@
 package io.replog.sim;
 
-import java.util.Set;
-import io.replog.replication.PeerFeature;
 import io.replog.core.NodeState;
 import io.replog.node.MasterNode;
 import io.replog.node.NodeProbe;
@@ -12,6 +10,7 @@ import io.replog.node.evidence.EvidenceKeys;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.membership.ClusterEnvironment;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.storage.DataDirectory;
@@ -24,6 +23,7 @@ import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
 import java.time.Duration;
+import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;

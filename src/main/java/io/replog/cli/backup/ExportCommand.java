@@ -205,12 +205,13 @@ public final class ExportCommand extends ReplogCommand {
       long first = last != null ? last.sequence() + 1 : from != null ? from : start(client, view);
       return export(client, view, first, last, sink, err);
     } catch (ProblemException e) {
-      if (!e.problem().name().equals("archive-unavailable")) {
+      boolean isLost = isAcceptedGap(e);
+      if (!isLost && !e.problem().name().equals("archive-unavailable")) {
         throw e;
       }
       String afterGap = e.problem().facts().getOrDefault("afterGap", "");
       long local = Objects.requireNonNullElse(view.firstSequence(), 1L);
-      if (afterGap.matches("\\d{1,18}") && Long.parseLong(afterGap) < local) {
+      if (afterGap.matches("\\d{1,18}") && (isLost || Long.parseLong(afterGap) < local)) {
         throw new CommandFailedException(
             "%s%nThe archive has a gap. Export the entries after it to a new file with --from %s"
                 .formatted(Failure.text(e), afterGap));
@@ -219,6 +220,10 @@ public final class ExportCommand extends ReplogCommand {
           "%s%nRepeat the command, or export only the node's own log to a new file with --from %d"
               .formatted(Failure.text(e), local));
     }
+  }
+
+  private static boolean isAcceptedGap(ProblemException e) {
+    return e.problem().status() == 410 && e.problem().facts().containsKey("afterGap");
   }
 
   /** Returns the first sequence that the node serves, from its disk or from the archive. */
@@ -232,7 +237,7 @@ public final class ExportCommand extends ReplogCommand {
         return 1;
       } catch (ProblemException e) {
         String served = e.problem().facts().getOrDefault("firstSequence", "");
-        if (e.problem().status() != 410 || !served.matches("\\d{1,18}")) {
+        if (e.problem().status() != 410 || isAcceptedGap(e) || !served.matches("\\d{1,18}")) {
           throw e;
         }
         first = Long.parseLong(served);

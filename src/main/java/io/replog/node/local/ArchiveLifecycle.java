@@ -53,7 +53,9 @@ public final class ArchiveLifecycle {
     return note;
   }
 
-  /** Called at every heartbeat. Ends the archive if the operator wants it, and no stream objects. */
+  /**
+   * Called at every heartbeat. Ends the archive if the operator wants it, and no stream objects.
+   */
   void tick() {
     if (note.isEnding()) {
       StreamHold.Limit oldest = localLog.streams().hold().beginnings();

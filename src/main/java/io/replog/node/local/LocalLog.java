@@ -7,7 +7,6 @@ import io.replog.core.Frame;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
-import io.replog.core.stream.StreamName;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
 import io.replog.node.api.NodeStats;

@@ -1,6 +1,5 @@
 package io.replog.node.master;
 
-import java.util.Objects;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.CommitTracker;
@@ -47,6 +46,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -164,7 +164,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             replicators,
             appends::deduplicationWindowStart,
             tracker,
-new StreamRetention(context, log, overlay, streamWrites));
+            new StreamRetention(context, log, overlay, streamWrites));
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {
@@ -455,8 +455,12 @@ new StreamRetention(context, log, overlay, streamWrites));
 
   private void tickArchive() {
     var sessions = replicators.keySet();
-    var reported = sessions.stream().map(PeerSession::replicaStatus).filter(Objects::nonNull).toList();
-    context.localLog().archiveLifecycle().tickAsMaster(reported, report -> sessions.forEach(session -> session.send(report)));
+    var reported =
+        sessions.stream().map(PeerSession::replicaStatus).filter(Objects::nonNull).toList();
+    context
+        .localLog()
+        .archiveLifecycle()
+        .tickAsMaster(reported, report -> sessions.forEach(session -> session.send(report)));
   }
 
   private void sendHeartbeats() {

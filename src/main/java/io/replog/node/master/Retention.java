@@ -1,28 +1,23 @@
 package io.replog.node.master;
 
-import io.replog.node.local.ArchiveLifecycle;
-import static io.replog.node.local.TrimPurpose.FREE_DISK;
 import static io.replog.node.local.TrimPurpose.DELETE;
-import io.replog.node.local.TrimPurpose;
-import io.replog.archive.Archive;
-import io.replog.archive.ArchiveNote;
-import io.replog.archive.Archiver;
+import static io.replog.node.local.TrimPurpose.FREE_DISK;
+
 import io.replog.core.CommitTracker;
 import io.replog.core.Configuration;
 import io.replog.core.Seat;
 import io.replog.core.SlewedClock;
 import io.replog.node.api.MasterApi.TrimResult;
+import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.local.LocalLog;
+import io.replog.node.local.TrimPurpose;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.node.stream.StreamRetention;
-import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.storage.log.SealedSegment;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -35,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * keeps uncommitted and unarchived entries, entries that a seat or a learner does not have on disk,
  * entries in the deduplication window, and entries whose append waits for signatures. Heartbeats
  * carry the limit to the secondaries, and standbys trim like them. Each node deletes whole segments
- * of its own log. With an archive, the retention releases a segment only when the {@link ArchiveLifecycle}
- * has just found its entries in the store.
+ * of its own log. With an archive, the retention releases a segment only when the {@link
+ * ArchiveLifecycle} has just found its entries in the store.
  *
  * <p>On the node's thread only.
  */
@@ -225,7 +220,7 @@ final class Retention {
             .atMost(forStreams.keepFrom(), forStreams.why())
             .atMost(oldestKey.getAsLong(), "later entries are in the deduplication window")
             .atMost(tracker.lowestUncertified(), "a certified append waits for signatures")
-.atMost(archive.keepFrom(), archive.whyKept());
+            .atMost(archive.keepFrom(), archive.whyKept());
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {
         limit =

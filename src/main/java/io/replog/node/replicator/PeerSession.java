@@ -1,16 +1,16 @@
 package io.replog.node.replicator;
 
-import io.replog.replication.PeerMessage.FreeSpace;
-import io.replog.replication.PeerFeature;
 import io.replog.core.Backoff;
 import io.replog.core.FailureDetector;
 import io.replog.core.NodeStatus;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
+import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusRequest;

@@ -1,10 +1,5 @@
 package io.replog.node.secondary;
 
-import io.replog.storage.disk.StorageException;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.Optional;
-import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.core.Hash;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
@@ -13,13 +8,18 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.replication.PeerMessage.FetchRequest;
 import io.replog.replication.PeerMessage.FetchResponse;
+import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
+import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.LogRead;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Describes a secondary's log for {@link SecondaryRole}: the status, hashes and frames that
@@ -71,7 +71,8 @@ final class ReplicaStatusReporter {
     try {
       long usableBytes = localLog.usableBytes();
       isMeasurable = true;
-      return Optional.of(new FreeSpace(usableBytes, localLog.lastSequence(), localLog.log().segmentBytes()));
+      return Optional.of(
+          new FreeSpace(usableBytes, localLog.lastSequence(), localLog.log().segmentBytes()));
     } catch (StorageException e) {
       if (isMeasurable) {
         LOG.warn("cannot measure the free space node={} why={}", config.id(), e.getMessage());

@@ -1,6 +1,5 @@
 package io.replog.node.secondary;
 
-import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.core.Membership;
 import io.replog.core.NodeState;
 import io.replog.evidence.Attestation;
@@ -15,6 +14,7 @@ import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.Acknowledge;
+import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
 import io.replog.replication.PeerMessage.Configure;

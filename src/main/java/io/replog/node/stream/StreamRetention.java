@@ -1,7 +1,7 @@
 package io.replog.node.stream;
 
 import static io.replog.node.local.TrimPurpose.DELETE;
-import io.replog.node.local.TrimPurpose;
+
 import io.replog.core.AppendOutcome;
 import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamName;
@@ -9,6 +9,7 @@ import io.replog.core.stream.StreamRow;
 import io.replog.node.api.StreamApi;
 import io.replog.node.local.StreamApplier;
 import io.replog.node.local.StreamHold;
+import io.replog.node.local.TrimPurpose;
 import io.replog.node.membership.MasterContext;
 import io.replog.storage.log.SealedSegment;
 import io.replog.storage.log.SegmentedLog;
@@ -65,9 +66,7 @@ public final class StreamRetention {
     applier.reportHold(null);
   }
 
-  /**
-   * Returns how far the streams let the log be trimmed now.
-   */
+  /** Returns how far the streams let the log be trimmed now. */
   public Limit limit(long wanted, TrimPurpose purpose) {
     StreamHold.Limit anchors = applier.hold().anchors();
     StreamHold.Limit beginnings = purpose == DELETE ? applier.hold().beginnings() : null;
@@ -93,7 +92,8 @@ public final class StreamRetention {
       return;
     }
     SegmentedLog log = context.localLog().log();
-    long allowed = purpose == DELETE ? Math.min(wanted, applier.hold().beginnings().keepFrom()) : wanted;
+    long allowed =
+        purpose == DELETE ? Math.min(wanted, applier.hold().beginnings().keepFrom()) : wanted;
     long before = endOfSegments(Math.min(allowed, log.startKeeping(4 * applier.memoryBytes())));
     StreamHold.Limit oldest = applier.hold().anchors();
     if (oldest.stream() != null && oldest.keepFrom() < before) {

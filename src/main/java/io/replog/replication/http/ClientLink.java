@@ -1,7 +1,5 @@
 package io.replog.replication.http;
 
-import io.replog.replication.FeatureAdapter;
-import io.replog.replication.PeerFeature;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.netty.bootstrap.Bootstrap;
@@ -28,6 +26,8 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
+import io.replog.replication.FeatureAdapter;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerHello;
 import io.replog.replication.PeerLink;
 import io.replog.trust.ClientPolicy;
@@ -207,7 +207,7 @@ final class ClientLink extends HttpLink {
           .headers()
           .set(HttpHeaderNames.HOST, target.authority())
           .set(HttpHeaderNames.CONTENT_TYPE, CONTENT_TYPE)
-.set(PeerFeature.HEADER, PeerFeature.header())
+          .set(PeerFeature.HEADER, PeerFeature.header())
           .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
       if (tls != null) {
         request.headers().set(ClientPolicy.HEADER, tls.clientPolicy().name());

@@ -1,18 +1,18 @@
 package io.replog.replication.http;
 
-import java.util.Set;
-import io.replog.replication.FeatureAdapter;
-import io.replog.replication.PeerFeature;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.EventLoop;
+import io.replog.replication.FeatureAdapter;
 import io.replog.replication.MalformedMessageException;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessageDecoder;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;

@@ -1,7 +1,5 @@
 package io.replog.replication.http;
 
-import io.replog.replication.FeatureAdapter;
-import io.replog.replication.PeerFeature;
 import static io.micronaut.http.HttpStatus.MISDIRECTED_REQUEST;
 import static io.micronaut.http.HttpStatus.UNSUPPORTED_MEDIA_TYPE;
 
@@ -12,6 +10,8 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.ServerHttpRequest;
 import io.micronaut.http.server.netty.NettyHttpRequest;
 import io.netty.channel.Channel;
+import io.replog.replication.FeatureAdapter;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerHello;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
@@ -73,8 +73,7 @@ public final class ReplicationEndpoint implements AutoCloseable {
     }
     Channel channel = netty.getChannelHandlerContext().channel();
     if (!channel.eventLoop().inEventLoop()) {
-      throw new IllegalStateException(
-          "a link must be opened on the event loop of its connection");
+      throw new IllegalStateException("a link must be opened on the event loop of its connection");
     }
     ServerLink link = new ServerLink(channel, HELLO_TIMEOUT, queueLimitBytes, links::remove);
     var shared = PeerFeature.sharedWith(request.getHeaders().getAll(PeerFeature.HEADER));
@@ -91,7 +90,9 @@ public final class ReplicationEndpoint implements AutoCloseable {
     links.add(link);
     link.setHandler(handler);
     link.read(request.byteBody().toReadBufferPublisher());
-    return HttpResponse.ok(new StreamBody(link)).contentType(STREAM).header(PeerFeature.HEADER, PeerFeature.header());
+    return HttpResponse.ok(new StreamBody(link))
+        .contentType(STREAM)
+        .header(PeerFeature.HEADER, PeerFeature.header());
   }
 
   private static boolean isStream(@Nullable MediaType type) {

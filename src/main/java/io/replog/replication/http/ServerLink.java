@@ -60,7 +60,10 @@ final class ServerLink extends HttpLink implements Publisher<ReadBuffer> {
    */
   private void onHelloTimeout() {
     long ms = openTimeout.toMillis();
-    LOG.info("closed a replication link without a hello from={} afterMs={}", channel.remoteAddress(), ms);
+    LOG.info(
+        "closed a replication link without a hello from={} afterMs={}",
+        channel.remoteAddress(),
+        ms);
     end("no hello within " + ms + " ms");
   }
 

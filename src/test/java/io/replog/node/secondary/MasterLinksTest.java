@@ -1,13 +1,13 @@
 package io.replog.node.secondary;
 
-import java.util.Set;
-import io.replog.replication.PeerFeature;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MasterLinksTest {
@@ -23,11 +23,11 @@ class MasterLinksTest {
 
               @Override
               public Set<PeerFeature> features() {
-return PeerFeature.ALL;
-}
+                return PeerFeature.ALL;
+              }
 
-@Override
-public long queuedBytes() {
+              @Override
+              public long queuedBytes() {
                 return 0;
               }
 

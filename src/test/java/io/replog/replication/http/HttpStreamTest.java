@@ -104,8 +104,8 @@ class HttpStreamTest {
     assertThat(failureOf(unusedUrl())).startsWith("cannot connect: Connection refused");
     assertThat(failureOf(server.listen(link -> null)))
         .isEqualTo(
-            "rejected: 421 Misdirected Request: This node does not accept replication links: only a secondary"
-                + " accepts replication links");
+            "rejected: 421 Misdirected Request: This node does not accept replication links: only a"
+                + " secondary accepts replication links");
     assertThat(failureOf("http://localhost:" + server.port() + "/elsewhere"))
         .startsWith("rejected: 404 Not Found");
     assertThat(failureOf("https://localhost:" + server.port()))

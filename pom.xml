@@ -39,6 +39,7 @@
     <commons-lang3.version>3.22.0</commons-lang3.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <aws.version>2.59.7</aws.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <jline.version>3.30.6</jline.version>
     <chart.js.version>4.5.1</chart.js.version>
     <swagger-ui.version>5.32.13</swagger-ui.version>
@@ -159,6 +160,12 @@
     <dependency>
       <groupId>io.micronaut</groupId>
       <artifactId>micronaut-management</artifactId>
+    </dependency>
+    <dependency>
+      <!-- verifies signed tokens -->
+      <groupId>org.bitbucket.b_c</groupId>
+      <artifactId>jose4j</artifactId>
+      <version>${jose4j.version}</version>
     </dependency>
     <dependency>
       <!-- BoringSSL, the TLS of nodes (docs/internals/adr/0019) -->

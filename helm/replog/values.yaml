@@ -170,6 +170,8 @@ security:
 auth:
   # -- Name of an existing Secret that replaces the generated one. Keys: `tokens` (lines of `NAME ROLE TOKEN`), `cluster-secret` (at least 32 characters), `client-token` (one of the tokens, for `helm test` and `kubectl exec`) and, with a ServiceMonitor, `metrics-token` (a token with the role `metrics`). Implies `security.enabled`
   existingSecret: ""
+  # -- Name of an existing Secret whose key `jwt-secret` has the secret with which your application signs read tokens for its users. Requires `security.enabled` or `auth.existingSecret`
+  jwtSecret: ""
   # -- Serve `/prometheus` without a token
   openMetrics: false
 

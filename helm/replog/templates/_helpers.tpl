@@ -293,6 +293,11 @@ Services, but perhaps not 127.0.0.1, so the pod resolves one of these names to i
   mountPath: /etc/replog/auth
   readOnly: true
 {{- end }}
+{{- if .Values.auth.jwtSecret }}
+- name: jwt
+  mountPath: /etc/replog/jwt
+  readOnly: true
+{{- end }}
 {{- if include "replog.tlsSecret" . }}
 - name: tls
   mountPath: /etc/replog/tls
@@ -311,6 +316,13 @@ Services, but perhaps not 127.0.0.1, so the pod resolves one of these names to i
   secret:
     secretName: {{ . }}
     defaultMode: 0440
+{{- end }}
+{{- with .Values.auth.jwtSecret }}
+- name: jwt
+  secret:
+    secretName: {{ quote . }}
+    defaultMode: 0440
+    items: [{key: jwt-secret, path: jwt-secret}]
 {{- end }}
 {{- with include "replog.tlsSecret" . }}
 - name: tls
@@ -445,6 +457,12 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
   value: /etc/replog/auth/tokens
 - name: REPLOG_AUTH_OPEN_METRICS
   value: {{ .Values.auth.openMetrics | quote }}
+{{- if .Values.auth.jwtSecret }}
+- name: REPLOG_AUTH_JWT_SECRET_FILE
+  value: /etc/replog/jwt/jwt-secret
+{{- end }}
+{{- else if .Values.auth.jwtSecret }}
+{{- fail "auth.jwtSecret requires security.enabled or auth.existingSecret; without tokens everybody may read every stream" }}
 {{- else if .Values.security.allowAnonymous }}
 - name: REPLOG_AUTH_ALLOW_ANONYMOUS
   value: "true"

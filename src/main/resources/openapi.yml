@@ -1198,7 +1198,14 @@ paths:
   /health/readiness: *health
 components:
   securitySchemes:
-    token: {type: http, scheme: bearer, description: "A token with the role read, append or operate"}
+    token:
+      type: http
+      scheme: bearer
+      description: >-
+        A token with the role read, append or operate. GET and HEAD of a stream, and a poll, also take a JWT
+        that is signed with HS256 and a line of replog.auth.jwt-secret-file. Its claims are
+        {"exp":SECONDS,"replog":{"read":["NAME","PREFIX/"]}}. An invalid JWT gets 401; other streams and
+        routes answer 403. A live read ends at exp.
   parameters:
     Sequence:
       name: sequence
@@ -1254,7 +1261,9 @@ components:
                 detail: the stream ends at 0000000000000006-27e6437b
                 offset: 0000000000000006-27e6437b
     StreamForbidden:
-      description: The producer has a newer epoch (Producer-Epoch), the token does not reach the stream, or replog.streams.enabled is false
+      description: >-
+        The producer has a newer epoch (Producer-Epoch), the token does not reach the stream, or replog.streams.enabled
+        is false. A request with Producer-Id gets 401 in the second case, and 405 in the third
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}

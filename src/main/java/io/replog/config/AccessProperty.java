@@ -24,6 +24,13 @@ public final class AccessProperty {
           .describedAs(
               "A file with the tokens of clients, one `NAME ROLE TOKEN` per line. Default: clients"
                   + " need no token. Requires `cluster.secret-file` or `tls.certificate-file`.");
+  public static final Property<Path> JWT_SECRET_FILE =
+      TRUST
+          .setting("auth.jwt-secret-file", file())
+          .describedAs(
+              "A file with up to four secrets, one per line, with which an application [signs read"
+                  + " tokens](security.md#signed-tokens-for-users) for its users. Requires"
+                  + " `auth.tokens-file`.");
   public static final Property<Boolean> OPEN_METRICS =
       TRUST
           .setting("auth.open-metrics", bool(), "false")

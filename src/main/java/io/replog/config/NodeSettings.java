@@ -239,6 +239,7 @@ public record NodeSettings(
    * Authentication of clients and nodes.
    *
    * @param tokens the file with the tokens of clients; null: clients need no token
+   * @param jwtSecret the file with the secrets of signed tokens; null: the node accepts none
    * @param openMetrics whether {@code /prometheus} answers without a token
    * @param allowAnonymous whether a node may lack tokens that it had, or that other nodes have
    * @param certificate with which nodes authenticate each other; null: no encryption, and anybody
@@ -251,6 +252,7 @@ public record NodeSettings(
    */
   public record Trust(
       @Nullable Path tokens,
+      @Nullable Path jwtSecret,
       boolean openMetrics,
       boolean allowAnonymous,
       @Nullable Certificate certificate,

@@ -44,6 +44,7 @@ final class TrustSettings {
     for (var file :
         List.of(
             AccessProperty.TOKENS_FILE,
+            AccessProperty.JWT_SECRET_FILE,
             AccessProperty.SECRET_FILE,
             AccessProperty.CERTIFICATE_FILE)) {
       var variable = file.variables().stream().filter(variables::contains).findFirst();
@@ -52,6 +53,14 @@ final class TrustSettings {
       }
     }
     Path tokens = settings.find(AccessProperty.TOKENS_FILE).orElse(null);
+    Path jwtSecret = settings.find(AccessProperty.JWT_SECRET_FILE).orElse(null);
+    if (jwtSecret != null && tokens == null) {
+      throw new InvalidSettingException(
+          "%s requires %s; without it everybody may read every stream"
+              .formatted(
+                  settings.source(AccessProperty.JWT_SECRET_FILE),
+                  AccessProperty.TOKENS_FILE.name()));
+    }
     NodeSettings.Certificate certificate = certificate();
     String requires =
         " requires %s or %s; without a certificate "
@@ -88,6 +97,7 @@ final class TrustSettings {
     }
     return new NodeSettings.Trust(
         tokens,
+        jwtSecret,
         settings.get(AccessProperty.OPEN_METRICS),
         settings.get(AccessProperty.ALLOW_ANONYMOUS),
         certificate,

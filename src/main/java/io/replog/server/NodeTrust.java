@@ -19,9 +19,11 @@ import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.ClusterAuthority;
+import io.replog.trust.CredentialFile;
 import io.replog.trust.FileAccess;
 import io.replog.trust.MutualTls;
 import io.replog.trust.NodeIdentity;
+import io.replog.trust.SignedTokens;
 import io.replog.trust.Tokens;
 import io.replog.trust.WatchedFile;
 import java.io.IOException;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +69,7 @@ final class NodeTrust {
   private final boolean isInPod;
 
   private final @Nullable WatchedFile<Tokens> tokens;
+  private final @Nullable WatchedFile<SignedTokens> signed;
   private final @Nullable MutualTls tls;
   private final PeerHttp peers;
   private final @Nullable WatchedFile<NodeIdentity> identity;
@@ -89,7 +93,11 @@ final class NodeTrust {
     if (tokens != null) {
       watched.add(tokens);
     }
-    this.identity = identity(settings.certificate(), node.advertise().getHost());
+    this.signed = signedTokens(settings);
+    if (signed != null) {
+      watched.add(signed);
+    }
+    this.identity = identity(settings.certificate(), node.advertise().getHost(), signed);
     if (identity == null) {
       this.tls = null;
     } else {
@@ -116,8 +124,24 @@ final class NodeTrust {
         : ClientPolicy.ANONYMOUS;
   }
 
+  private static @Nullable WatchedFile<SignedTokens> signedTokens(NodeSettings.Trust settings) {
+    Path file = settings.jwtSecret();
+    Function<String, SignedTokens> parser =
+        text ->
+            settings.certificate() instanceof Certificate.OfSecret(Path secret, _)
+                ? SignedTokens.parse(text)
+                    .distinctFrom(CredentialFile.read(secret, ClusterAuthority.MAX_FILE_BYTES))
+                : SignedTokens.parse(text);
+    return file == null
+        ? null
+        : new WatchedFile<>(file, SignedTokens.MAX_FILE_BYTES, parser)
+            .revoking(SignedTokens::retainListed);
+  }
+
   private static @Nullable WatchedFile<NodeIdentity> identity(
-      @Nullable Certificate certificate, String advertised) {
+      @Nullable Certificate certificate,
+      String advertised,
+      @Nullable WatchedFile<SignedTokens> signed) {
     return switch (certificate) {
       case null -> null;
       case Certificate.OfSecret(Path secret, List<String> further) -> {
@@ -127,7 +151,12 @@ final class NodeTrust {
         yield new WatchedFile<>(
             List.of(secret),
             ClusterAuthority.MAX_FILE_BYTES,
-            files -> ClusterAuthority.identity(files.getFirst(), names));
+            files -> {
+              if (signed != null) {
+                var _ = signed.get().distinctFrom(files.getFirst());
+              }
+              return ClusterAuthority.identity(files.getFirst(), names);
+            });
       }
       case Certificate.OfFiles(Path chain, Path key, Path authorities) ->
           new WatchedFile<>(
@@ -187,7 +216,8 @@ final class NodeTrust {
         : List.of(
             peers,
             tls,
-            new AccessSettings(tokens, tls, settings.tlsRequired(), settings.openMetrics()));
+            new AccessSettings(
+                tokens, signed, tls, settings.tlsRequired(), settings.openMetrics()));
   }
 
   /** Micronaut properties. */
@@ -315,7 +345,7 @@ final class NodeTrust {
           case Certificate.OfSecret(Path secret, _) -> secret;
           case Certificate.OfFiles(_, Path file, _) -> file;
         };
-    return Stream.of(settings.tokens(), key, settings.evidenceKey())
+    return Stream.of(settings.tokens(), settings.jwtSecret(), key, settings.evidenceKey())
         .filter(Objects::nonNull)
         .toList();
   }

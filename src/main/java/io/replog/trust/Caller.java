@@ -1,5 +1,7 @@
 package io.replog.trust;
 
+import java.time.Duration;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,23 +9,32 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isNode whether the connection has a node's certificate
  * @param token the name of the client's token, also if a node has forwarded the request
- * @param role a {@link Role} as text, or {@link #NODE_ROLE}; null without valid credentials
+ * @param role a {@link Role} as text, or {@link #NODE_ROLE}; null without valid credentials, and
+ *     for a signed token, which so inherits the rights of no role
  * @param rejection why the credentials are not valid; null if they are valid or missing
- * @param streams the prefix of the only streams that the token reaches; null for no limit
  */
 public record Caller(
     boolean isNode,
     @Nullable String token,
     @Nullable String role,
     @Nullable String rejection,
-    @Nullable String streams) {
+    Scope scope) {
   /** The role of a node that sends a request for itself. */
   public static final String NODE_ROLE = "node";
 
-  public static final Caller ANONYMOUS = new Caller(false, null, null, null, null);
+  public static final Caller ANONYMOUS = new Caller(false, null, null, null, new Scope.All());
 
-  /** Returns whether the prefix of the token, if it has one, admits the stream of this name. */
+  /** Returns whether the token's scope admits the stream of this name. */
   public boolean reaches(String stream) {
-    return streams == null || stream.startsWith(streams);
+    return scope.reaches(stream);
+  }
+
+  /** Shortens the time of a live read, so that the read ends when a signed token expires. */
+  public Duration untilExpiry(Duration wanted) {
+    if (!(scope instanceof Scope.Signed signed)) {
+      return wanted;
+    }
+    Duration left = Duration.between(Instant.now(), signed.expiry());
+    return left.isNegative() ? Duration.ZERO : left.compareTo(wanted) < 0 ? left : wanted;
   }
 }

@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,15 @@ public final class Tokens {
 
   /** No longer than a name. A leading slash or a star would be a mistake that matches nothing. */
   private static final Pattern PREFIX = Pattern.compile("[^/*\\p{Cntrl}][^*\\p{Cntrl}]{0,511}");
+
+  private static final Pattern QUOTED = Pattern.compile("[\"'`“„‘]([^\"'`”“’]*)[\"'`”“’]");
+
+  /** A list of prefixes, a stray quote or a URL would match nothing either. */
+  private static final Pattern MISTAKE =
+      Pattern.compile("/[,;|/]|^\\[?[\"'`“„‘]|/[\"'`”“’\\]]+,?$");
+
+  /** Unless it is quoted, a last segment with a comma is a list too: {@code chat-,job-}. */
+  private static final Pattern LIST = Pattern.compile(",[^/]+$");
 
   /**
    * The client to which a token belongs, and its role.
@@ -152,9 +162,20 @@ public final class Tokens {
 
   private static String prefix(String word, Role role, int number) {
     String prefix = word.substring(STREAMS.length());
+    Matcher quoted = QUOTED.matcher(prefix);
+    boolean isQuoted = quoted.matches();
+    if (isQuoted) {
+      prefix = quoted.group(1);
+    }
     if (!PREFIX.matcher(prefix).matches()) {
       throw invalid(
           number, "streams= needs the beginning of names, without /v1/stream/ or *: streams=chat/");
+    }
+    if (MISTAKE.matcher(prefix).find() || (!isQuoted && LIST.matcher(prefix).find())) {
+      throw invalid(
+          number,
+          "streams= takes one prefix, such as streams=chat/ or streams=\"a,b\", and no list or URL;"
+              + " give each prefix a token of its own");
     }
     if (role != Role.READ && role != Role.APPEND) {
       throw invalid(number, "a token with streams= must have the role read or append");

@@ -1,6 +1,7 @@
 package io.replog.chart;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.Map;
@@ -160,6 +161,22 @@ class ChartTrustTest {
                     .hasEntrySatisfying(
                         "REPLOG_TLS_NAMES",
                         names -> assertThat(names).contains("replog-read.replog.svc,")));
+  }
+
+  @Test
+  void everyNodeGetsTheSecretOfSignedTokensOnlyIfTheValueNamesOne() {
+    var values = Map.of("security.enabled", "true", "auth.jwtSecret", "of-the-app");
+    assertThat(pods(Chart.objects(values)))
+        .hasSize(2)
+        .allSatisfy(
+            pod ->
+                assertThat(environment(pod))
+                    .containsEntry("REPLOG_AUTH_JWT_SECRET_FILE", "/etc/replog/jwt/jwt-secret"));
+    assertThat(Chart.text(values))
+        .contains("secretName: \"of-the-app\"", "mountPath: /etc/replog/jwt");
+    assertThat(Chart.text(Map.of("security.enabled", "true"))).doesNotContain("JWT", "jwt-secret");
+    assertThatThrownBy(() -> Chart.text(Map.of("auth.jwtSecret", "of-the-app")))
+        .hasMessageContaining("auth.jwtSecret requires security.enabled");
   }
 
   @Test

@@ -389,6 +389,12 @@ class SettingsTest {
   }
 
   @Test
+  void signedTokensNeedATokensFile() {
+    assertThatThrownBy(() -> master(Map.of("REPLOG_AUTH_JWT_SECRET_FILE", "secret")))
+        .hasMessageStartingWith("REPLOG_AUTH_JWT_SECRET_FILE requires replog.auth.tokens-file");
+  }
+
+  @Test
   void requiredTlsNeedsACertificate() {
     assertThatThrownBy(() -> master(Map.of("REPLOG_TLS_REQUIRED", "true")))
         .hasMessageStartingWith("REPLOG_TLS_REQUIRED requires");

@@ -17,6 +17,7 @@ import io.replog.http.access.TokenRevocation;
 import io.replog.replication.http.PeerHttp;
 import io.replog.trust.Caller;
 import io.replog.trust.MutualTls;
+import io.replog.trust.Scope;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
 import java.io.IOException;
@@ -142,7 +143,8 @@ class PrefixTokenTest {
       assertThat(streams.requests).extracting(StreamRequest::name).containsExactly("café+/1");
     }
     var headers =
-        RequestAuthenticator.onBehalfOf(new Caller(false, "app", "append", null, "café+/"));
+        RequestAuthenticator.onBehalfOf(
+            new Caller(false, "app", "append", null, Scope.of("café+/")));
     for (String path : List.of("/messages", "/v1/stream/other")) {
       var call =
           new PeerHttp(TLS)
@@ -173,11 +175,49 @@ class PrefixTokenTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"a,b/", "\"a,b/\"", "'a,b/'", "“a,b/”"})
+  void quotesAreNoPartOfAPrefix(String word) {
+    assertThat(Tokens.parse("app read " + TOKEN + " streams=" + word).holder(TOKEN).streams())
+        .isEqualTo("a,b/");
+  }
+
+  @Test
+  void onlyAFencedProducerGets403() {
+    String[] producer = {"Producer-Id", "p", "Producer-Epoch", "0", "Producer-Seq", "0"};
+    Answer outside = send(api, "POST", "/v1/stream/other", producer);
+    assertThat(outside.status()).isEqualTo(401);
+    assertThat(outside.body()).contains("names begin with café+/");
+    assertThat(outside.header("WWW-Authenticate")).contains("insufficient_scope");
+
+    streams.answer(new StreamOutcome.StaleEpoch(2));
+    assertThat(send(api, "POST", OWN, producer).status()).isEqualTo(403);
+    streams.answer(new StreamOutcome.Disabled());
+    Answer disabled = send(api, "POST", OWN, producer);
+    assertThat(disabled.status()).isEqualTo(405);
+    assertThat(disabled.body()).contains("replog.streams.enabled");
+
+    tokens = Tokens.parse("app read " + TOKEN);
+    assertThat(send(api, "POST", OWN, producer).json())
+        .containsEntry("status", 401)
+        .containsEntry("needs", "append");
+    assertThat(send(api, "POST", OWN).status()).isEqualTo(403);
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "append, streams=, beginning of names",
     "append, streams=/v1/stream/chat, without /v1/stream/",
     "read, streams=chat/*, or *",
     "read, stream=chat/, may end with streams=PREFIX",
+    "read, 'streams=chat/,jobs/', one prefix",
+    "read, 'streams=\"chat/,jobs/\"', one prefix",
+    "read, 'streams=\"chat/\",\"jobs/\"', one prefix",
+    "read, 'streams=chat,jobs', one prefix",
+    "read, streams=chat/;jobs/, one prefix",
+    "read, streams=[chat/], one prefix",
+    "read, streams=\"chat/, one prefix",
+    "read, streams=http://localhost/v1/stream/chat/, URL",
+    "read, streams=\"\", beginning of names",
     "operate, streams=chat/, read or append"
   })
   void aMistakenPrefixIsRefused(String role, String word, String cause) {

@@ -34,6 +34,8 @@ final class AccessFilter {
   private static final Logger LOG = LoggerFactory.getLogger(AccessFilter.class);
 
   private static final String STREAM_LIST = "/v1/streams";
+  private static final String POLL = "/v1/poll";
+  private static final String CLAIMS = "/v1/claims/";
 
   private final AccessSettings access;
   private final RequestAuthenticator authenticator;
@@ -72,20 +74,24 @@ final class AccessFilter {
     return Optional.empty();
   }
 
-  /** The listing of streams applies the prefix of a token itself. */
+  /** A listing, a poll and a claim apply the scope of a token themselves. */
   private boolean allows(
       Caller caller, Permission permission, RouteInfo<?> route, HttpRequest<?> request) {
+    if (authenticator.allows(caller, permission)) {
+      return true;
+    }
     String path =
         route instanceof UriRouteInfo<?, ?> of ? of.getUriMatchTemplate().toPathString() : "";
-    boolean isOfStream = path.startsWith(StreamPath.PREFIX);
-    boolean isOfReader = path.startsWith(StreamPath.READERS);
-    if (caller.streams() == null || !(isOfStream || isOfReader || path.equals(STREAM_LIST))) {
-      return authenticator.allows(caller, permission);
-    }
     String asked = request.getUri().getRawPath();
+    if (path.startsWith(StreamPath.PREFIX) || path.equals(POLL)) {
+      return permission == Permission.READ
+          && authenticator.mayReadStreams(caller)
+          && (path.equals(POLL) || caller.reaches(StreamPath.name(asked)));
+    }
     return authenticator.allowsOnStreams(caller, permission)
-        && (!isOfStream || caller.reaches(StreamPath.name(asked)))
-        && (!isOfReader || caller.reaches(StreamPath.position(asked).name()));
+        && (path.startsWith(StreamPath.READERS)
+            ? caller.reaches(StreamPath.position(asked).name())
+            : path.equals(STREAM_LIST) || path.startsWith(CLAIMS));
   }
 
   /** Returns nothing if {@link AccessTable} has no rule for the route. */

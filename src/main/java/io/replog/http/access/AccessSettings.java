@@ -3,6 +3,7 @@ package io.replog.http.access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.trust.MutualTls;
+import io.replog.trust.SignedTokens;
 import io.replog.trust.Tokens;
 import java.util.Base64;
 import java.util.function.Supplier;
@@ -13,14 +14,25 @@ import org.jspecify.annotations.Nullable;
  * a certificate. Without the bean all clients may send all requests, and no access check runs.
  *
  * @param tokens returns the current tokens; null if clients need no token
+ * @param signed returns the current secrets of signed tokens; null if the node accepts none
  * @param tls TLS context with which nodes authenticate each other
  * @param tlsRequired whether clients must use TLS too
  * @param openMetrics whether {@code /prometheus} is open to everybody
  */
 public record AccessSettings(
-    @Nullable Supplier<Tokens> tokens, MutualTls tls, boolean tlsRequired, boolean openMetrics) {
-  /** The longest token and some spaces. A connection keeps its valid header in memory. */
-  private static final int MAX_BEARER_LENGTH = 1100;
+    @Nullable Supplier<Tokens> tokens,
+    @Nullable Supplier<SignedTokens> signed,
+    MutualTls tls,
+    boolean tlsRequired,
+    boolean openMetrics) {
+  /** Limits the spaces around a token, because a connection keeps its valid header in memory. */
+  private static final int MAX_PADDING = 1100;
+
+  /** The settings of a node that accepts no signed tokens. */
+  public AccessSettings(
+      @Nullable Supplier<Tokens> tokens, MutualTls tls, boolean tlsRequired, boolean openMetrics) {
+    this(tokens, null, tls, tlsRequired, openMetrics);
+  }
 
   /**
    * Returns the holder of the token in an {@code Authorization} header, null if it has no valid
@@ -36,7 +48,7 @@ public record AccessSettings(
     String[] parts = authorization.split(" ", 2);
     String value = parts.length < 2 ? "" : parts[1].strip();
     if (parts[0].equalsIgnoreCase("Bearer")) {
-      return authorization.length() > MAX_BEARER_LENGTH ? "" : value;
+      return authorization.length() - value.length() > MAX_PADDING ? "" : value;
     }
     try {
       String[] pair = new String(Base64.getDecoder().decode(value), UTF_8).split(":", 2);

@@ -6,6 +6,7 @@ import io.micronaut.http.HttpRequest;
 import io.micronaut.http.bind.binders.TypedRequestArgumentBinder;
 import io.replog.http.response.ClientConnection;
 import io.replog.trust.Caller;
+import io.replog.trust.Scope;
 import jakarta.inject.Singleton;
 import java.security.Principal;
 import java.util.Optional;
@@ -25,7 +26,7 @@ final class PrincipalBinder implements TypedRequestArgumentBinder<Principal> {
   public BindingResult<Principal> bind(
       ArgumentConversionContext<Principal> context, HttpRequest<?> request) {
     Caller caller = ClientConnection.of(request).caller();
-    String role = caller.streams() == null ? caller.role() : null;
+    String role = caller.scope() instanceof Scope.All ? caller.role() : null;
     return () -> role == null ? Optional.empty() : Optional.<Principal>of(() -> role);
   }
 }

@@ -14,11 +14,14 @@ import io.replog.http.response.ClientConnection;
 import io.replog.trust.Caller;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.Role;
+import io.replog.trust.Scope;
+import io.replog.trust.SignedTokens;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
@@ -50,6 +53,9 @@ public final class RequestAuthenticator {
    */
   private static final String STREAMS = " streams=";
 
+  /** No release knows this role. Without the header, the request would have a node's rights. */
+  private static final String NO_ROLE = "none";
+
   /** Anybody can send wrong credentials, and could otherwise fill the disk with warnings. */
   private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
 
@@ -67,9 +73,14 @@ public final class RequestAuthenticator {
   public static HttpHeaders onBehalfOf(Caller client) {
     var headers =
         new DefaultHttpHeaders().set(TOKEN_NAME, Objects.requireNonNullElse(client.token(), ""));
-    String limit =
-        client.streams() == null ? "" : STREAMS + URLEncoder.encode(client.streams(), UTF_8);
-    return client.role() == null ? headers : headers.set(ON_BEHALF_OF, client.role() + limit);
+    String role =
+        switch (client.scope()) {
+          case Scope.All() -> client.role();
+          case Scope.Prefix(String prefix) ->
+              client.role() + STREAMS + URLEncoder.encode(prefix, UTF_8);
+          case Scope.Signed _ -> NO_ROLE;
+        };
+    return role == null ? headers : headers.set(ON_BEHALF_OF, role);
   }
 
   /** Returns the sender of a request. On the connection's event loop. */
@@ -94,32 +105,49 @@ public final class RequestAuthenticator {
                   token.isEmpty() ? null : token,
                   role[0],
                   null,
-                  role.length == 1 ? null : URLDecoder.decode(role[1], UTF_8)));
+                  Scope.of(role.length == 1 ? null : URLDecoder.decode(role[1], UTF_8))));
     }
     List<String> given = headers.getAll(HttpHeaderNames.AUTHORIZATION);
     Tokens.Holder holder =
         revocation.trackClient(connection.channel(), given.size() == 1 ? given.getFirst() : null);
     if (holder != null) {
-      return new Caller(false, holder.name(), holder.role().text(), null, holder.streams());
+      return new Caller(
+          false, holder.name(), holder.role().text(), null, Scope.of(holder.streams()));
     } else if (given.isEmpty()) {
       return Caller.ANONYMOUS;
     } else if (given.size() > 1) {
       return reject(connection, "the request has more than one Authorization header");
     }
-    return reject(
-        connection,
-        AccessSettings.token(given.getFirst()) == null
-            ? "the authentication scheme must be Bearer, or Basic with the token as the password"
-            : "unknown token");
+    String token = AccessSettings.token(given.getFirst());
+    if (token == null) {
+      return reject(
+          connection,
+          "the authentication scheme must be Bearer, or Basic with the token as the password");
+    } else if (!SignedTokens.isJwt(token)) {
+      return reject(connection, "unknown token");
+    } else if (access.signed() == null) {
+      return reject(
+          connection, "unknown token; signed tokens need replog.auth.jwt-secret-file on this node");
+    }
+    try {
+      Scope.Signed scope = access.signed().get().verify(token, Instant.now());
+      revocation.trackSigned(connection.channel(), scope);
+      return new Caller(false, null, null, null, scope);
+    } catch (SignedTokens.RejectedException e) {
+      return reject(connection, String.valueOf(e.getMessage()));
+    }
   }
 
   /** Returns whether a caller has a permission for a route that is not one of streams. */
   public boolean allows(Caller caller, Permission permission) {
-    return (caller.streams() == null || permission == Permission.OPEN)
+    return (caller.scope() instanceof Scope.All || permission == Permission.OPEN)
         && allowsOnStreams(caller, permission);
   }
 
-  /** Returns whether a caller has a permission for the streams that it {@link Caller#reaches}. */
+  /**
+   * Returns whether a caller's role has a permission for the streams that it {@link
+   * Caller#reaches}.
+   */
   public boolean allowsOnStreams(Caller caller, Permission permission) {
     if (access == null) {
       return true;
@@ -133,24 +161,38 @@ public final class RequestAuthenticator {
         : AccessTable.allows(permission, role == null ? null : Role.of(role).orElse(null));
   }
 
+  /** Returns whether a caller may read the data of the streams that it {@link Caller#reaches}. */
+  public boolean mayReadStreams(Caller caller) {
+    return caller.scope() instanceof Scope.Signed || allowsOnStreams(caller, Permission.READ);
+  }
+
   /** Returns whether a caller has valid credentials, or needs none. */
   public boolean knows(Caller caller) {
-    return allowsOnStreams(caller, Permission.METRICS);
+    return caller.scope() instanceof Scope.Signed || allowsOnStreams(caller, Permission.METRICS);
   }
 
   /**
-   * Rejects a stream outside the prefix of the caller's token, whether the stream exists or not.
+   * Rejects a stream outside the scope of the caller's token, whether the stream exists or not.
    *
    * @throws ProblemException 403
    */
   public static void requireReach(Caller caller, String stream) {
     if (!caller.reaches(stream)) {
-      throw new ProblemException(new Problem(Kind.FORBIDDEN, prefixLimit(caller)));
+      throw new ProblemException(
+          new Problem(Kind.FORBIDDEN, Objects.requireNonNull(limit(caller))));
     }
   }
 
-  private static String prefixLimit(Caller caller) {
-    return "this token reaches only the streams whose names begin with " + caller.streams();
+  /** Returns what limits a caller beside its role, or null. */
+  private static @Nullable String limit(Caller caller) {
+    return switch (caller.scope()) {
+      case Scope.All() -> caller.rejection();
+      case Scope.Prefix(String prefix) ->
+          "this token reaches only the streams whose names begin with " + prefix;
+      case Scope.Signed _ ->
+          "a signed token may only read the streams in its claim replog.read, where a prefix ends"
+              + " with /";
+    };
   }
 
   /**
@@ -159,21 +201,41 @@ public final class RequestAuthenticator {
    * never names Basic, because a browser would then remember the token and send it for other pages.
    */
   public static MutableHttpResponse<byte[]> denial(Caller caller, Permission permission) {
-    String why = caller.streams() == null ? caller.rejection() : prefixLimit(caller);
-    if (caller.role() != null || permission == Permission.NODE) {
-      return new Problem(
-              Kind.FORBIDDEN,
-              "permission required: " + permission.text() + (why == null ? "" : "; " + why))
-          .with("needs", permission.text())
-          .response();
-    }
+    return hasCredentials(caller) || permission == Permission.NODE
+        ? new Problem(Kind.FORBIDDEN, lacks(caller, permission))
+            .with("needs", permission.text())
+            .response()
+        : challenge(caller.rejection(), permission, "invalid_token");
+  }
+
+  /**
+   * Like {@link #denial} for an append with {@code Producer-Id}, but always 401. To a producer, 403
+   * means that its epoch is old, and the protocol's clients then try higher epochs without end.
+   */
+  public static MutableHttpResponse<byte[]> producerDenial(Caller caller) {
+    return hasCredentials(caller)
+        ? challenge(lacks(caller, Permission.APPEND), Permission.APPEND, "insufficient_scope")
+        : denial(caller, Permission.APPEND);
+  }
+
+  private static boolean hasCredentials(Caller caller) {
+    return caller.role() != null || caller.scope() instanceof Scope.Signed;
+  }
+
+  private static String lacks(Caller caller, Permission permission) {
+    String why = limit(caller);
+    return "permission required: " + permission.text() + (why == null ? "" : "; " + why);
+  }
+
+  private static MutableHttpResponse<byte[]> challenge(
+      @Nullable String why, Permission permission, String error) {
     return new Problem(
             Kind.UNAUTHENTICATED, why == null ? "send a token: Authorization: Bearer TOKEN" : why)
         .with("needs", permission.text())
         .response()
         .header(
             "WWW-Authenticate",
-            "Bearer realm=\"replog\"" + (why == null ? "" : ", error=\"invalid_token\""));
+            "Bearer realm=\"replog\"" + (why == null ? "" : ", error=\"" + error + "\""));
   }
 
   private Caller reject(ClientConnection connection, String why) {
@@ -187,6 +249,6 @@ public final class RequestAuthenticator {
           total,
           why);
     }
-    return new Caller(connection.isNode(), null, null, why, null);
+    return new Caller(connection.isNode(), null, null, why, new Scope.All());
   }
 }

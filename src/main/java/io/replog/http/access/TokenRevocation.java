@@ -11,6 +11,7 @@ import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.response.ClientConnection;
 import io.replog.trust.MutualTls;
 import io.replog.trust.Role;
+import io.replog.trust.Scope;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +41,10 @@ public final class TokenRevocation {
   private static final AttributeKey<@Nullable String> STREAMS =
       AttributeKey.valueOf("replog-streams");
 
+  /** Null unless the connection's newest valid token is a signed one. */
+  private static final AttributeKey<Scope.@Nullable Signed> SIGNED =
+      AttributeKey.valueOf("replog-signed-token");
+
   private static final long GRACE_SECONDS = 10;
 
   private final AccessSettings access;
@@ -63,8 +68,15 @@ public final class TokenRevocation {
     if (holder != null) {
       channel.attr(VALID_AUTHORIZATION).set(authorization);
       channel.attr(STREAMS).set(holder.streams());
+      channel.attr(SIGNED).set(null);
     }
     return holder;
+  }
+
+  /** Records a verified signed token, after {@link #trackClient} has found no holder. */
+  void trackSigned(Channel channel, Scope.Signed token) {
+    channel.attr(VALID_AUTHORIZATION).set(null);
+    channel.attr(SIGNED).set(token);
   }
 
   /**
@@ -105,11 +117,7 @@ public final class TokenRevocation {
     }
 
     PipeliningHandler requests = channel.pipeline().get(PipeliningHandler.class);
-    String authorization = channel.attr(VALID_AUTHORIZATION).get();
-    if (authorization != null
-        && requests != null
-        && requests.mayBeReading()
-        && !mayRead(access.holder(authorization), channel.attr(STREAMS).get())) {
+    if (requests != null && requests.mayBeReading() && mayReadLess(channel)) {
       LOG.info(
           "closing the connection of a client whose token may no longer read from={}",
           channel.remoteAddress());
@@ -120,6 +128,17 @@ public final class TokenRevocation {
               .eventLoop()
               .schedule(() -> closeIfRemoved(channel), GRACE_SECONDS, TimeUnit.SECONDS);
     }
+  }
+
+  /** The expiry of a signed token is no revocation: its reads end by themselves. */
+  private boolean mayReadLess(Channel channel) {
+    Scope.Signed token = channel.attr(SIGNED).get();
+    if (token != null) {
+      return access.signed() == null || !access.signed().get().hasKeyOf(token);
+    }
+    String authorization = channel.attr(VALID_AUTHORIZATION).get();
+    return authorization != null
+        && !mayRead(access.holder(authorization), channel.attr(STREAMS).get());
   }
 
   /** Checks again, because a proxy may have reused the connection for another token. */

@@ -32,6 +32,7 @@ import io.replog.http.response.ReaderThreads;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
 import io.replog.trust.Caller;
+import io.replog.trust.Scope;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.Set;
@@ -129,6 +130,13 @@ public final class AppendEndpoint {
     boolean isOfReader = path.startsWith(StreamPath.READERS);
     boolean isOfStream = isOfReader || path.startsWith(StreamPath.PREFIX);
     Permission needed = isOfReader ? Permission.READ : Permission.APPEND;
+    if (isOfStream
+        && !isOfReader
+        && request.headers().contains(StreamRequestReader.PRODUCER_ID)
+        && !(authenticator.allowsOnStreams(caller, needed)
+            && (caller.scope() instanceof Scope.All || caller.reaches(StreamPath.name(path))))) {
+      return Exchange.rejected(request, RequestAuthenticator.producerDenial(caller));
+    }
     if (!(isOfStream
         ? authenticator.allowsOnStreams(caller, needed)
         : authenticator.allows(caller, needed))) {

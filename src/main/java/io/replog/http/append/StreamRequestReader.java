@@ -30,7 +30,7 @@ final class StreamRequestReader {
   static final String CLOSED = "Stream-Closed";
   static final String PRODUCER_EPOCH = "Producer-Epoch";
   static final String PRODUCER_SEQ = "Producer-Seq";
-  private static final String PRODUCER_ID = "Producer-Id";
+  static final String PRODUCER_ID = "Producer-Id";
   private static final String SEQ = "Stream-Seq";
   private static final String RETENTION = "Replog-Retention";
   private static final String TTL = "Stream-TTL";

@@ -18,6 +18,8 @@ import io.replog.http.request.StreamPath;
 
 /** Maps the outcome of a write to a stream to the response of the Durable Streams protocol. */
 final class StreamResponses {
+  private static final String DISABLED = "replog.streams.enabled is false on the active master";
+
   private StreamResponses() {}
 
   /**
@@ -63,8 +65,7 @@ final class StreamResponses {
                       + " streams, or raise it on every node")
               .with("limit", limit)
               .response();
-      case StreamOutcome.Disabled() ->
-          problem(Kind.FORBIDDEN, "replog.streams.enabled is false on the active master");
+      case StreamOutcome.Disabled() -> problem(Kind.FORBIDDEN, DISABLED);
       case StreamOutcome.Failed(AppendOutcome.Unknown _) ->
           problem(
               Kind.UNKNOWN_OUTCOME,
@@ -72,6 +73,11 @@ final class StreamResponses {
                   + " with producer headers or If-Match is safe to repeat");
       case StreamOutcome.Failed(AppendOutcome cause) -> OutcomeMapper.response(cause);
     };
+  }
+
+  /** A producer would take 403 for an old epoch, and try higher ones without end. */
+  static MutableHttpResponse<?> disabledForProducer() {
+    return problem(Kind.METHOD_NOT_ALLOWED, DISABLED).header(HttpHeaders.ALLOW, "GET, HEAD");
   }
 
   /** A producer tells new data (200) from a duplicate (204). */

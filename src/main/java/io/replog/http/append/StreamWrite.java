@@ -34,6 +34,7 @@ final class StreamWrite implements Write<StreamOutcome> {
   private final Caller caller;
   private final Executor readers;
   private final boolean isFork;
+  private final boolean isOfProducer;
 
   /** The URL by which the client reaches the stream; null unless the request may create it. */
   private final @Nullable String location;
@@ -58,6 +59,7 @@ final class StreamWrite implements Write<StreamOutcome> {
     RequestAuthenticator.requireReach(caller, name);
     this.caller = caller;
     this.readers = readers;
+    this.isOfProducer = headers.contains(StreamRequestReader.PRODUCER_ID);
     boolean creates = position == null && method.equals(HttpMethod.PUT);
     this.isFork = creates && StreamRequestReader.isFork(headers);
     this.location = creates ? origin(headers, connection) + StreamPath.of(name) : null;
@@ -111,7 +113,9 @@ final class StreamWrite implements Write<StreamOutcome> {
       default -> measurement.finish(Outcome.REFUSED);
     }
     return CompletableFuture.completedFuture(
-        StreamResponses.of(name, outcome, hasData, position != null));
+        isOfProducer && outcome instanceof StreamOutcome.Disabled
+            ? StreamResponses.disabledForProducer()
+            : StreamResponses.of(name, outcome, hasData, position != null));
   }
 
   /** The active master does not know the host by which a standby's client reaches the cluster. */

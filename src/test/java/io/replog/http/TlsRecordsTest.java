@@ -18,6 +18,7 @@ import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.HexFormat;
@@ -69,18 +70,20 @@ class TlsRecordsTest {
     client.getOutputStream().write(REQUEST.getBytes(UTF_8));
     String response = "";
     while (!response.endsWith("\r\n\r\n")) {
-      response += (char) client.getInputStream().read();
+      int next = client.getInputStream().read();
+      assertThat(next).as("the byte after '%s'", response).isNotNegative();
+      response += (char) next;
     }
     assertThat(response).startsWith("HTTP/1.1 200");
     int length = Integer.parseInt(response.replaceAll("(?is).*content-length: (\\d+).*", "$1"));
-    client.getInputStream().readNBytes(length);
+    assertThat(client.getInputStream().readNBytes(length)).hasSize(length);
   }
 
   @Test
   void aClientThatStartsASecondHandshakeIsDisconnected() throws Exception {
     try (SSLSocket client = connect(trustingAll(MutualTls.VERSION))) {
       client.startHandshake();
-      assertThatExceptionOfType(IOException.class).isThrownBy(() -> firstLine(client));
+      assertThatExceptionOfType(IOException.class).isThrownBy(() -> firstLine(client)).isNotInstanceOf(SocketTimeoutException.class);
     }
   }
 
@@ -204,7 +207,7 @@ class TlsRecordsTest {
                   client.startHandshake();
                 }
                 firstLine(client);
-              });
+              }).isNotInstanceOf(SocketTimeoutException.class);
     }
   }
 

@@ -25,7 +25,7 @@ master:
   persistence:
     # -- Store the log of a single master on a PersistentVolumeClaim. `false`: use an emptyDir
     enabled: true
-  # -- Resource requests and limits of a master. Its Java heap is 3/8 of the memory limit
+  # -- Resource requests and limits of a master. Its Java heap grows with the memory limit
   resources:
     requests:
       cpu: 100m
@@ -47,7 +47,7 @@ secondaries:
   replicaCount: 2
   # -- Artificial latency before a secondary stores received entries, in ms. One number for all secondaries, or a list by pod ordinal (0 for pods that are not in the list). For experiments
   delaysMs: []
-  # -- Resource requests and limits of a secondary. Its Java heap is 3/8 of the memory limit
+  # -- Resource requests and limits of a secondary. Its Java heap grows with the memory limit
   resources:
     requests:
       cpu: 100m
@@ -111,6 +111,12 @@ archive:
     schedule: ""
     # -- Check only the newest part: `5GiB`. Empty: download and check the whole log
     newest: ""
+    # -- The id of the cluster to check, if the archive has several
+    cluster: ""
+    # -- The era to check, if the archive has competing ones
+    era: ""
+    # -- The job fails after this time, also if its pod never starts
+    deadlineSeconds: 86400
     # -- Resource requests and limits of the job
     resources:
       requests:
@@ -206,6 +212,8 @@ httpRoute:
   parentRefs: []
   # -- Host names. Empty: all hosts of the gateways
   hostnames: []
+  # -- The gateway's time limit for a request. `0s` is no limit, so that live reads stay open. Empty: the gateway's default, for a Gateway API before 1.2
+  timeout: 0s
 
 # -- Additional environment variables of all pods: `[{name: REPLOG_HEARTBEAT, value: 500ms}]`, also with `valueFrom`
 extraEnv: []
@@ -276,7 +284,9 @@ startupProbe:
   # -- Time limit for reading the log when a pod starts, in s. Kubernetes restarts the pod after it
   failureThreshold: 600
 
-# -- Security context of all pods. Set a field to `null` to omit it; OpenShift needs that for `runAsUser`, `runAsGroup` and `fsGroup`
+# -- Omit `runAsUser`, `runAsGroup` and `fsGroup`, which OpenShift assigns
+openShift: false
+# -- Security context of all pods. Set a field to `null` to omit it
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

@@ -382,6 +382,7 @@ lack these defaults, as they lack the other new values below; so this template r
 {{- $_ := set $context $name $value -}}
 {{- if kindIs "invalid" $value }}{{ $_ := unset $context $name }}{{ end -}}
 {{- end -}}
+{{- if .Values.openShift }}{{ $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}{{ end -}}
 {{- toYaml $context -}}
 {{- end -}}
 
@@ -576,6 +577,9 @@ affinity:
         labelSelector:
           matchLabels:
             {{- $others | nindent 12 }}
+          {{- /* The scheduler also holds this rule against new pods, so it must not match jobs and hooks. */}}
+          matchExpressions:
+            - {key: app.kubernetes.io/component, operator: In, values: [master, secondary]}
     {{- else }}
     preferredDuringSchedulingIgnoredDuringExecution:
       - weight: 100

@@ -15,6 +15,8 @@ spec:
     spec:
       # one more try, because the store may have been away
       backoffLimit: 1
+      # a job that never ends would prevent all later ones
+      activeDeadlineSeconds: {{ int ($verify.deadlineSeconds | default 86400) }}
       template:
         metadata:
           labels:
@@ -41,6 +43,12 @@ spec:
                 - {{ quote .Values.archive.url }}
                 {{- with $verify.newest }}
                 - --newest={{ include "replog.size" . }}
+                {{- end }}
+                {{- range $name := list "cluster" "era" }}
+                {{- $value := get $verify $name }}
+                {{- with ternary (int64 $value) $value (kindIs "float64" $value) | toString }}
+                - {{ printf "--%s=%s" $name . | quote }}
+                {{- end }}
                 {{- end }}
               env:
                 {{- include "replog.archiveEnv" . | trim | nindent 16 }}

@@ -19,5 +19,9 @@ spec:
     - backendRefs:
         - name: {{ include "replog.fullname" $ }}
           port: {{ int $.Values.service.port }}
+      {{- with dig "timeout" "0s" . }}
+      timeouts:
+        request: {{ quote . }}
+      {{- end }}
 {{- end }}
 {{- end }}

@@ -114,6 +114,50 @@ class ChartOperationsTest {
   }
 
   @Test
+  void theJobRunsBesideNodesThatAvoidEachOtherAndEnds() throws IOException {
+    List<Manifest> objects =
+        objects(
+            """
+            antiAffinity: hard
+            archive: {url: 's3://a/b', verify: {schedule: '@daily', cluster: c1, era: 0}}
+            """);
+    Manifest job = Chart.one(objects, "CronJob", "replog-verify").part("spec.jobTemplate.spec");
+
+    assertThat(job.text("activeDeadlineSeconds")).isEqualTo("86400");
+    assertThat(job.parts("template.spec.containers").getFirst().at("args"))
+        .isEqualTo(List.of("archive", "verify", "s3://a/b", "--cluster=c1", "--era=0"));
+    assertThat(objects)
+        .filteredOn(object -> object.has("spec.template"))
+        .hasSize(2)
+        .allSatisfy(
+            workload ->
+                assertThat(workload.text("spec.template.spec.affinity.podAntiAffinity"))
+                    .contains("component, operator=In, values=[master, secondary]"));
+  }
+
+  @Test
+  void openShiftAssignsTheUser() throws IOException {
+    assertThat(securityContexts(objects("openShift: true")))
+        .hasSize(2)
+        .allSatisfy(
+            context ->
+                assertThat(context)
+                    .containsOnlyKeys("runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"));
+  }
+
+  @Test
+  void aGatewayDoesNotCutLiveReads() throws IOException {
+    String values = "{security: {allowAnonymous: true}, httpRoute: {parentRefs: [{name: g}]%s}}";
+
+    assertThat(Chart.one(objects(values.formatted("")), "HTTPRoute", "replog").text("spec.rules"))
+        .contains("timeouts={request=0s}");
+    assertThat(
+            Chart.one(objects(values.formatted(", timeout: ''")), "HTTPRoute", "replog")
+                .text("spec.rules"))
+        .doesNotContain("timeouts");
+  }
+
+  @Test
   void withTlsTheMastersMayKeepTheAuthorityInAConfigMap() {
     assertThat(Chart.one(Chart.objects(Chart.PRODUCTION), "Role", "replog-master").text("rules"))
         .contains("resourceNames=[replog-cluster, replog-trust]");

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the entry point of the image: the memory limits of commands that run in a node's container.
@@ -94,11 +96,12 @@ class ImageScriptTest {
     assertThat(run(Map.of(), "status").exitCode()).isZero();
   }
 
-  @Test
-  void aTailEndsWhenItsStandardInputEnds() throws Exception {
-    Process tail = start(Map.of(), "tail");
+  @ParameterizedTest
+  @ValueSource(strings = {"tail", "stream follow jobs", "stream work jobs/"})
+  void anEndlessCommandEndsWhenItsStandardInputEnds(String command) throws Exception {
+    Process tail = start(Map.of(), command.split(" ", -1));
     BufferedReader output = tail.inputReader(UTF_8);
-    assertThat(output.readLine()).endsWith("tail");
+    assertThat(output.readLine()).endsWith(command);
     assertThat(tail.isAlive()).isTrue();
     List<ProcessHandle> started = tail.descendants().toList();
     assertThat(started).isNotEmpty();

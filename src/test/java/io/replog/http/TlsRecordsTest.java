@@ -83,7 +83,9 @@ class TlsRecordsTest {
   void aClientThatStartsASecondHandshakeIsDisconnected() throws Exception {
     try (SSLSocket client = connect(trustingAll(MutualTls.VERSION))) {
       client.startHandshake();
-      assertThatExceptionOfType(IOException.class).isThrownBy(() -> firstLine(client)).isNotInstanceOf(SocketTimeoutException.class);
+      assertThatExceptionOfType(IOException.class)
+          .isThrownBy(() -> firstLine(client))
+          .isNotInstanceOf(SocketTimeoutException.class);
     }
   }
 
@@ -207,7 +209,8 @@ class TlsRecordsTest {
                   client.startHandshake();
                 }
                 firstLine(client);
-              }).isNotInstanceOf(SocketTimeoutException.class);
+              })
+          .isNotInstanceOf(SocketTimeoutException.class);
     }
   }
 

@@ -748,6 +748,42 @@ paths:
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "421": {$ref: "#/components/responses/NotMaster"}
         "503": {$ref: "#/components/responses/NotNow"}
+  /read-index:
+    post:
+      tags: [operating]
+      operationId: readIndex
+      summary: The committed sequence, confirmed by a quorum, for a node that serves reads
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                committed: {type: integer, format: int64, minimum: 0, description: The committed sequence of the asking node}
+                renew: {type: array, maxItems: 500, items: {type: string}, description: Streams whose TTL the master restarts}
+              additionalProperties: false
+            examples:
+              renewal: {value: {committed: 41, renew: [chats/42]}}
+      responses:
+        "200":
+          description: The read index, with its entry's hash if the request has named the same sequence
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [committed]
+                properties:
+                  committed: {type: integer, format: int64}
+                  hash: {$ref: "#/components/schemas/Hash"}
+                additionalProperties: false
+              examples:
+                ahead: {value: {committed: 42}}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "503": {$ref: "#/components/responses/NotNow"}
   /frames:
     get:
       tags: [operating]

@@ -166,7 +166,7 @@ class ArchitectureTest {
           .beFreeOfCycles()
           .because("packages in a cycle can only be understood together");
 
-  /** The HTTP API uses only {@code node.api}. */
+  /** The HTTP API uses only {@code node.api}, and the rules of reads that build on it. */
   @ArchTest
   static final ArchRule httpCallsTheNodeThroughItsApi =
       noClasses()
@@ -174,7 +174,8 @@ class ArchitectureTest {
           .resideInAPackage(ROOT + ".http..")
           .should()
           .dependOnClassesThat(
-              resideInAPackage(ROOT + ".node..").and(not(resideInAPackage(ROOT + ".node.api"))));
+              resideInAPackage(ROOT + ".node..")
+                  .and(not(resideInAnyPackage(ROOT + ".node.api", ROOT + ".node.read"))));
 
   /** Without I/O, threads, randomness and logging, plain unit tests can cover {@code core}. */
   @ArchTest

@@ -2,13 +2,15 @@ package io.replog.node;
 
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.StreamApplier;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The {@link StreamApi} of a {@link LocalNode}. It passes each call to the node's thread. */
 record NodeStreams(LocalNode node) implements StreamApi {
@@ -24,14 +26,28 @@ record NodeStreams(LocalNode node) implements StreamApi {
 
   @Override
   public Cancellable lookUp(String name, long atLeast, Consumer<Lookup> onResult) {
-    Runnable answer = () -> onResult.accept(new Lookup(applier().row(name), appliedSequence()));
-    return startWaiting(() -> applier().await(atLeast, answer));
+    return await(atLeast, () -> onResult.accept(new Lookup(row(name), appliedSequence())));
   }
 
   @Override
-  public Cancellable list(long atLeast, Consumer<Listing> onResult) {
-    Runnable answer = () -> onResult.accept(new Listing(applier().snapshot(), appliedSequence()));
-    return startWaiting(() -> applier().await(atLeast, answer));
+  public Cancellable await(long atLeast, Runnable onApplied) {
+    DeferredCancellation handle = new DeferredCancellation();
+    node.loop.execute(
+        () -> {
+          handle.attach(applier().await(atLeast, onApplied));
+          node.onReaderWaits();
+        });
+    return handle;
+  }
+
+  @Override
+  public @Nullable StreamRow row(String name) {
+    return applier().row(name);
+  }
+
+  @Override
+  public StreamTable.Snapshot snapshot() {
+    return applier().snapshot();
   }
 
   @Override
@@ -56,17 +72,7 @@ record NodeStreams(LocalNode node) implements StreamApi {
 
   @Override
   public Cancellable followClosely() {
-    return startWaiting(() -> applier().await(Long.MAX_VALUE, () -> {}));
-  }
-
-  private Cancellable startWaiting(Supplier<Cancellable> wait) {
-    DeferredCancellation handle = new DeferredCancellation();
-    node.loop.execute(
-        () -> {
-          handle.attach(wait.get());
-          node.onReaderWaits();
-        });
-    return handle;
+    return await(Long.MAX_VALUE, () -> {});
   }
 
   private StreamApplier applier() {

@@ -15,6 +15,7 @@ import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.SecondaryNode;
 import io.replog.node.api.Node;
+import io.replog.node.local.NodeLoop;
 import io.replog.replication.http.ReplicationEndpoint;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,13 +32,15 @@ import org.jspecify.annotations.Nullable;
 /** Creates the framework's context with the HTTP server, for {@link NodeServer}. */
 final class HttpSetup {
   private final NodeSettings settings;
+  private final NodeLoop thread;
   private final Supplier<@Nullable Node> created;
 
   /**
    * @param created returns the node; null until the data directory is open
    */
-  HttpSetup(NodeSettings settings, Supplier<@Nullable Node> created) {
+  HttpSetup(NodeSettings settings, NodeLoop thread, Supplier<@Nullable Node> created) {
     this.settings = settings;
+    this.thread = thread;
     this.created = created;
   }
 
@@ -61,6 +64,7 @@ final class HttpSetup {
                     allowedHosts(),
                     lifecycle.proxyTimeouts(),
                     settings.streams()),
+                new ReadFactory.Loop(thread),
                 endpoint);
     registration().ifPresent(builder::singletons);
     trust.singletons().forEach(builder::singletons);

@@ -144,7 +144,7 @@ public final class NodeServer {
         new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES);
     // most of the start comes before the data directory, which an earlier process may still use
     ApplicationContext context =
-        new HttpSetup(settings, () -> created).start(trust, lifecycle, endpoint, loops);
+        new HttpSetup(settings, thread, () -> created).start(trust, lifecycle, endpoint, loops);
     EmbeddedServer server = context.getBean(EmbeddedServer.class);
     DataDirectory directory;
     try {

@@ -20,6 +20,7 @@ import io.replog.node.api.MasterApi;
 import io.replog.node.api.Node;
 import io.replog.node.api.NodeStats;
 import io.replog.node.api.StreamApi;
+import io.replog.node.local.NodeThread;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.storage.DataDirectory;
@@ -41,8 +42,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -56,7 +57,10 @@ final class FakeNode implements Node, AutoCloseable {
   static final UUID CLUSTER = UUID.fromString("6f1c5a3e-0000-4000-8000-000000000001");
 
   private final DataDirectory directory;
-  private final ExecutorService thread = Executors.newSingleThreadExecutor();
+  private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
+  private final Thread worker = CompletableFuture.supplyAsync(Thread::currentThread, thread).join();
+  private volatile Throwable fatal;
+  final NodeThread loop = new NodeThread(thread, System::nanoTime, broken -> fatal = broken);
   private final HashChain chain = new HashChain();
   private final Set<Waiter> waiters = ConcurrentHashMap.newKeySet();
   private final List<Runnable> advance = new CopyOnWriteArrayList<>();
@@ -101,6 +105,14 @@ final class FakeNode implements Node, AutoCloseable {
             reads.over(new FileDisk(root)), "master-0", UUID::randomUUID, LogOptions.DEFAULT);
     hash = HashChain.origin(CLUSTER);
     directory.log().setOrigin(hash);
+    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    loop.start();
+  }
+
+  /** Runs a task on the node's thread, and waits for it. */
+  void run(Runnable task) {
+    CompletableFuture.runAsync(task, Thread.currentThread().equals(worker) ? Runnable::run : thread)
+        .join();
   }
 
   static ClusterView view(NodeRole role, List<ClusterView.Secondary> nodes) {
@@ -368,7 +380,14 @@ final class FakeNode implements Node, AutoCloseable {
 
   @Override
   public void readIndex(Consumer<ReadPermit> onResult) {
-    var _ = confirmation.thenRunAsync(() -> onResult.accept(permit), thread);
+    var _ =
+        confirmation.thenRunAsync(
+            () ->
+                onResult.accept(
+                    permit instanceof ReadPermit.Granted(long least)
+                        ? new ReadPermit.Granted(Math.max(least, committed))
+                        : permit),
+            thread);
   }
 
   @Override
@@ -483,8 +502,13 @@ final class FakeNode implements Node, AutoCloseable {
 
   @Override
   public void close() {
+    loop.close();
     thread.shutdown();
     directory.close();
+    // the server's threads have ended before, unlike those of a real node
+    if (fatal != null && !(fatal instanceof RejectedExecutionException)) {
+      throw new AssertionError("a task has broken the node's thread", fatal);
+    }
   }
 
   /** A waiting append. Not a record, because two waiters must never be equal. */

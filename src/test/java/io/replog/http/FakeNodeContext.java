@@ -10,6 +10,7 @@ import io.replog.http.settings.ProxyTimeouts;
 import io.replog.replication.http.HttpPeerTransport;
 import io.replog.replication.http.PeerHttp;
 import io.replog.replication.http.ReplicationEndpoint;
+import io.replog.server.ReadFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -41,9 +42,11 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
     }
     properties(Map.of("micronaut.server.port", -1, "micronaut.server.host", "127.0.0.1"));
     banner(false);
+    FakeNode node = new FakeNode(directory);
     singletons(
         directory,
-        new FakeNode(directory),
+        node,
+        new ReadFactory.Loop(node.loop),
         new HttpSettings(
             Settings.defaults(NodeSettings.Appends.class),
             faults,

@@ -2,6 +2,7 @@ package io.replog.http;
 
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
@@ -48,9 +49,19 @@ final class RecordedStreams implements StreamApi {
   }
 
   @Override
-  public Cancellable list(long atLeast, Consumer<Listing> onResult) {
-    onResult.accept(new Listing(new StreamTable(0).snapshot(), atLeast));
+  public Cancellable await(long atLeast, Runnable onApplied) {
+    onApplied.run();
     return () -> {};
+  }
+
+  @Override
+  public StreamRow row(String name) {
+    return null;
+  }
+
+  @Override
+  public StreamTable.Snapshot snapshot() {
+    return new StreamTable(0).snapshot();
   }
 
   @Override

@@ -29,6 +29,7 @@ final class ScriptedStreams implements StreamApi {
 
   final List<String> renewed = new CopyOnWriteArrayList<>();
   final AtomicInteger followed = new AtomicInteger();
+  final AtomicInteger decoded = new AtomicInteger();
   final List<Waiting> waiting = new CopyOnWriteArrayList<>();
 
   /** If true, the node has applied nothing until the next lookup. */
@@ -57,10 +58,15 @@ final class ScriptedStreams implements StreamApi {
     return append(name, text.getBytes(UTF_8));
   }
 
-  synchronized String append(String name, byte[] data) {
-    StreamRow row = rows.get(name);
-    change(frame -> frame.append(row, StreamBody.of(data, row.isJson()), RowChange.NONE));
-    return rows.get(name).end().toString();
+  String append(String name, byte[] data) {
+    String[] end = {null};
+    node.run(
+        () -> {
+          StreamRow row = rows.get(name);
+          apply(frame -> frame.append(row, StreamBody.of(data, row.isJson()), RowChange.NONE));
+          end[0] = rows.get(name).end().toString();
+        });
+    return end[0];
   }
 
   void close(String name) {
@@ -74,14 +80,18 @@ final class ScriptedStreams implements StreamApi {
 
   /** Tells the listeners that the node has discarded its table. */
   void reset() {
-    listeners.forEach(Listener::reset);
+    node.run(() -> listeners.forEach(Listener::reset));
   }
 
   void delete(String name) {
     change(frame -> frame.delete(name));
   }
 
-  private synchronized void change(Consumer<StreamFrame> entries) {
+  private void change(Consumer<StreamFrame> entries) {
+    node.run(() -> apply(entries));
+  }
+
+  private synchronized void apply(Consumer<StreamFrame> entries) {
     StreamFrame frame = new StreamFrame(appliedSequence() + 1);
     entries.accept(frame);
     var _ =
@@ -117,9 +127,19 @@ final class ScriptedStreams implements StreamApi {
   }
 
   @Override
-  public synchronized Cancellable list(long atLeast, Consumer<Listing> onResult) {
-    onResult.accept(new Listing(rows.snapshot(), appliedSequence()));
-    return () -> {};
+  public Cancellable await(long atLeast, Runnable onApplied) {
+    return lookUp("", atLeast, _ -> onApplied.run());
+  }
+
+  @Override
+  public synchronized StreamRow row(String name) {
+    decoded.incrementAndGet();
+    return rows.get(name);
+  }
+
+  @Override
+  public synchronized StreamTable.Snapshot snapshot() {
+    return rows.snapshot();
   }
 
   @Override

@@ -97,11 +97,12 @@ class StreamReadTest {
     var events = later("?offset=now&live=sse");
     await().until(() -> waiters() == 2);
 
-    synchronized (streams) {
-      streams.delete("s");
-      streams.create("s", "text/plain");
-      streams.append("s", "other");
-    }
+    api.node.run(
+        () -> {
+          streams.delete("s");
+          streams.create("s", "text/plain");
+          streams.append("s", "other");
+        });
 
     assertThat(poll.join().status()).isEqualTo(410);
     assertThat(events.join().body()).doesNotContain("event: data", "streamClosed");

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongFunction;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
@@ -111,10 +112,16 @@ final class MutationMain {
   }
 
   private static boolean search(Mutation mutation, String names, int seeds) throws Exception {
-    List<Profile> profiles =
-        names.equals("all")
-            ? Profile.ALL
-            : Stream.of(names.split(",", -1)).map(Profile::named).toList();
+    List<LongFunction<Violation>> profiles =
+        names.equals(RecoveryRun.NAME)
+            ? List.of(seed -> new RecoveryRun(seed).run())
+            : (names.equals("all")
+                    ? Profile.ALL.stream()
+                    : Stream.of(names.split(",", -1)).map(Profile::named))
+                .<LongFunction<Violation>>map(
+                    profile ->
+                        seed -> Simulation.run(seed, profile, PlantedPortBug.NONE).violation())
+                .toList();
     long began = System.nanoTime();
     int[] runs = {0};
     @Nullable Violation[] found = {null};
@@ -124,8 +131,7 @@ final class MutationMain {
           while (runs[0] < seeds && found[0] == null) {
             int run = (mutation.firstRun() - 1 + runs[0]++) % seeds;
             long seed = 1L + run / profiles.size();
-            Profile profile = profiles.get(run % profiles.size());
-            Violation violation = Simulation.run(seed, profile, PlantedPortBug.NONE).violation();
+            Violation violation = profiles.get(run % profiles.size()).apply(seed);
             found[0] = counts(mutation, violation) ? violation : null;
           }
         });

@@ -2,6 +2,8 @@ package io.replog.sim;
 
 import static io.replog.replication.PeerLinkHandler.PROGRESS_BYTES;
 
+import io.replog.node.read.Doubt;
+import io.replog.node.read.MasterCalls;
 import io.replog.replication.FeatureAdapter;
 import io.replog.replication.MalformedMessageException;
 import io.replog.replication.PeerFeature;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -178,6 +181,41 @@ final class SimNetwork {
   PeerTransport of(SimNode client) {
     long incarnation = client.incarnation();
     return (url, opened, handler) -> open(client, incarnation, url, opened, handler);
+  }
+
+  /** Returns the port for a node's calls to a master. A call that gets no reply times out. */
+  MasterCalls callsOf(SimNode client) {
+    return (url, request, onReply) -> {
+      AtomicBoolean isOver = new AtomicBoolean();
+      Consumer<MasterCalls.Reply> end =
+          reply -> {
+            if (!isOver.getAndSet(true)) {
+              onReply.accept(reply);
+            }
+          };
+      Runnable fail = () -> end.accept(new Doubt.CallFailed(503));
+      clock.in(CONNECT_TIMEOUT_NANOS, client.id(), "call timeout", url, fail);
+      SimNode server = byUrl.get(url);
+      Consumer<MasterCalls.Reply> respond = reply -> carry(server, client, () -> end.accept(reply));
+      carry(
+          client,
+          server,
+          () -> {
+            if (server.up()) {
+              server.reads().contact().serve(request, respond);
+            } else {
+              carry(server, client, fail);
+            }
+          });
+    };
+  }
+
+  private void carry(SimNode from, SimNode to, Runnable onArrival) {
+    if (!blocked(from.id(), to.id()) && random.nextDouble() >= conditions.lost()) {
+      long late =
+          random.nextDouble() < conditions.late() ? random.nextLong(conditions.lateNanos()) : 0;
+      clock.in(delay() + late, to.id(), "call", from.id(), onArrival);
+    }
   }
 
   private void open(

@@ -90,6 +90,7 @@ final class SimNode {
   private @Nullable DataDirectory directory;
   private @Nullable Node node;
   private @Nullable Mirror mirror;
+  private @Nullable SimReads reads;
 
   SimNode(
       NodeConfig config,
@@ -181,6 +182,10 @@ final class SimNode {
   /** Returns the running node. Call only while {@link #up()}. */
   Node node() {
     return required(node);
+  }
+
+  SimReads reads() {
+    return required(reads);
   }
 
   DataDirectory directory() {
@@ -287,6 +292,7 @@ final class SimNode {
                 Faults.NONE,
                 keys);
     mirror = new Mirror(id());
+    reads = SimReads.of(node, thread, network.callsOf(this));
     diskHarmed &= !disk.isRoomy();
     trace.note(id() + " started: " + opened.state());
     watcher.started(this);
@@ -422,6 +428,7 @@ final class SimNode {
     node = null;
     directory = null;
     mirror = null;
+    reads = null;
     if (machine) {
       disk.crash(Fate.MIXED, random);
     } else {

@@ -119,6 +119,7 @@ class SimulatorTest {
         .contains("NotFound", "Gone", "Closed", "Conflict", "WrongContentType", "Invalid")
         .contains("StaleEpoch", "StaleSeq", "ProducerGap", "SourceNotFound", "Refused", "Unknown")
         .contains("expiry", "confirmed lookup", "page of a trimmed log", "refused page")
+        .contains("confirmed on MASTER", "confirmed on STANDBY", "confirmed on SECONDARY", "doubt")
         .contains("WrongOffset", "ReaderStored", "table file");
   }
 

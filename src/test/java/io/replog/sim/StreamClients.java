@@ -3,21 +3,20 @@ package io.replog.sim;
 import io.replog.core.AppendOutcome;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.StreamOutcome;
-import io.replog.core.stream.StreamTable;
-import io.replog.node.api.MasterApi.ReadPermit;
-import io.replog.node.api.StreamApi;
+import io.replog.core.stream.StreamRow;
 import io.replog.node.api.StreamApi.Lookup;
+import io.replog.node.read.Doubt;
+import io.replog.node.read.View;
 import io.replog.sim.StreamWrite.Numbered;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +42,7 @@ final class StreamClients {
   private final Set<Owed> owed = new LinkedHashSet<>();
   private final Map<String, Long> counts = new TreeMap<>();
   private final Set<String> processed = new HashSet<>();
+  private long confirmations;
   private boolean stopped;
 
   StreamClients(
@@ -99,7 +99,7 @@ final class StreamClients {
                 readPages(node, lookup, StreamModel.BEGINNING, 1000);
               };
           long newest = history.lastChange();
-          lookUp(node, name, node.committed(), () -> newest, readAll);
+          lookUp(node, name, node.committed(), newest, readAll);
         }
       }
     }
@@ -247,70 +247,62 @@ final class StreamClients {
             : lookup -> readPages(node, lookup, offset, 1 + random.nextInt(4));
     SimNode master = chooseMaster();
     if (random.nextBoolean()) {
-      lookUp(node, name, 0, () -> null, readOn);
-    } else if (master.up() && node.up()) {
-      long newest = history.lastChange();
-      BooleanSupplier isVoid = watchForReset(node);
-      renew(master, name);
-      master
-          .node()
-          .readIndex(
-              permit -> {
-                if (permit instanceof ReadPermit.Granted(long committed)) {
-                  later(
-                      3_000_000,
-                      () ->
-                          lookUp(
-                              node,
-                              name,
-                              committed,
-                              () -> isVoid.getAsBoolean() ? null : newest,
-                              readOn));
-                }
-              });
+      lookUp(node, name, 0, null, readOn);
+    } else {
+      if (master.up()) {
+        renew(master, name);
+      }
+      confirm(node, name, 1 + random.nextInt(3), readOn);
     }
   }
 
-  /** A confirmation is void once the node has discarded its table, or has restarted. */
-  private static BooleanSupplier watchForReset(SimNode node) {
-    long incarnation = node.incarnation();
-    boolean[] wasReset = {false};
-    var watch =
-        node.node()
-            .streams()
-            .onChange(
-                new StreamApi.Listener() {
-                  @Override
-                  public void changed(StreamTable.Applied change) {}
-
-                  @Override
-                  public void reset() {
-                    wasReset[0] = true;
-                  }
-                });
-    return () -> {
-      watch.close();
-      return wasReset[0] || !isRunning(node, incarnation);
-    };
+  /**
+   * Reads through the node's read index.
+   *
+   * @param reads this many follow each other so closely that a round may still be on its way
+   */
+  private void confirm(SimNode node, String name, int reads, Consumer<Lookup> then) {
+    if (!node.up() || reads == 0) {
+      return;
+    }
+    long newest = history.lastChange();
+    Owed read = new Owed(node, node.incarnation(), "the confirmation " + confirmations++);
+    owed.add(read);
+    Consumer<View> onResult =
+        view -> {
+          if (!owed.remove(read) || view.doubt() instanceof Doubt.Diverged) {
+            throw new Violation("S3", node.id() + " answers a read twice or with " + view.doubt());
+          }
+          StreamRow row = view.fullRow(name);
+          if (!Objects.equals(view.row(name), row == null ? null : row.forReads())) {
+            throw new Violation("S3", node.id() + " shows an outdated " + view.row(name));
+          }
+          boolean isConfirmed = view.doubt() == null;
+          count(isConfirmed ? "confirmed on " + node.node().role() : "doubt");
+          check(
+              node,
+              name,
+              new Lookup(row, view.appliedSequence()),
+              isConfirmed ? newest : null,
+              then);
+        };
+    node.reads().index().read(List.of(name), onResult);
+    later(1_000_000L << random.nextInt(8), () -> confirm(node, name, reads - 1, _ -> {}));
   }
 
   private void lookUp(
-      SimNode node,
-      String name,
-      long atLeast,
-      Supplier<@Nullable Long> confirmed,
-      Consumer<Lookup> then) {
+      SimNode node, String name, long atLeast, @Nullable Long newest, Consumer<Lookup> then) {
     if (node.up()) {
-      Consumer<Lookup> onResult =
-          lookup -> {
-            invariants.beforeAnswer(node);
-            Long newest = confirmed.get();
-            checks.checkLookup(node, name, lookup, newest);
-            count(newest == null ? "lookup" : "confirmed lookup");
-            asReader(node, () -> then.accept(lookup));
-          };
-      node.node().streams().lookUp(name, atLeast, onResult);
+      node.node().streams().lookUp(name, atLeast, found -> check(node, name, found, newest, then));
     }
+  }
+
+  private void check(
+      SimNode node, String name, Lookup lookup, @Nullable Long newest, Consumer<Lookup> then) {
+    invariants.beforeAnswer(node);
+    checks.checkLookup(node, name, lookup, newest);
+    count(newest == null ? "lookup" : "confirmed lookup");
+    asReader(node, () -> then.accept(lookup));
   }
 
   /**

@@ -81,6 +81,16 @@ public record StreamRow(
     return null;
   }
 
+  /** Returns the stored position of a reader, or the beginning if it has none. */
+  public Offset position(String reader) {
+    for (Reader stored : readers) {
+      if (stored.name().equals(reader) && stored.offset() != null) {
+        return stored.offset();
+      }
+    }
+    return Offset.BEGINNING;
+  }
+
   /** Returns the memory that this row takes in a {@link StreamTable}. It encodes the row. */
   public long memoryBytes() {
     return StreamTable.memoryBytes(RowCodec.encode(this));

@@ -95,6 +95,7 @@ public final class AccessTable {
           rule("DELETE", "/nodes/{id}/faults", Permission.OPERATE),
           rule("PUT", "/faults", Permission.OPERATE),
           rule("DELETE", "/faults", Permission.OPERATE),
+          rule("POST", "/read-index", Permission.NODE),
           new Rule("POST", "/replicate", JSON, Permission.OPERATE),
           rule("POST", "/replicate", Permission.NODE));
 

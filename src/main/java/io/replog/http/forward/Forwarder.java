@@ -5,7 +5,9 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
@@ -149,18 +151,24 @@ public final class Forwarder {
   }
 
   /**
-   * Sends a GET request of this node itself. The response's body is a byte array. The caller limits
-   * the number of its requests.
+   * Sends a request of this node itself. The response's body is a byte array. The caller limits the
+   * number of its requests.
    *
    * @param target the path and the query
-   * @param wait how long the request lets the master wait
+   * @param body JSON, or empty
    */
-  public CompletableFuture<HttpResponse<?>> ask(String active, String target, Duration wait) {
+  CompletableFuture<HttpResponse<?>> ask(
+      String active, HttpMethod method, String target, byte[] body) {
     if (drawInjectedFault()) {
       return CompletableFuture.completedFuture(unreachable(active));
     }
-    PeerCall call = peers.get(URI.create(active + target), timeouts.connect());
-    watch(call.within(wait.plus(timeouts.answer())), active);
+    var headers = new DefaultHttpHeaders();
+    if (body.length > 0) {
+      headers.set(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
+    }
+    PeerCall call =
+        peers.send(method, URI.create(active + target), headers, body, timeouts.connect());
+    watch(call.within(timeouts.answer()), active);
     return call.head()
         .thenCompose(head -> collect(call, head, MAX_ANSWER_BYTES))
         .exceptionally(

@@ -12,13 +12,13 @@ import io.micronaut.web.router.RouteAttributes;
 import io.replog.core.NodeRole;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.forward.StandbyFilter;
-import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.HttpSettings;
-import io.replog.http.stream.Confirmation;
 import io.replog.node.api.Node;
+import io.replog.node.read.Doubt;
+import io.replog.node.read.ReadIndex;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -35,14 +35,13 @@ final class CatchUpFilter {
   private static final HttpResponse<?> LOCAL = HttpResponse.ok();
 
   private final Node node;
-  private final Confirmation confirmation;
+  private final ReadIndex readIndex;
   private final StandbyFilter standby;
   private final boolean isBehindService;
 
-  CatchUpFilter(
-      Node node, Confirmation confirmation, StandbyFilter standby, HttpSettings settings) {
+  CatchUpFilter(Node node, ReadIndex readIndex, StandbyFilter standby, HttpSettings settings) {
     this.node = node;
-    this.confirmation = confirmation;
+    this.readIndex = readIndex;
     this.standby = standby;
     this.isBehindService = settings.proxy().isBehindService();
   }
@@ -56,12 +55,9 @@ final class CatchUpFilter {
         || !needsCommitted(request)) {
       return completedFuture(Optional.empty());
     }
-    ClientConnection connection = ClientConnection.of(request);
-    AsyncResponse pending = new AsyncResponse(connection);
-    var _ =
-        confirmation
-            .lookUp("", pending, connection)
-            .thenAccept(view -> pending.answerAsync(() -> answer(request, view.doubt())));
+    AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
+    pending.closeWhenDone(
+        readIndex.confirm(view -> pending.answerAsync(() -> answer(request, view.doubt()))));
     return pending
         .response()
         .thenApply(answer -> LOCAL.equals(answer) ? Optional.empty() : Optional.of(answer));
@@ -78,8 +74,7 @@ final class CatchUpFilter {
         && !MediaType.TEXT_EVENT_STREAM.equals(request.getHeaders().get("Accept"));
   }
 
-  private CompletableFuture<HttpResponse<?>> answer(
-      HttpRequest<?> request, @Nullable Problem doubt) {
+  private CompletableFuture<HttpResponse<?>> answer(HttpRequest<?> request, @Nullable Doubt doubt) {
     var forwarded = doubt == null ? null : standby.forward(request);
     return forwarded == null
         ? completedFuture(LOCAL)

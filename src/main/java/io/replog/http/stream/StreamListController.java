@@ -9,7 +9,8 @@ import io.micronaut.http.annotation.Produces;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
-import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.read.Doubts;
 import io.replog.http.read.ListResponses;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.StreamPath;
@@ -18,15 +19,19 @@ import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.settings.HttpSettings;
-import io.replog.http.stream.Confirmation.View;
+import io.replog.node.read.Doubt;
+import io.replog.node.read.ReadIndex;
+import io.replog.node.read.View;
 import io.replog.trust.Caller;
 import jakarta.inject.Named;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Serves what the table of streams knows: the list of streams, and the positions of readers. */
 @Controller("/v1")
@@ -34,17 +39,17 @@ final class StreamListController {
   private static final int DEFAULT_LIMIT = 100;
   private static final int MAX_LIMIT = 1000;
 
-  private final Confirmation confirmation;
+  private final ReadIndex readIndex;
   private final BufferedResponses buffered;
   private final Duration hold;
   private final Executor longReaders;
 
   StreamListController(
-      Confirmation confirmation,
+      ReadIndex readIndex,
       BufferedResponses buffered,
       HttpSettings settings,
       @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
-    this.confirmation = confirmation;
+    this.readIndex = readIndex;
     this.buffered = buffered;
     this.hold = settings.proxy().hold();
     this.longReaders = longReaders;
@@ -60,23 +65,24 @@ final class StreamListController {
     ClientConnection client = ClientConnection.of(request);
     Caller caller = client.caller();
     return confirmed(
-        prefix,
         client,
         view ->
-            client.supply(
-                longReaders,
-                () -> {
-                  StreamTable.Snapshot table = confirmation.snapshot(view);
-                  StreamList list = new StreamList(limit);
-                  table
-                      .rows()
-                      .filter(row -> !row.gone() && caller.reaches(row.name()))
-                      .filter(
-                          row -> row.name().startsWith(prefix) && row.name().compareTo(after) > 0)
-                      .forEach(list::add);
-                  var head = HttpResponse.ok().contentType(MediaType.APPLICATION_JSON);
-                  return buffered.of(ListResponses.uncached(head), list.json(), client);
-                }));
+            () ->
+                client.supply(
+                    longReaders,
+                    () -> {
+                      StreamTable.Snapshot table = snapshot(view);
+                      StreamList list = new StreamList(limit);
+                      table
+                          .rows()
+                          .filter(row -> !row.gone() && caller.reaches(row.name()))
+                          .filter(
+                              row ->
+                                  row.name().startsWith(prefix) && row.name().compareTo(after) > 0)
+                          .forEach(list::add);
+                      var head = HttpResponse.ok().contentType(MediaType.APPLICATION_JSON);
+                      return buffered.of(ListResponses.uncached(head), list.json(), client);
+                    }));
   }
 
   @Get("/readers/{reader}/{name:.*}")
@@ -85,20 +91,36 @@ final class StreamListController {
     QueryParameters.of(request, List.of());
     StreamPath.Position path = StreamPath.position(request.getUri().getRawPath());
     return confirmed(
-        path.name(),
         ClientConnection.of(request),
         view -> {
-          String offset =
-              view.existing(path.name()).readers().stream()
-                  .filter(reader -> reader.name().equals(path.reader()))
-                  .map(StreamRow.Reader::offset)
-                  .filter(stored -> !Offset.BEGINNING.equals(stored))
-                  .map(String::valueOf)
-                  .findFirst()
-                  .orElse("-1");
-          return CompletableFuture.completedFuture(
-              ListResponses.uncached(HttpResponse.ok(offset).contentType(MediaType.TEXT_PLAIN)));
+          StreamRow row = view.fullRow(path.name());
+          return () ->
+              CompletableFuture.completedFuture(
+                  position(Doubts.existing(row, path.name()), path.reader()));
         });
+  }
+
+  private static HttpResponse<?> position(StreamRow row, String reader) {
+    Offset stored = row.position(reader);
+    String offset = stored.equals(Offset.BEGINNING) ? "-1" : stored.toString();
+    return ListResponses.uncached(HttpResponse.ok(offset).contentType(MediaType.TEXT_PLAIN));
+  }
+
+  /**
+   * Returns the whole table, at least as new as a confirmed view. Waits for the node's thread.
+   *
+   * @throws ProblemException 503, if the view no longer holds
+   */
+  private StreamTable.Snapshot snapshot(View confirmed) {
+    CompletableFuture<Optional<StreamTable.Snapshot>> table = new CompletableFuture<>();
+    readIndex.revisit(
+        confirmed,
+        view ->
+            table.complete(view.doubt() == null ? Optional.of(view.snapshot()) : Optional.empty()));
+    return table
+        .completeOnTimeout(Optional.empty(), ReadIndex.LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+        .join()
+        .orElseThrow(() -> new ProblemException(Doubts.problem(new Doubt.Late())));
   }
 
   /** A stream may have the name "null", which {@link QueryParameters} takes for no value. */
@@ -107,35 +129,29 @@ final class StreamListController {
         query.text(parameter), Objects.toString(request.getParameters().get(parameter), ""));
   }
 
-  private CompletableFuture<HttpResponse<?>> confirmed(
-      String name,
-      ClientConnection client,
-      Function<View, CompletableFuture<? extends HttpResponse<?>>> answer) {
+  private CompletableFuture<HttpResponse<?>> confirmed(ClientConnection client, Answer answer) {
     AsyncResponse pending = new AsyncResponse(client);
-    confirm(name, System.nanoTime() + hold.toNanos(), pending, client, answer);
+    confirm(System.nanoTime() + hold.toNanos(), pending, answer);
     return pending.response();
   }
 
-  private void confirm(
-      String name,
-      long deadlineNanos,
-      AsyncResponse pending,
-      ClientConnection client,
-      Function<View, CompletableFuture<? extends HttpResponse<?>>> answer) {
-    var _ =
-        confirmation
-            .lookUp(name, pending, client)
-            .thenAccept(
-                view -> {
-                  Problem doubt = view.doubt();
-                  if (doubt == null) {
-                    pending.answerAsync(() -> answer.apply(view));
-                  } else if (System.nanoTime() - deadlineNanos >= 0) {
-                    pending.answer(doubt::response);
-                  } else {
-                    Runnable again = () -> confirm(name, deadlineNanos, pending, client, answer);
-                    pending.schedule(Confirmation.RETRY_PAUSE, again);
-                  }
-                });
+  private void confirm(long deadlineNanos, AsyncResponse pending, Answer answer) {
+    pending.closeWhenDone(
+        readIndex.confirm(
+            view -> {
+              Doubt doubt = view.doubt();
+              if (doubt == null) {
+                pending.answerAsync(answer.from(view));
+              } else if (System.nanoTime() - deadlineNanos >= 0) {
+                pending.answer(() -> Doubts.problem(doubt).response());
+              } else {
+                pending.schedule(Doubts.RETRY_PAUSE, () -> confirm(deadlineNanos, pending, answer));
+              }
+            }));
+  }
+
+  private interface Answer {
+    /** Reads the view on the node's thread. The result makes the response on the event loop. */
+    Supplier<CompletableFuture<? extends HttpResponse<?>>> from(View view);
   }
 }

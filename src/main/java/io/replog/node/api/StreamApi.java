@@ -38,8 +38,14 @@ public interface StreamApi {
    */
   Cancellable lookUp(String name, long atLeast, Consumer<Lookup> onResult);
 
-  /** Like {@link #lookUp}, for all rows. Scan them on another thread than the node's. */
-  Cancellable list(long atLeast, Consumer<Listing> onResult);
+  /** Like {@link #lookUp}, without a stream. */
+  Cancellable await(long atLeast, Runnable onApplied);
+
+  /** Returns a row, or null if the table has no such stream. On the node's thread only. */
+  @Nullable StreamRow row(String name);
+
+  /** Returns all rows. Call it on the node's thread only, and scan them on another. */
+  StreamTable.Snapshot snapshot();
 
   /** Returns the figures of this node's table. */
   Stats stats();
@@ -71,9 +77,6 @@ public interface StreamApi {
    * @param row null if the table has no such stream
    */
   record Lookup(@Nullable StreamRow row, long appliedSequence) {}
-
-  /** The result of {@link #list}. */
-  record Listing(StreamTable.Snapshot table, long appliedSequence) {}
 
   /**
    * The result of {@link #stats}.

@@ -564,6 +564,7 @@ paths:
           schema: {type: integer, format: int64, minimum: 0, maximum: 3153600000}
         - {name: Stream-Expires-At, in: header, description: A time as in RFC 3339. Excludes Stream-TTL, schema: {type: string}}
         - &streamClosed {name: Stream-Closed, in: header, description: true closes the stream after this body, schema: {type: boolean}}
+        - {name: If-None-Match, in: header, description: "With *, a stream that exists gets 412 in place of 200", schema: {type: string}}
         - {name: Replog-Retention, in: header, description: The stream and its forks lose their oldest appends with the log, schema: {type: string, enum: [log]}}
         - {name: Stream-Forked-From, in: header, description: "The path of the fork's source, such as /v1/stream/chat/42", schema: {type: string}}
         - {name: Stream-Fork-Offset, in: header, description: "Where the fork leaves its source, by default at the end", schema: {type: string}}
@@ -591,6 +592,7 @@ paths:
         "403": {$ref: "#/components/responses/StreamForbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/StreamConflict"}
+        "412": {$ref: "#/components/responses/StreamExists"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "421": {$ref: "#/components/responses/NotMaster"}
@@ -604,11 +606,11 @@ paths:
       summary: Append to a stream, or close it
       description: >-
         The Content-Type must be that of the stream. Only a request that closes the stream may be empty.
-        A producer sends all three of its headers.
+        A producer sends all three of its headers. JSON and text in another charset are converted for a stream of UTF-8.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - *streamClosed
-        - {name: If-Match, in: header, description: "The offset at which the stream must end; -1 for an empty one", schema: {type: string}}
+        - &streamIfMatch {name: If-Match, in: header, description: "The offset at which the stream must end, or the ETag of a read up to there; -1 for an empty stream, * for any end", schema: {type: string}}
         - name: Stream-Seq
           in: header
           description: Must sort after the last Stream-Seq of this stream, byte by byte
@@ -644,12 +646,14 @@ paths:
       description: Its data stays in the log until the log is trimmed.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
+        - *streamIfMatch
       responses:
         "204": {description: A majority has the deletion on disk}
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "403": {$ref: "#/components/responses/StreamForbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/OffsetMismatch"}
         "421": {$ref: "#/components/responses/NotMaster"}
         "500": {$ref: "#/components/responses/Failed"}
         "503": {$ref: "#/components/responses/NotNow"}
@@ -1283,6 +1287,18 @@ components:
                 title: The request conflicts with the current state
                 status: 409
                 detail: the stream is closed
+    StreamExists:
+      description: The request has If-None-Match, and the stream exists
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          examples:
+            exists:
+              value:
+                type: urn:replog:problem:stream-exists
+                title: The stream exists already
+                status: 412
+                detail: the body was not stored; POST appends to the stream
     OffsetMismatch:
       description: If-Match is not the current offset. For an append, Stream-Next-Offset has that offset too
       content:
@@ -1906,6 +1922,7 @@ components:
             - urn:replog:problem:trimmed
             - urn:replog:problem:gone
             - urn:replog:problem:offset-mismatch
+            - urn:replog:problem:stream-exists
             - urn:replog:problem:producer-fenced
             - urn:replog:problem:log-truncated
             - urn:replog:problem:conflict

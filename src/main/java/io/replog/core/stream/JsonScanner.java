@@ -35,6 +35,13 @@ final class JsonScanner {
     return take(c);
   }
 
+  /** Moves past a byte-order mark at the beginning. */
+  void skipMark() {
+    if (!(take('\u00ef') && take('\u00bb') && take('\u00bf'))) {
+      at = 0;
+    }
+  }
+
   /** Moves past one value. */
   void skipValue() {
     BitSet isObject = new BitSet();

@@ -137,6 +137,7 @@ public final class StreamBody {
 
   private static StreamBody ofJson(byte[] data) {
     JsonScanner scanner = new JsonScanner(data);
+    scanner.skipMark();
     boolean array = scanner.skip('[');
     scanner.skipSpace();
     int from = scanner.position();

@@ -62,6 +62,7 @@ public record StreamRequest(
    * @param contentType required with a body, and ignored without one
    * @param seq the {@code Stream-Seq}, or null
    * @param ifMatch the offset at which the stream must end, null for any
+   * @param text null if the body is the same for every stream of its media type
    */
   public record Append(
       @Nullable String contentType,
@@ -69,12 +70,18 @@ public record StreamRequest(
       boolean close,
       @Nullable Producer producer,
       @Nullable String seq,
-      @Nullable Offset ifMatch)
+      @Nullable Offset ifMatch,
+      @Nullable TextForms text)
       implements Action {
     public Append {
       if (body.isEmpty() ? !close : contentType == null) {
         throw new IllegalArgumentException("an append closes, or has a body with a content type");
       }
+    }
+
+    /** Appends a body as it is. */
+    public Append(@Nullable String contentType, StreamBody body, boolean close, @Nullable Producer producer, @Nullable String seq, @Nullable Offset ifMatch) {
+      this(contentType, body, close, producer, seq, ifMatch, null);
     }
 
     /** Appends wherever the stream ends. */
@@ -113,8 +120,16 @@ public record StreamRequest(
     }
   }
 
-  /** Deletes a stream. */
-  public record Delete() implements Action {}
+  /**
+   * Deletes a stream.
+   *
+   * @param ifMatch the offset at which the stream must end, null for any
+   */
+  public record Delete(@Nullable Offset ifMatch) implements Action {
+    public Delete() {
+      this(null);
+    }
+  }
 
   /**
    * Where a fork leaves its source.
@@ -130,8 +145,10 @@ public record StreamRequest(
         || (action instanceof Create create && create.fork() != null);
   }
 
-  /** Returns the size of the stored body in bytes. */
+  /** Returns the size of the stored body in bytes, with that of its conversion. */
   public long size() {
-    return action.body().storedBytes();
+    return action instanceof Append append && append.text() != null
+        ? append.text().storedBytes()
+        : action.body().storedBytes();
   }
 }

@@ -65,7 +65,8 @@ public record StreamRules(
       case Create create when row != null -> new Answer(compare(row, create));
       case Create create -> create(request.name(), create, check);
       case Append append when row != null && !row.gone() -> append(row, append);
-      case Delete _ when row != null && !row.gone() -> delete(row);
+      case Delete(Offset end) when row != null && !row.gone() ->
+          end == null || isSameOffset(end, row.end()) ? delete(row) : new Answer(new StreamOutcome.WrongOffset(row.end()));
       case StoreReader reader when row != null && !row.gone() -> storeReader(row, reader, check);
       case Append _, Delete _, StoreReader _ ->
           new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
@@ -180,7 +181,7 @@ public record StreamRules(
       return new Answer(new Conflict("the source of the fork was deleted"));
     }
     String type = source.settings().contentType();
-    if (create.contentType() != null && !isSameType(create.contentType(), type)) {
+    if (create.contentType() != null && (!isSameType(create.contentType(), type) || TextForms.relabels(create.contentType(), type))) {
       return new Answer(new StreamOutcome.WrongContentType(type));
     }
     if (check == null || check.source().id() != source.id()) {
@@ -245,6 +246,10 @@ public record StreamRules(
     if (!append.body().isEmpty() && !isSameType(requireNonNull(append.contentType()), type)) {
       return new Answer(new StreamOutcome.WrongContentType(type));
     }
+    StreamBody body = append.text() == null ? append.body() : append.text().bodyFor(type);
+    if (body == null) {
+      return new Answer(new Conflict(requireNonNull(append.text()).whyNotFor(type)));
+    }
     StreamOutcome answer = producer == null ? null : checkProducer(row, producer, known);
     if (answer != null) {
       return new Answer(answer);
@@ -258,7 +263,7 @@ public record StreamRules(
     }
     StreamFrame frame = new StreamFrame(nextSequence);
     RowChange change = new RowChange(append.close(), producer, seq, used(row.settings()), null);
-    StreamRow after = change(frame, row, append.body(), change);
+    StreamRow after = change(frame, row, body, change);
     return new Write(
         frame,
         new Appended(false, after.end(), after.closed(), producer),

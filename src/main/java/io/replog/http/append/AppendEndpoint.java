@@ -151,7 +151,7 @@ public final class AppendEndpoint {
     Forwarder.rejectIfPartitioned(headers, node.faults());
     if (isOfStream) { // the role append may also read a fork's source
       var write = new StreamWrite(request.method(), path, headers, caller, connection, readers);
-      var body = bodies.collector(request, BodyCollector.MAX_BYTES, true);
+      var body = bodies.collector(request, BodyCollector.MAX_BYTES, !StreamInput.isJson(headers));
       return new AppendExchange<>(this, write, request, headers, caller, connection, body);
     }
     var write =

@@ -1,5 +1,8 @@
 package io.replog.http.append;
 
+import io.replog.http.request.ContentType;
+import java.util.regex.Matcher;
+import io.replog.core.stream.TextForms;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micronaut.http.HttpHeaders;
@@ -60,6 +63,10 @@ final class StreamRequestReader {
   private static final long MAX_NUMBER = (1L << 53) - 1;
 
   private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,15}");
+
+  /** The {@code ETag} of a read has the offset after its page. A proxy may weaken or extend it. */
+  private static final Pattern ENTITY_TAG = Pattern.compile("(?:W/)?\"?(?:[\\w-]*+:){0,8}(\\d{16}-[0-9a-f]{8})(?:[:-][\\w:-]*)?\"?");
+
   private static final Pattern MEDIA_TYPE =
       Pattern.compile("[\\w!#$%&'*+.^`|~-]+/[\\w!#$%&'*+.^`|~-]+[ \\t]*(;[\\t -~]*)?");
 
@@ -83,14 +90,14 @@ final class StreamRequestReader {
       Offset offset = method.equals(HttpMethod.PUT) ? offsetIn(body) : null;
       return new StreamRequest.StoreReader(readerName, offset, reader.ifMatch());
     }
-    if (headers.contains(HttpHeaders.IF_MATCH) && !method.equals(HttpMethod.POST)) {
-      throw ProblemException.invalid("If-Match is a condition of POST, not of " + method);
+    if (headers.contains(HttpHeaders.IF_MATCH) && method.equals(HttpMethod.PUT)) {
+      throw ProblemException.invalid("If-Match is a condition of POST and DELETE; a PUT never changes a stream that exists");
     }
     try {
       return switch (method.name()) {
         case "PUT" -> reader.create(body);
         case "POST" -> reader.append(body);
-        default -> new StreamRequest.Delete();
+        default -> new StreamRequest.Delete(reader.ifMatch());
       };
     } catch (IllegalArgumentException e) { // the format's checks have messages for clients
       throw ProblemException.invalid(String.valueOf(e.getMessage()));
@@ -108,10 +115,9 @@ final class StreamRequestReader {
     if (ttl != null && expiresAt != null) {
       throw ProblemException.invalid("give %s or %s, not both".formatted(TTL, EXPIRES_AT));
     }
-    StreamBody body = StreamBody.of(bytes, type != null && StreamSettings.isJson(type));
     return new StreamRequest.Create(
-        type,
-        body,
+        type == null ? null : StreamInput.typeOfStream(type),
+        type == null ? StreamBody.of(bytes, false) : StreamInput.firstBody(type, bytes),
         closes(),
         ttl,
         expiresAt,
@@ -134,14 +140,16 @@ final class StreamRequestReader {
     if (type == null) {
       throw ProblemException.invalid("an append needs the Content-Type of its stream");
     }
-    StreamBody body = StreamBody.of(bytes, StreamSettings.isJson(type));
+    StreamBody body = StreamInput.body(type, bytes);
     if (body.isEmpty()) {
       throw ProblemException.invalid("the JSON array must have at least one element");
     }
-    return new StreamRequest.Append(type, body, closes, producer, seq, ifMatch());
+    TextForms text = StreamInput.forms(type, bytes, body);
+    return new StreamRequest.Append(type, body, closes, producer, seq, ifMatch(), text);
   }
 
-  private static Offset offsetIn(byte[] body) {
+  private static Offset offsetIn(byte[] sent) {
+    byte[] body = ContentType.of(null).toUtf8(sent);
     int from = RequestBody.markLength(body);
     try {
       return offset(new String(body, from, body.length - from, UTF_8).strip());
@@ -150,8 +158,19 @@ final class StreamRequestReader {
     }
   }
 
+  /** A star matches every stream that exists, and the request fails for any other anyway. */
   private @Nullable Offset ifMatch() {
-    return header(HttpHeaders.IF_MATCH, StreamRequestReader::offset);
+    return "*".equals(header(HttpHeaders.IF_MATCH, Function.identity()))
+        ? null
+        : header(HttpHeaders.IF_MATCH, StreamRequestReader::offsetOfTag);
+  }
+
+  private static Offset offsetOfTag(String text) {
+    if (text.contains(",")) {
+      throw new IllegalArgumentException("If-Match must have one offset or ETag, not a list");
+    }
+    Matcher tag = ENTITY_TAG.matcher(text);
+    return offset(tag.matches() ? tag.group(1) : text);
   }
 
   /** An entity tag and a JSON string have quotes. */

@@ -1,5 +1,7 @@
 package io.replog.http.append;
 
+import io.micronaut.http.HttpStatus;
+import io.replog.http.problem.Problem;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.HttpMethod;
@@ -35,6 +37,7 @@ final class StreamWrite implements Write<StreamOutcome> {
   private final Executor readers;
   private final boolean isFork;
   private final boolean isOfProducer;
+  private final boolean mustBeNew;
 
   /** The URL by which the client reaches the stream; null unless the request may create it. */
   private final @Nullable String location;
@@ -62,6 +65,7 @@ final class StreamWrite implements Write<StreamOutcome> {
     this.isOfProducer = headers.contains(StreamRequestReader.PRODUCER_ID);
     boolean creates = position == null && method.equals(HttpMethod.PUT);
     this.isFork = creates && StreamRequestReader.isFork(headers);
+    this.mustBeNew = creates && "*".equals(headers.get(HttpHeaders.IF_NONE_MATCH));
     this.location = creates ? origin(headers, connection) + StreamPath.of(name) : null;
   }
 
@@ -81,7 +85,7 @@ final class StreamWrite implements Write<StreamOutcome> {
     hasData = !data.isEmpty();
     return new Parsed<>(
         hasData ? 1 : 0,
-        data.storedBytes(),
+        request.size(),
         (node, onResult, via, onTaken) ->
             node.streams().write(request, onResult, via, onTaken, readers),
         () ->
@@ -123,6 +127,10 @@ final class StreamWrite implements Write<StreamOutcome> {
   public void adapt(MutableHttpResponse<?> response) {
     if (location != null && response.code() == 201) {
       response.getHeaders().set(HttpHeaders.LOCATION, location);
+    } else if (mustBeNew && response.code() == 200) { // the master has changed nothing
+      response.status(HttpStatus.PRECONDITION_FAILED).getHeaders().remove(HttpHeaders.CONTENT_TYPE);
+      new Problem(Problem.Kind.STREAM_EXISTS, "the body was not stored; POST appends to the stream")
+          .writeTo(response, HttpStatus.PRECONDITION_FAILED);
     }
   }
 

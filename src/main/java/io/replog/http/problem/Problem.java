@@ -48,6 +48,7 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     SEQUENCE_MISMATCH(HttpStatus.PRECONDITION_FAILED, "The expected sequence is not the next one"),
     OFFSET_MISMATCH(
         HttpStatus.PRECONDITION_FAILED, "The offset in If-Match is not the current one"),
+    STREAM_EXISTS(HttpStatus.PRECONDITION_FAILED, "The stream exists already"),
     TOO_SLOW(HttpStatus.REQUEST_TIMEOUT, "The request took too long"),
     TOO_LARGE(HttpStatus.REQUEST_ENTITY_TOO_LARGE, "The request is too large"),
     URI_TOO_LONG(HttpStatus.REQUEST_URI_TOO_LONG, "The request line is too long"),

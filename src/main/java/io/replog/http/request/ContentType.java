@@ -1,5 +1,7 @@
 package io.replog.http.request;
 
+import io.replog.core.stream.StreamSettings;
+import io.replog.core.stream.TextForms;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -48,15 +50,8 @@ public record ContentType(String name, Charset charset) {
   }
 
   private static ContentType parse(String header) {
-    String[] parts = header.toLowerCase(Locale.ROOT).split(";", -1);
-    Charset charset = UTF_8;
-    for (int i = 1; i < parts.length; i++) {
-      String[] parameter = parts[i].split("=", 2);
-      if (parameter.length == 2 && parameter[0].strip().equals("charset")) {
-        charset = charset(parameter[1].replace("\"", "").replace("'", "").strip());
-      }
-    }
-    return new ContentType(usualName(parts[0].strip()), charset);
+    String named = TextForms.charsetIn(header);
+    return new ContentType(usualName(StreamSettings.mediaType(header)), named == null ? UTF_8 : charset(named));
   }
 
   /** Returns the usual name of a media type that is in lower case. */
@@ -136,12 +131,7 @@ public record ContentType(String name, Charset charset) {
   }
 
   private static Charset charset(String name) {
-    Charset known =
-        switch (name) {
-          case "utf-8", "utf_8", "utf-8-sig", "utf8mb4", "binary", "" -> UTF_8;
-          case "latin-1" -> ISO_8859_1;
-          default -> Charset.forName(name, null);
-        };
+    Charset known = Charset.forName(name, null);
     if (known == null) {
       throw new ProblemException(
           new Problem(

@@ -1,15 +1,32 @@
 package io.replog.client;
 
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** The superclass of all errors of {@link ReplogClient}. */
 public abstract sealed class ClientException extends Exception
     permits ProblemException, UnreachableException, LostAnswerException, BadAnswerException {
+  private @Nullable Duration retryAfter;
+
   ClientException(String message) {
     super(message);
   }
 
   ClientException(String message, @Nullable Throwable cause) {
     super(message, cause);
+  }
+
+  /** Returns the status of an error response; 0 for any other failure. */
+  final int status() {
+    return this instanceof ProblemException refused ? refused.problem().status() : 0;
+  }
+
+  /** Returns the pause that the response has asked for, or null. */
+  final @Nullable Duration retryAfter() {
+    return retryAfter;
+  }
+
+  final void setRetryAfter(@Nullable Duration pause) {
+    retryAfter = pause;
   }
 }

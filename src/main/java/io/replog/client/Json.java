@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import java.util.ArrayList;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.replog.json.JsonFactories;
@@ -30,6 +31,32 @@ record Json(Map<?, ?> members) {
       }
       return new Json(JsonValues.readObject(parser));
     }
+  }
+
+  /**
+   * Returns the exact text of each element of an array, or of each member of an object. The master
+   * has validated the values of a stream, and a parser would limit their depth and length.
+   */
+  static List<String> split(String text) {
+    List<String> parts = new ArrayList<>();
+    int start = 0;
+    int depth = 0;
+    boolean isInString = false;
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (isInString || c == '"') {
+        i += c == '\\' ? 1 : 0;
+        isInString ^= c == '"';
+      } else if (depth == 1 && (c == ',' || c == ']' || c == '}')) {
+        parts.add(text.substring(start, i).strip());
+        start = i + 1;
+      } else if (c == '[' || c == '{') {
+        start = depth++ == 0 ? i + 1 : start;
+      } else if (c == ']' || c == '}') {
+        depth--;
+      }
+    }
+    return parts;
   }
 
   /** Returns an object with these members. */

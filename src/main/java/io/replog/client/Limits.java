@@ -10,8 +10,8 @@ import java.time.Duration;
  *     0. A list or a tail may be silent for three times as long, and a tail for at least 30 s
  * @param beyondTimeout how much longer than the timeout of an append the client waits for the
  *     response. For an append without a timeout the client waits without limit.
- * @param attempts how often the client sends a request that is safe to repeat, at least 1: queries,
- *     reads, and appends with a key
+ * @param attempts how often a call without a {@link Failover} sends a request that is safe to
+ *     repeat, at least 1. Unless this is 1, the call repeats a 429 for 30 s
  */
 public record Limits(Duration connect, Duration answer, Duration beyondTimeout, int attempts) {
   public static final Limits DEFAULT =

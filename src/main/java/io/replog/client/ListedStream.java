@@ -1,5 +1,7 @@
 package io.replog.client;
 
+import java.util.stream.Collectors;
+import java.util.Set;
 import static java.util.Objects.requireNonNullElse;
 
 import java.util.List;
@@ -27,13 +29,32 @@ public record ListedStream(
   public record Reader(String name, String offset, long lag) {}
 
   /**
+   * A stream, and what retention has taken from it.
+   *
+   * @param skipped how many of its first appends are gone
+   * @param readersBehind the readers whose position lies among these, so that their reads get 410
+   */
+  public record WithLosses(ListedStream stream, long skipped, long remainingBytes, Set<String> readersBehind) {
+    private static WithLosses of(Json stream) {
+      return new WithLosses(
+          ListedStream.of(stream),
+          number(stream, "skipped"),
+          requireNonNullElse(stream.number("remainingBytes"), number(stream, "bytes")),
+          stream.objects("readers").stream()
+              .filter(one -> Boolean.TRUE.equals(one.bool("behindRetention")))
+              .map(one -> text(one, "name"))
+              .collect(Collectors.toUnmodifiableSet()));
+    }
+  }
+
+  /**
    * @param next where the next page begins; null on the last
    */
-  record Page(List<ListedStream> streams, @Nullable String next) {
+  record Page(List<WithLosses> streams, @Nullable String next) {
     static @Nullable Page of(Json answer, String text) {
       return answer.members().containsKey("streams")
           ? new Page(
-              answer.objects("streams").stream().map(ListedStream::of).toList(),
+              answer.objects("streams").stream().map(WithLosses::of).toList(),
               answer.text("next"))
           : null;
     }

@@ -22,6 +22,7 @@ final class LogFollower {
   private static final int MAX_CURSORS = 10_000;
 
   private final ReplogClient client;
+  private final Retries.Call call;
   private final @Nullable Instant since;
   private final @Nullable String concern;
   private final TailListener listener;
@@ -39,11 +40,13 @@ final class LogFollower {
 
   LogFollower(
       ReplogClient client,
+      Retries retries,
       long from,
       @Nullable Instant since,
       @Nullable String concern,
       TailListener listener) {
     this.client = client;
+    this.call = retries.call(Retries.Kind.READ);
     this.from = from;
     this.since = since;
     this.concern = concern;
@@ -52,22 +55,28 @@ final class LogFollower {
 
   /** Follows the log until the listener returns false or the thread is interrupted. */
   void run() throws ClientException {
-    while (!Thread.currentThread().isInterrupted()) {
-      try {
-        followCluster();
-        if (!readStream()) {
-          return;
-        }
-      } catch (UnreachableException | LostAnswerException | ProblemException e) {
-        if (!wasConnected || (e instanceof ProblemException p && p.problem().status() < 500)) {
-          throw e;
-        }
-        if (isConnected) {
-          listener.onDisconnected(e);
-        }
-        isConnected = false;
+    try {
+      while (!Thread.currentThread().isInterrupted() && call.send(this::follow)) {
+        client.pause(RECONNECT);
       }
-      ReplogClient.pause(RECONNECT);
+    } catch (ClientException e) {
+      if (!wasConnected || !Thread.currentThread().isInterrupted()) {
+        throw e;
+      }
+    }
+  }
+
+  /** Follows the log on one node. Returns whether to open another stream. */
+  private boolean follow(Transport node) throws ClientException {
+    try {
+      followCluster(node);
+      return readStream(node);
+    } catch (ClientException e) {
+      if (isConnected && call.isTransient(e)) {
+        listener.onDisconnected(e);
+      }
+      isConnected = false;
+      throw e;
     }
   }
 
@@ -78,8 +87,8 @@ final class LogFollower {
    *
    * @return whether the node now belongs to a different cluster
    */
-  private boolean followCluster() throws ClientException {
-    ClusterView now = client.cluster();
+  private boolean followCluster(Transport node) throws ClientException {
+    ClusterView now = node.get("/cluster", ClusterView::of);
     boolean isOther =
         cluster != null && now.clusterId() != null && !now.clusterId().equals(cluster);
     if (isOther) {
@@ -95,15 +104,17 @@ final class LogFollower {
   /**
    * Reads until the stream ends or the log was truncated. Returns whether to open another stream.
    */
-  private boolean readStream() throws ClientException {
-    try (RecordStream stream = client.events(new Read(from, null, concern, cursor), since)) {
+  private boolean readStream(Transport node) throws ClientException {
+    String path = new Read(from, null, concern, cursor).pathAndQuery(since);
+    try (RecordStream stream = RecordStream.events(node, path)) {
+      call.onProgress(Retries.Kind.ENDLESS_READ);
       wasConnected = true;
       isConnected = true;
       RecordStream.Event event = stream.nextEvent();
       while (event != null) {
         String common = stream.commonCursor(event);
         if (common != null) {
-          rewind(common);
+          rewind(node, common);
           return true;
         }
         LogRecord entry = stream.record(event.data());
@@ -114,11 +125,11 @@ final class LogFollower {
         event = stream.nextEvent();
       }
     } catch (ProblemException e) {
-      if (!e.problem().name().equals("log-truncated") || countInLog() == 0) {
+      if (!e.problem().name().equals("log-truncated") || countInLog(node) == 0) {
         throw e;
       }
       // the node cannot name a common position, but its log contains at least one of the cursors
-      rewind(cursors.getFirst());
+      rewind(node, cursors.getFirst());
     }
     return true;
   }
@@ -140,11 +151,11 @@ final class LogFollower {
    * @param common the cursor of a common entry according to the node; a later entry may be common
    *     too
    */
-  private void rewind(String common) throws ClientException {
-    if (followCluster()) {
+  private void rewind(Transport node, String common) throws ClientException {
+    if (followCluster(node)) {
       return;
     }
-    cursors.subList(countInLog(), cursors.size()).clear();
+    cursors.subList(countInLog(node), cursors.size()).clear();
     long last = from - 1;
     cursor = cursors.isEmpty() ? common : cursors.getLast();
     from = sequence(cursor) + 1;
@@ -158,7 +169,7 @@ final class LogFollower {
    * them also contains all earlier ones, or has trimmed them. Returns 0 unless the node confirms
    * the hash of a cursor.
    */
-  private int countInLog() throws ClientException {
+  private int countInLog(Transport node) throws ClientException {
     int confirmed = 0;
     int low = 0;
     int high = cursors.size();
@@ -167,7 +178,7 @@ final class LogFollower {
       String candidate = cursors.get(middle);
       String hashPrefix = candidate.substring(candidate.indexOf('-') + 1);
       try {
-        if (client.hashAt(sequence(candidate)).startsWith(hashPrefix)) {
+        if (ReplogClient.hashAt(node, sequence(candidate)).startsWith(hashPrefix)) {
           low = middle + 1;
           confirmed = low;
         } else {

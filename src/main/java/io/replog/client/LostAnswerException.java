@@ -11,4 +11,8 @@ public final class LostAnswerException extends ClientException {
   LostAnswerException(URI url, String why, @Nullable Throwable cause) {
     super("no answer from " + url + ": " + why, cause);
   }
+
+  LostAnswerException(String message, @Nullable Throwable cause) {
+    super(message, cause);
+  }
 }

@@ -13,11 +13,15 @@ final class MessageBatches implements Producer.Target<String, Appended> {
   /** Without a timeout, nothing would tell slow copies from a master that hangs. */
   private static final Duration POLL = Duration.ofSeconds(5);
 
+  private final ReplogClient client;
   private final Retries retries;
+  private final HoleCheck holes;
   private final Producer.Options options;
 
-  MessageBatches(ReplogClient client, Producer.Options options) {
-    this.retries = new Retries(client, options.failover());
+  MessageBatches(ReplogClient client, Retries retries, Producer.Options options) {
+    this.client = client;
+    this.retries = retries;
+    this.holes = new HoleCheck(retries);
     this.options = options;
   }
 
@@ -41,11 +45,12 @@ final class MessageBatches implements Producer.Target<String, Appended> {
     boolean polls = options.timeout() == null && !"certified".equals(options.w());
     Append append =
         new Append(messages, options.w(), options.journal(), polls ? POLL : options.timeout(), key);
-    Retries.Request<Appended> request = node -> node.appendOnce("/messages", append);
-    Appended batch = retries.send(Retries.Kind.REPEATABLE_WRITE, request);
-    while (polls && !batch.satisfied()) {
-      batch = retries.send(Retries.Kind.REPEATABLE_WRITE, true, request);
-    }
+    Retries.Call call = retries.call(Retries.Kind.REPEATABLE_WRITE);
+    Appended batch;
+    do {
+      batch = call.send(node -> client.appendOnce(node, "/messages", append));
+    } while (polls && !batch.satisfied());
+    holes.check(batch);
     return batch::part;
   }
 }

@@ -1,5 +1,8 @@
 package io.replog.client;
 
+import java.util.Set;
+import java.net.http.HttpTimeoutException;
+import java.util.Optional;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.client.Retries.Kind;
@@ -7,7 +10,6 @@ import java.io.InputStream;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -94,8 +96,12 @@ public final class NamedStream {
    * Like {@link #append}, if the stream ends at an offset.
    *
    * @throws ProblemException with status 412 if it ends elsewhere
+   * @throws IllegalArgumentException if the offset is empty
    */
   public String appendAt(String offset, String contentType, byte[] data) throws ClientException {
+    if (offset.isBlank()) {
+      throw new IllegalArgumentException("the offset is empty; that of an empty stream is -1");
+    }
     return send(Kind.SINGLE_WRITE, "POST", path, data, TYPE, contentType, "If-Match", offset)
         .page
         .nextOffset();
@@ -205,6 +211,24 @@ public final class NamedStream {
     }
   }
 
+  /**
+   * Checks that the stream still has what a producer has written.
+   *
+   * @throws ProblemException with status 410 if the stream no longer has this offset
+   */
+  void requireOffset(String confirmed) throws ClientException {
+    try {
+      send(Kind.READ, "GET", path + "?offset=" + encode(confirmed), NO_BODY);
+    } catch (ProblemException e) {
+      Problem gone = e.problem();
+      if (gone.status() != 410) {
+        throw e;
+      }
+      String title = "The stream has lost confirmed appends of this producer";
+      throw new ProblemException(new Problem(410, gone.name(), title, gone.detail(), gone.facts()));
+    }
+  }
+
   private interface PageHandler {
     boolean goesOnAfter(StreamPage page) throws ClientException;
   }
@@ -233,43 +257,61 @@ public final class NamedStream {
    */
   private Answer page(String start, @Nullable String cursor) throws ClientException {
     String target = path + "?" + start;
+    String[] live = {cursor == null ? "" : "&live=long-poll&cursor=" + encode(cursor)};
     return retries.send(
         Kind.READ,
         node -> {
-          if (cursor != null) {
-            try {
-              String live = "&live=long-poll&cursor=" + encode(cursor);
-              return answer(node, request(node, "GET", target + live, NO_BODY));
-            } catch (LostAnswerException e) {
-              // the node's long polls may be longer; a plain read tells whether it hangs
-              if (!(e.getCause() instanceof HttpTimeoutException)) {
-                throw e;
-              }
+          try {
+            return answer(node, request(node, "GET", target + live[0], NO_BODY));
+          } catch (LostAnswerException e) {
+            // a long poll may outlast a timeout, also a proxy's; a plain read tells whether it hangs
+            boolean wasLive = !live[0].isEmpty();
+            live[0] = "";
+            if (!wasLive || !(e.getCause() instanceof HttpTimeoutException)) {
+              throw e;
             }
+            return answer(node, request(node, "GET", target, NO_BODY));
           }
-          return answer(node, request(node, "GET", target, NO_BODY));
         });
   }
 
-  private String position(ReplogClient node, String reader) throws ClientException {
+  private String position(Transport node, String reader) throws ClientException {
     return answer(node, request(node, "GET", path(reader), NO_BODY)).page.text().strip();
   }
 
-  private void move(String reader, String from, String to) throws ClientException {
+  /**
+   * Stores a position in place of another.
+   *
+   * @throws ProblemException with status 412 if somebody else has moved the reader; 400, 404 or 410
+   *     if the stream was deleted
+   */
+  void move(String reader, String from, String to) throws ClientException {
     String[] headers = {TYPE, "text/plain", "If-Match", from};
-    retries.send(
-        Kind.REPEATABLE_WRITE,
-        node -> {
-          try {
-            return answer(node, request(node, "PUT", path(reader), to.getBytes(UTF_8), headers));
-          } catch (ProblemException e) {
-            // an attempt whose answer was lost may have moved the reader
-            if (e.problem().status() != 412 || !position(node, reader).equals(to)) {
-              throw e;
-            }
-            return to;
-          }
-        });
+    Retries.Call call = retries.call(Kind.REPEATABLE_WRITE);
+    // as a result, a conflict keeps its status also after a lost answer
+    Optional<ProblemException> conflict =
+        call.send(
+            node -> {
+              try {
+                answer(node, request(node, "PUT", path(reader), to.getBytes(UTF_8), headers));
+                return Optional.empty();
+              } catch (ProblemException e) {
+                if (!isConflict(e)) {
+                  throw e;
+                }
+                // only an attempt whose answer was lost can have moved the reader for this worker
+                boolean isOwn = e.status() == 412 && call.isInDoubt() && position(node, reader).equals(to);
+                return isOwn ? Optional.empty() : Optional.of(e);
+              }
+            });
+    if (conflict.isPresent()) {
+      throw conflict.get();
+    }
+  }
+
+  /** Returns whether {@link #move} has failed because the reader or the stream has changed. */
+  static boolean isConflict(ProblemException failure) {
+    return Set.of(400, 404, 410, 412).contains(failure.status());
   }
 
   private String path(String reader) {
@@ -283,10 +325,10 @@ public final class NamedStream {
 
   /** Sends a request, without the headers whose value is empty. */
   private static HttpResponse<InputStream> request(
-      ReplogClient node, String method, String target, byte[] body, String... headers)
+      Transport node, String method, String target, byte[] body, String... headers)
       throws ClientException {
     HttpRequest.Builder request =
-        node.transport()
+        node
             .request(target, "*/*")
             .method(method, HttpRequest.BodyPublishers.ofByteArray(body));
     for (int i = 0; i < headers.length; i += 2) {
@@ -294,18 +336,17 @@ public final class NamedStream {
         request.header(headers[i], headers[i + 1]);
       }
     }
-    return node.transport().send(request, TIMEOUT);
+    return node.send(request, TIMEOUT);
   }
 
-  private static Answer answer(ReplogClient node, HttpResponse<InputStream> head)
+  private static Answer answer(Transport node, HttpResponse<InputStream> head)
       throws ClientException {
-    Transport transport = node.transport();
     if (head.statusCode() / 100 != 2) {
-      throw transport.errorFrom(head);
+      throw node.errorFrom(head);
     }
     StreamPage page =
         new StreamPage(
-            transport.bytes(head, MAX_PAGE_BYTES),
+            node.bytes(head, MAX_PAGE_BYTES),
             header(head, TYPE),
             header(head, NEXT_OFFSET),
             header(head, "Stream-Up-To-Date").equals("true"),
@@ -313,7 +354,7 @@ public final class NamedStream {
     if (page.nextOffset().isEmpty()
         && head.uri().getRawPath().contains("/v1/stream/")
         && !head.request().method().equals("DELETE")) {
-      throw transport.badAnswer(head, "the response has no " + NEXT_OFFSET);
+      throw node.badAnswer(head, "the response has no " + NEXT_OFFSET);
     }
     return new Answer(page, header(head, "Stream-Cursor"));
   }

@@ -26,6 +26,25 @@ final class RecordStream implements AutoCloseable {
     this.lines = new LineReader(transport.stream(response), MAX_LINE);
   }
 
+  /** Requests one record per line. */
+  static RecordStream lines(Transport node, String pathAndQuery) throws ClientException {
+    return open(node, pathAndQuery, "application/x-ndjson");
+  }
+
+  /** Requests server-sent events. */
+  static RecordStream events(Transport node, String pathAndQuery) throws ClientException {
+    return open(node, pathAndQuery, "text/event-stream");
+  }
+
+  private static RecordStream open(Transport node, String pathAndQuery, String type)
+      throws ClientException {
+    HttpResponse<InputStream> response = node.get(pathAndQuery, type);
+    if (!response.headers().firstValue("Content-Type").orElse("").startsWith(type)) {
+      throw node.errorFrom(response);
+    }
+    return new RecordStream(node, response);
+  }
+
   /** A server-sent event. The name is empty if the server sent none. */
   record Event(String name, String data) {}
 

@@ -1,5 +1,8 @@
 package io.replog.client;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CountDownLatch;
+import io.replog.client.Retries.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -20,12 +23,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for the public HTTP API of one node.
+ * A client for the public HTTP API of one node, or with a {@link Failover} of several.
  *
  * <ul>
  *   <li>If a response to a read is lost, the client retries and continues after the last received
  *       entry.
- *   <li>The client sends an append again only if it has an idempotency key, because only then can
+ *   <li>After a lost response, the client sends an append again only if it has an idempotency key, because only then can
  *       the node recognize the repetition.
  *   <li>The client does not follow redirects. A node that is not the master names the master in its
  *       {@link Problem}.
@@ -34,8 +37,6 @@ import org.jspecify.annotations.Nullable;
  * <p>This class is thread-safe.
  */
 public final class ReplogClient implements AutoCloseable {
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
-
   private static final int COPIED_AT_ONCE = 1 << 13;
 
   private static final String JSON = "application/json";
@@ -44,7 +45,12 @@ public final class ReplogClient implements AutoCloseable {
   private final Transport transport;
   private final Limits limits;
   private final Map<URI, ReplogClient> others = new HashMap<>();
-  private boolean isClosed;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Failover failover;
+  private final Retries retries;
+
+  /** For requests that mean this node and no other. */
+  private final Retries ownNode;
 
   /**
    * Creates a client for the node at this URL, {@code http://host:port}. The constructor does not
@@ -70,9 +76,22 @@ public final class ReplogClient implements AutoCloseable {
 
   /** Creates a client with other limits and credentials. */
   public ReplogClient(URI url, Limits limits, Credentials credentials) {
+    this(url, limits, credentials, null);
+  }
+
+  /**
+   * Creates a client whose calls go on over a takeover, and with another node if theirs fails. Only
+   * {@link #health} and the calls for faults stay with the node of the URL.
+   *
+   * @param failover also the default of this client's producers and streams; null for none
+   */
+  public ReplogClient(URI url, Limits limits, Credentials credentials, @Nullable Failover failover) {
     this.credentials = credentials;
     this.limits = limits;
     this.transport = new Transport(url, limits, credentials);
+    this.failover = failover == null ? Failover.DEFAULT : failover;
+    this.retries = new Retries(this, failover);
+    this.ownNode = new Retries(this, null);
   }
 
   /** Returns the URL of the node. */
@@ -111,22 +130,8 @@ public final class ReplogClient implements AutoCloseable {
    *     log
    */
   public Appended append(Append append) throws ClientException {
-    int attemptsLeft = append.key() == null ? 1 : limits.attempts();
-    while (true) {
-      attemptsLeft--;
-      try {
-        return appendOnce("/messages", append);
-      } catch (LostAnswerException e) {
-        if (attemptsLeft == 0 || interrupted()) {
-          throw e;
-        }
-      } catch (ProblemException e) {
-        if (attemptsLeft == 0 || e.problem().status() != 504) {
-          throw e;
-        }
-      }
-      pause(RETRY_PAUSE);
-    }
+    Kind kind = append.key() == null ? Kind.SINGLE_WRITE : Kind.REPEATABLE_WRITE;
+    return retries.send(kind, node -> appendOnce(node, "/messages", append));
   }
 
   /**
@@ -134,7 +139,7 @@ public final class ReplogClient implements AutoCloseable {
    * Needs the role {@code operate}, an expected sequence, and a master with streams turned off.
    */
   public Appended importStreamEntries(Append entries) throws ClientException {
-    return appendOnce("/messages?import=true", entries);
+    return retries.send(Kind.SINGLE_WRITE, node -> appendOnce(node, "/messages?import=true", entries));
   }
 
   /** Starts a producer of messages with {@link Producer.Options#DEFAULT}. */
@@ -144,7 +149,7 @@ public final class ReplogClient implements AutoCloseable {
 
   /** Starts a producer of messages. Close it before this client. */
   public Producer<String, Appended> producer(Producer.Options options) {
-    return Producer.start(new MessageBatches(this, options), options.bufferBytes());
+    return Producer.start(new MessageBatches(this, patient(options.failover()), options), options.bufferBytes());
   }
 
   /** Returns the stream of a name, without a request. It need not exist yet. */
@@ -154,11 +159,16 @@ public final class ReplogClient implements AutoCloseable {
 
   /** Like {@link #stream(String)}, with other nodes or another patience. */
   public NamedStream stream(String name, Failover failover) {
-    return new NamedStream(new Retries(this, failover), name);
+    return new NamedStream(patient(failover), name);
   }
 
   /** Passes the streams whose names begin with a prefix to the consumer, in order. */
   public void streams(String prefix, Consumer<ListedStream> each) throws ClientException {
+    streamsWithLosses(prefix, listed -> each.accept(listed.stream()));
+  }
+
+  /** Like {@link #streams}, and tells what retention has taken from each. */
+  public void streamsWithLosses(String prefix, Consumer<ListedStream.WithLosses> each) throws ClientException {
     String path = "/v1/streams?prefix=" + NamedStream.encode(prefix);
     for (String rest = ""; rest != null; ) {
       ListedStream.Page page = get(path + rest, ListedStream.Page::of);
@@ -176,29 +186,31 @@ public final class ReplogClient implements AutoCloseable {
   public long startOfLast(long count, @Nullable String concern) throws ClientException {
     String path =
         "/messages?last=" + count + "&limit=1" + (concern == null ? "" : "&concern=" + concern);
-    try (RecordStream records = records(path, "application/x-ndjson")) {
-      LogRecord first = records.nextLine();
-      return first == null ? 0 : first.sequence();
-    }
+    return retries.send(Kind.READ, node -> {
+      try (RecordStream records = RecordStream.lines(node, path)) {
+        LogRecord first = records.nextLine();
+        return first == null ? 0L : first.sequence();
+      }
+    });
   }
 
-  Appended appendOnce(String path, Append append) throws ClientException {
-    HttpRequest.Builder request = request("POST", path, append.json());
+  Appended appendOnce(Transport node, String path, Append append) throws ClientException {
+    HttpRequest.Builder request = request(node, "POST", path, append.json());
     if (append.keyFitsHeader()) {
       request.header("Idempotency-Key", append.key());
     }
     Duration timeout = append.timeout();
     HttpResponse<InputStream> response =
-        transport.send(request, timeout == null ? null : timeout.plus(limits.beyondTimeout()));
+        node.send(request, timeout == null ? null : timeout.plus(limits.beyondTimeout()));
     int status = response.statusCode();
     if (status != 201 && status != 202) {
-      throw transport.errorFrom(response);
+      throw node.errorFrom(response);
     }
     boolean replayed =
         response.headers().firstValue("Idempotent-Replayed").orElse("").equals("true");
-    return transport.parse(
+    return node.parse(
         response,
-        transport.body(response),
+        node.body(response),
         (json, text) -> Appended.of(json, status == 201, replayed, text));
   }
 
@@ -219,27 +231,22 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void read(Read wanted, @Nullable Instant since, Consumer<LogRecord> each)
       throws ClientException {
-    Read read = wanted;
-    int failures = 0;
-    while (read != null) {
-      Read before = read;
-      try (RecordStream records = records(read.pathAndQuery(since), "application/x-ndjson")) {
-        while (read != null) { // another program could send more entries than the limit
-          LogRecord record = records.nextLine();
-          if (record == null) {
-            return;
-          }
+    Read[] rest = {wanted};
+    Retries.Call call = retries.call(Kind.READ);
+    call.send(node -> {
+      try (RecordStream records = RecordStream.lines(node, rest[0].pathAndQuery(since))) {
+        for (LogRecord record = records.nextLine(); record != null; record = records.nextLine()) {
           each.accept(record);
-          read = read.remainingAfter(record);
+          call.onProgress(Kind.READ);
+          Read remaining = rest[0].remainingAfter(record);
+          if (remaining == null) {
+            break; // another program could send more entries than the limit
+          }
+          rest[0] = remaining;
         }
-      } catch (LostAnswerException e) {
-        failures = before.equals(read) ? failures + 1 : 1;
-        if (failures == limits.attempts() || interrupted()) {
-          throw e;
-        }
-        pause(RETRY_PAUSE);
+        return true;
       }
-    }
+    });
   }
 
   /**
@@ -255,14 +262,15 @@ public final class ReplogClient implements AutoCloseable {
    * Consumer)}.
    */
   public void copyTo(Read read, @Nullable Instant since, PrintWriter out) throws ClientException {
-    HttpResponse<InputStream> response = get(read.pathAndQuery(since), JSON);
-    try (Reader body = new InputStreamReader(transport.stream(response), StandardCharsets.UTF_8)) {
+    record Opened(Transport node, HttpResponse<InputStream> response) {}
+    Opened opened = retries.send(Kind.READ, node -> new Opened(node, node.get(read.pathAndQuery(since), JSON)));
+    try (Reader body = new InputStreamReader(opened.node.stream(opened.response), StandardCharsets.UTF_8)) {
       char[] part = new char[COPIED_AT_ONCE];
       for (int n = body.read(part); n >= 0 && !out.checkError(); n = body.read(part)) {
         out.write(part, 0, n);
       }
     } catch (IOException e) {
-      throw transport.lostAnswer(e);
+      throw opened.node.lostAnswer(e);
     }
   }
 
@@ -278,13 +286,13 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void tail(long from, @Nullable String concern, TailListener listener)
       throws ClientException {
-    new LogFollower(this, from, null, concern, listener).run();
+    new LogFollower(this, retries, from, null, concern, listener).run();
   }
 
   /** Like {@link #tail}, from the first entry whose timestamp is not before a time. */
   public void tailSince(Instant since, @Nullable String concern, TailListener listener)
       throws ClientException {
-    new LogFollower(this, 0, since, concern, listener).run();
+    new LogFollower(this, retries, 0, since, concern, listener).run();
   }
 
   /** Returns the state of the cluster as this node knows it. */
@@ -311,7 +319,11 @@ public final class ReplogClient implements AutoCloseable {
 
   /** Returns the hash of the entry at a sequence. It covers all entries up to that sequence. */
   public String hashAt(long sequence) throws ClientException {
-    return get("/hash/" + sequence, (json, text) -> json.text("hash"));
+    return retries.send(Kind.READ, node -> hashAt(node, sequence));
+  }
+
+  static String hashAt(Transport node, long sequence) throws ClientException {
+    return node.get("/hash/" + sequence, (json, text) -> json.text("hash"));
   }
 
   /**
@@ -322,12 +334,10 @@ public final class ReplogClient implements AutoCloseable {
    */
   public Trimmed trim(long before) throws ClientException {
     String json = Json.write(out -> out.writeNumberField("before", before));
-    HttpResponse<InputStream> response =
-        transport.send(request("POST", "/trim", json), limits.answer());
-    if (response.statusCode() != 200) {
-      throw transport.errorFrom(response);
-    }
-    return transport.parse(response, transport.body(response), Trimmed::of);
+    return retries.send(Kind.REPEATABLE_WRITE, node -> {
+      HttpResponse<InputStream> response = node.expect(200, request(node, "POST", "/trim", json));
+      return node.parse(response, node.body(response), Trimmed::of);
+    });
   }
 
   /** Returns the secondaries that this node knows. */
@@ -343,7 +353,7 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void removeSecondary(String id) throws ClientException {
     String path = "/secondaries/" + URLEncoder.encode(id, StandardCharsets.UTF_8);
-    expect(202, transport.send(transport.request(path, JSON).DELETE(), limits.answer()));
+    retries.send(Kind.SINGLE_WRITE, node -> node.body(node.expect(202, node.request(path, JSON).DELETE())));
   }
 
   /** Checks whether the node is ready. This method does not retry. */
@@ -364,38 +374,31 @@ public final class ReplogClient implements AutoCloseable {
    * @throws ProblemException with status 404 if faults are not enabled on the node
    */
   public void setFaults(Faults faults) throws ClientException {
-    expect(200, transport.send(request("PUT", "/faults", faults.json()), limits.answer()));
+    ownNode.send(Kind.SINGLE_WRITE, node -> node.body(node.expect(200, request(node, "PUT", "/faults", faults.json()))));
   }
 
   /** Removes all artificial faults. */
   public void clearFaults() throws ClientException {
-    expect(204, transport.send(transport.request("/faults", JSON).DELETE(), limits.answer()));
+    ownNode.send(Kind.SINGLE_WRITE, node -> node.body(node.expect(204, node.request("/faults", JSON).DELETE())));
   }
 
   /** Returns whether artificial faults are enabled on this node. */
   public boolean faultsEnabled() throws ClientException {
-    HttpResponse<InputStream> response =
-        transport.send(transport.request("/faults", JSON), limits.answer());
-    if (response.statusCode() != 404) {
-      expect(200, response);
-      return true;
-    }
-    transport.body(response);
-    return false;
+    return ownNode.send(Kind.READ, node -> {
+      HttpResponse<InputStream> response = node.send(node.request("/faults", JSON), limits.answer());
+      if (response.statusCode() != 200 && response.statusCode() != 404) {
+        throw node.errorFrom(response);
+      }
+      node.body(response);
+      return response.statusCode() == 200;
+    });
   }
 
-  private HttpRequest.Builder request(String method, String path, String json) {
-    return transport
+  private static HttpRequest.Builder request(Transport node, String method, String path, String json) {
+    return node
         .request(path, JSON)
         .header("Content-Type", JSON)
         .method(method, HttpRequest.BodyPublishers.ofString(json));
-  }
-
-  private void expect(int status, HttpResponse<InputStream> response) throws ClientException {
-    if (response.statusCode() != status) {
-      throw transport.errorFrom(response);
-    }
-    transport.body(response);
   }
 
   /**
@@ -404,72 +407,39 @@ public final class ReplogClient implements AutoCloseable {
    */
   @Override
   public synchronized void close() {
-    isClosed = true;
+    closed.countDown();
     others.values().forEach(ReplogClient::close);
     transport.close();
   }
 
-  /** Returns a client for a node that closes with this one. */
-  synchronized ReplogClient shared(URI node) {
-    return node.equals(url()) || isClosed ? this : others.computeIfAbsent(node, this::at);
+  /** Returns the transport to a node, which closes with this client. */
+  synchronized Transport transport(URI node) {
+    return node.equals(url()) || closed.getCount() == 0
+        ? transport
+        : others.computeIfAbsent(node, this::at).transport;
   }
 
-  synchronized boolean isClosed() {
-    return isClosed;
+  Limits limits() {
+    return limits;
   }
 
-  Transport transport() {
-    return transport;
+  /** Returns false if an interrupt or {@link #close} has ended the pause. */
+  boolean pause(Duration length) {
+    try {
+      return !closed.await(length.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  /** The default stands for the failover of this client. */
+  private Retries patient(Failover wanted) {
+    return new Retries(this, wanted.equals(Failover.DEFAULT) ? failover : wanted);
   }
 
   private <T> T get(String path, BiFunction<Json, String, @Nullable T> reader)
       throws ClientException {
-    for (int attemptsLeft = limits.attempts(); ; attemptsLeft--) {
-      try {
-        HttpResponse<InputStream> response = get(path, JSON);
-        return transport.parse(response, transport.body(response), reader);
-      } catch (LostAnswerException e) {
-        if (attemptsLeft == 1 || interrupted()) {
-          throw e;
-        }
-        pause(RETRY_PAUSE);
-      }
-    }
-  }
-
-  private HttpResponse<InputStream> get(String path, String accept) throws ClientException {
-    HttpResponse<InputStream> response =
-        transport.send(transport.request(path, accept), limits.answer());
-    if (response.statusCode() != 200) {
-      throw transport.errorFrom(response);
-    }
-    return response;
-  }
-
-  /** Opens a stream of entries as server-sent events. */
-  RecordStream events(Read read, @Nullable Instant since) throws ClientException {
-    return records(read.pathAndQuery(since), "text/event-stream");
-  }
-
-  private RecordStream records(String path, String accept) throws ClientException {
-    HttpResponse<InputStream> response = get(path, accept);
-    String type = response.headers().firstValue("Content-Type").orElse("");
-    if (!type.startsWith(accept)) {
-      throw transport.errorFrom(response);
-    }
-    return new RecordStream(transport, response);
-  }
-
-  /** Returns whether the calling thread is interrupted. The client does not retry then. */
-  private static boolean interrupted() {
-    return Thread.currentThread().isInterrupted();
-  }
-
-  static void pause(Duration length) {
-    try {
-      Thread.sleep(length);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    return retries.send(Kind.READ, node -> node.get(path, reader));
   }
 }

@@ -5,24 +5,32 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats requests as a {@link Failover} says, and stays with the node that answered last. If no
- * node has ever answered, it tries each only once, so that a wrong URL fails at once. Thread-safe.
+ * The retry policy of every call: which failure is repeated, on which node, and after which pause.
+ * It stays with the node that answered last. If no node has ever answered, it tries each only once,
+ * so that a wrong URL fails at once. Thread-safe.
  */
 final class Retries {
-  private static final long FIRST_PAUSE_MILLIS = 10;
-  private static final long MAX_PAUSE_MILLIS = 500;
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
+  private static final Duration FIRST_PAUSE_OF_FEW = Duration.ofMillis(200);
+  private static final Duration MAX_PAUSE = Duration.ofMillis(500);
+
+  /** How long a call without a failover waits for a rate limit or a {@code Retry-After}. */
+  private static final Duration SHORT_PATIENCE = Duration.ofSeconds(30);
 
   private final ReplogClient client;
+  private final @Nullable Failover failover;
   private final List<URI> urls = new ArrayList<>();
-  private final Duration patience;
   private volatile int current;
   private volatile boolean hasReachedNode;
 
   /** What a request does, which decides whether it may be repeated after a lost answer. */
   enum Kind {
     READ,
+    /** A read that is repeated without a time limit, and after any error of a server. */
+    ENDLESS_READ,
     /** A write that the node recognizes when it arrives again. */
     REPEATABLE_WRITE,
     /** Any other write. It is repeated only if no node has executed it. */
@@ -30,69 +38,174 @@ final class Retries {
   }
 
   interface Request<T> {
-    T sendTo(ReplogClient node) throws ClientException;
+    T sendTo(Transport node) throws ClientException;
   }
 
-  Retries(ReplogClient client, Failover failover) {
+  /**
+   * @param failover null for {@link Limits#attempts} attempts on the client's own node
+   */
+  Retries(ReplogClient client, @Nullable Failover failover) {
     this.client = client;
-    this.patience = failover.patience();
+    this.failover = failover;
     urls.add(client.url());
-    failover.otherNodes().stream().filter(url -> !url.equals(client.url())).forEach(urls::add);
+    if (failover != null) {
+      failover.otherNodes().stream().filter(url -> !url.equals(client.url())).forEach(urls::add);
+    }
   }
 
-  /**
-   * Returns the first result.
-   *
-   * @throws LostAnswerException also for another failure of a write, if an earlier attempt may have
-   *     succeeded
-   */
+  /** Returns the first result of a request, like {@link Call#send}. */
   <T> T send(Kind kind, Request<T> request) throws ClientException {
-    return send(kind, false, request);
+    return call(kind).send(request);
   }
 
-  /**
-   * @param wasSent whether a node has taken this write before
-   */
-  <T> T send(Kind kind, boolean wasSent, Request<T> request) throws ClientException {
-    long failedNanos = 0;
-    long pauseMillis = FIRST_PAUSE_MILLIS;
-    boolean isInDoubt = wasSent;
-    for (int attempt = 1; ; attempt++) {
-      int index = current;
-      try {
-        T result = request.sendTo(client.shared(urls.get(index)));
-        hasReachedNode = true;
-        return result;
-      } catch (ClientException e) {
-        int status = e instanceof ProblemException refused ? refused.problem().status() : 0;
-        boolean isUnknown = e instanceof LostAnswerException || status == 504;
-        boolean mayRepeat;
-        if (e instanceof UnreachableException || e.getCause() instanceof SSLHandshakeException) {
-          mayRepeat = hasReachedNode || attempt < urls.size();
-        } else {
-          hasReachedNode = true;
-          mayRepeat =
-              isUnknown
-                  ? kind != Kind.SINGLE_WRITE
-                  : status == 503 || (status == 421 && urls.size() > 1);
+  Call call(Kind kind) {
+    return new Call(kind);
+  }
+
+  /** The attempts of one request, for one thread. */
+  final class Call {
+    private Kind kind;
+    private int failures;
+    private long firstFailureNanos;
+    private boolean isInDoubt;
+
+    /** For each node, the end of its {@code Retry-After}, counted from the first failure. */
+    private long[] readyNanos = {};
+
+    private Call(Kind kind) {
+      this.kind = kind;
+    }
+
+    /**
+     * Returns the first result.
+     *
+     * @throws LostAnswerException also for another failure of a write, if an earlier attempt may
+     *     have succeeded
+     */
+    <T> T send(Request<T> request) throws ClientException {
+      ClientException cause = null;
+      int causeIndex = -1;
+      for (int index = current; ; ) {
+        try {
+          T result = request.sendTo(client.transport(urls.get(index)));
+          onProgress(kind);
+          isInDoubt = isWrite(); // for a caller that sends the same write again
+          return result;
+        } catch (ClientException e) {
+          // a node's refusal says more than the absence of another node
+          if (!(cause instanceof ProblemException) || index == causeIndex || !wasNotSent(e)) {
+            cause = e;
+            causeIndex = index;
+          }
+          index = pauseAfter(e, index);
+          if (index < 0) {
+            throw isInDoubt && !isUnknown(cause)
+                ? new LostAnswerException(
+                    urls.get(causeIndex),
+                    "the outcome is unknown; a repetition failed: " + cause.getMessage(),
+                    cause)
+                : cause;
+          }
+          current = index;
         }
-        failedNanos = attempt == 1 ? System.nanoTime() : failedNanos;
-        if (!mayRepeat
-            || Duration.ofNanos(System.nanoTime() - failedNanos).compareTo(patience) >= 0
-            || Thread.currentThread().isInterrupted()
-            || client.isClosed()) {
-          throw isInDoubt && !isUnknown
-              ? new LostAnswerException(
-                  urls.get(index),
-                  "the outcome is unknown; a repetition failed: " + e.getMessage(),
-                  e)
-              : e;
-        }
-        isInDoubt |= isUnknown && kind != Kind.READ;
-        current = (index + 1) % urls.size();
-        ReplogClient.pause(Duration.ofMillis(pauseMillis));
-        pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
       }
     }
+
+    /** Counts attempts and patience anew, because a part of the answer has arrived. */
+    void onProgress(Kind ofRest) {
+      kind = ofRest;
+      failures = 0;
+      hasReachedNode = true;
+    }
+
+    /** Returns whether an earlier attempt of this write may have succeeded. */
+    boolean isInDoubt() {
+      return isInDoubt;
+    }
+
+    /** Waits for the next attempt, and returns the index of its node; -1 if there is none. */
+    private int pauseAfter(ClientException failure, int index) {
+      if (failures++ == 0) {
+        firstFailureNanos = System.nanoTime();
+        readyNanos = new long[urls.size()];
+      }
+      isInDoubt |= isWrite() && isUnknown(failure);
+      if (!wasNotSent(failure)) {
+        hasReachedNode = true;
+      }
+      long now = System.nanoTime() - firstFailureNanos;
+      Duration asked = failure.retryAfter();
+      readyNanos[index] = asked == null ? 0 : now + asked.toNanos();
+      int next = nextNode(index, now);
+      long ready = Math.max(now, readyNanos[next]);
+      if (!isTransient(failure) || !isWithinLimits(failure, ready, ready > now)) {
+        return -1;
+      }
+      Duration first = failover == null ? FIRST_PAUSE_OF_FEW : FIRST_PAUSE;
+      long backoff = Math.min(first.toNanos() << Math.min(failures - 1, 10), MAX_PAUSE.toNanos());
+      return client.pause(Duration.ofNanos(Math.max(backoff, ready - now))) ? next : -1;
+    }
+
+    /** Returns the next node in turn among those that are ready first. */
+    private int nextNode(int index, long now) {
+      int next = (index + 1) % urls.size();
+      for (int step = 2; step <= urls.size(); step++) {
+        int other = (index + step) % urls.size();
+        if (Math.max(now, readyNanos[other]) < readyNanos[next]) {
+          next = other;
+        }
+      }
+      return next;
+    }
+
+    /** Returns whether a repetition is safe, and may succeed. */
+    boolean isTransient(ClientException failure) {
+      boolean isPatient = failover != null || kind == Kind.ENDLESS_READ;
+      if (wasNotSent(failure)) {
+        return isPatient && (hasReachedNode || failures < urls.size());
+      }
+      if (isUnknown(failure)) {
+        return kind != Kind.SINGLE_WRITE;
+      }
+      if (!(failure instanceof ProblemException refused)
+          || refused.problem().facts().containsKey("afterGap")) { // the archive has lost entries
+        return false;
+      }
+      return switch (failure.status()) {
+        case 429 -> true;
+        case 421 -> urls.size() > 1;
+        case 503 -> isPatient || failure.retryAfter() != null;
+        default -> failure.status() >= 500 && kind == Kind.ENDLESS_READ;
+      };
+    }
+
+    private boolean isWithinLimits(ClientException failure, long startNanos, boolean mustWait) {
+      if (kind == Kind.ENDLESS_READ) {
+        return true;
+      }
+      Duration start = Duration.ofNanos(startNanos);
+      if (failover != null) {
+        return start.compareTo(failover.patience()) < 0;
+      }
+      int attempts = client.limits().attempts();
+      boolean isSoon = start.compareTo(SHORT_PATIENCE) < 0;
+      return failure.status() == 429
+          ? attempts > 1 && isSoon
+          : failures < attempts && (isSoon || !mustWait);
+    }
+
+    private boolean isWrite() {
+      return kind == Kind.REPEATABLE_WRITE || kind == Kind.SINGLE_WRITE;
+    }
+  }
+
+  private static boolean wasNotSent(ClientException failure) {
+    return failure instanceof UnreachableException
+        || failure.getCause() instanceof SSLHandshakeException;
+  }
+
+  private static boolean isUnknown(ClientException failure) {
+    return (failure instanceof LostAnswerException && !wasNotSent(failure))
+        || failure.status() == 504;
   }
 }

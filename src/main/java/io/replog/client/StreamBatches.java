@@ -13,11 +13,14 @@ import java.util.function.IntFunction;
 
 /** Appends the batches of a {@link Producer} to a stream, as a producer of the protocol. */
 final class StreamBatches implements Producer.Target<byte[], String> {
+  private static final int MAX_APPEND_BYTES = 8 << 20;
+
   private final NamedStream stream;
   private final String contentType;
   private final boolean isJson;
   private String producerId = "";
   private long seq;
+  private String confirmed = NamedStream.BEGINNING;
 
   StreamBatches(NamedStream stream, String contentType) {
     this.stream = stream;
@@ -27,6 +30,9 @@ final class StreamBatches implements Producer.Target<byte[], String> {
 
   @Override
   public byte[] check(byte[] data) {
+    if (data.length + (isJson ? "[]".length() : 0) > MAX_APPEND_BYTES) {
+      throw new IllegalArgumentException("an append has at most 8 MiB");
+    }
     if (isJson) {
       checkJson(data);
     } else if (data.length == 0) {
@@ -45,12 +51,16 @@ final class StreamBatches implements Producer.Target<byte[], String> {
     byte[] body = join(items);
     String offset = seq == 0 ? null : stream.produce(contentType, body, producerId, seq);
     if (offset == null) { // the stream does not know this producer yet, or has forgotten it
+      if (seq > 0) {
+        stream.requireOffset(confirmed); // a restore makes it forget the producer's data too
+      }
       producerId = key;
       seq = 0;
       offset = stream.produce(contentType, body, producerId, seq);
     }
     seq++;
     String end = Objects.requireNonNull(offset);
+    confirmed = end;
     return index -> end;
   }
 

@@ -1,8 +1,10 @@
 package io.replog.client;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.nio.charset.Charset;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -17,17 +19,29 @@ import java.util.List;
 public record StreamPage(
     byte[] data, String contentType, String nextOffset, boolean upToDate, boolean closed) {
 
+  private static final Pattern CHARSET = Pattern.compile("(?i);\\s*charset\\s*=\\s*[\"']?([\\w.:+-]+)");
+
   /** Returns whether a stream of this type has JSON values rather than bytes. */
   public static boolean isJson(String contentType) {
     return contentType.matches("(?is)\\s*application/json\\s*(;.*)?");
+  }
+
+  /** Returns the charset that a type names. That of JSON, and an unknown one, is UTF-8. */
+  public static Charset charsetOf(String contentType) {
+    Matcher named = CHARSET.matcher(contentType);
+    if (isJson(contentType) || !named.find()) {
+      return UTF_8;
+    }
+    return Charset.forName(named.group(1).replaceFirst("(?i)^latin-", "latin"), UTF_8);
   }
 
   public boolean isEmpty() {
     return data.length == 0 || (isJson(contentType) && data.length == 2);
   }
 
+  /** Decodes the data with the charset of the stream. */
   public String text() {
-    return new String(data, UTF_8);
+    return new String(data, charsetOf(contentType));
   }
 
   /** Returns the text of each value of a JSON stream. */
@@ -38,26 +52,6 @@ public record StreamPage(
     if (!isJson(contentType)) {
       throw new IllegalStateException("the stream has the type " + contentType);
     }
-    // the master has validated the values, and a parser would limit their depth and length
-    String array = text();
-    List<String> values = new ArrayList<>();
-    int start = array.indexOf('[') + 1;
-    int depth = 0;
-    boolean isInString = false;
-    for (int i = start; i < array.length(); i++) {
-      char c = array.charAt(i);
-      if (isInString || c == '"') {
-        i += c == '\\' ? 1 : 0;
-        isInString ^= c == '"';
-      } else if (depth == 0 && (c == ',' || c == ']')) {
-        values.add(array.substring(start, i).strip());
-        start = i + 1;
-      } else if (c == '[' || c == '{') {
-        depth++;
-      } else if (c == ']' || c == '}') {
-        depth--;
-      }
-    }
-    return values;
+    return Json.split(text());
   }
 }

@@ -1,5 +1,9 @@
 package io.replog.client;
 
+import java.time.format.DateTimeFormatter;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.Map;
 import io.replog.tls.StrictSslContext;
 import java.io.BufferedInputStream;
 import java.io.FilterInputStream;
@@ -33,6 +37,12 @@ final class Transport implements AutoCloseable {
 
   /** With these, a proxy answers for a node that is away or has not answered in time. */
   private static final Set<Integer> PROXY_ERRORS = Set.of(502, 503, 504);
+
+  /** With these, a proxy refuses a request without passing it on. */
+  private static final Map<Integer, String> PROXY_REFUSALS =
+      Map.of(413, "The request is too large for a proxy", 429, "A proxy limits the rate of requests");
+
+  private static final Duration MAX_RETRY_AFTER = Duration.ofDays(1);
 
   /** A node sends a comment at this interval on a live stream without events. */
   private static final long HEARTBEAT_MILLIS = 10_000;
@@ -90,6 +100,27 @@ final class Transport implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new LostAnswerException(url, "interrupted", e);
     }
+  }
+
+  /** Sends a {@code GET}, and fails unless its status is 200. The caller must close the body. */
+  HttpResponse<InputStream> get(String pathAndQuery, String accept) throws ClientException {
+    return expect(200, request(pathAndQuery, accept));
+  }
+
+  /** Gets a JSON object, and {@linkplain #parse parses} it. */
+  <T> T get(String pathAndQuery, BiFunction<Json, String, @Nullable T> reader)
+      throws ClientException {
+    HttpResponse<InputStream> response = get(pathAndQuery, "application/json");
+    return parse(response, body(response), reader);
+  }
+
+  /** Sends a request that a node answers at once, and fails unless it gets this status. */
+  HttpResponse<InputStream> expect(int status, HttpRequest.Builder request) throws ClientException {
+    HttpResponse<InputStream> response = send(request, bodyTimeout);
+    if (response.statusCode() != status) {
+      throw errorFrom(response);
+    }
+    return response;
   }
 
   /**
@@ -177,6 +208,27 @@ final class Transport implements AutoCloseable {
 
   /** Converts an error response to an exception. */
   ClientException errorFrom(HttpResponse<InputStream> response) throws LostAnswerException {
+    ClientException error = errorInBody(response);
+    error.setRetryAfter(
+        response.headers().firstValue("Retry-After").map(Transport::pauseOf).orElse(null));
+    return error;
+  }
+
+  /** Parses seconds or a date. Returns null for other text, which HTTP lets a client ignore. */
+  private static @Nullable Duration pauseOf(String retryAfter) {
+    try {
+      double millis =
+          retryAfter.matches("\\d+(\\.\\d+)?")
+              ? 1000 * Double.parseDouble(retryAfter)
+              : (double) (DateTimeFormatter.RFC_1123_DATE_TIME.parse(retryAfter, Instant::from).toEpochMilli()
+                  - System.currentTimeMillis());
+      return Duration.ofMillis(Math.clamp((long) millis, 0L, MAX_RETRY_AFTER.toMillis()));
+    } catch (DateTimeException e) {
+      return null;
+    }
+  }
+
+  private ClientException errorInBody(HttpResponse<InputStream> response) throws LostAnswerException {
     String text = new String(read(response, MAX_PROBLEM), StandardCharsets.UTF_8);
     String type = response.headers().firstValue("Content-Type").orElse("");
     if (type.startsWith("application/problem+json")) {
@@ -185,6 +237,10 @@ final class Transport implements AutoCloseable {
       } catch (IOException e) {
         return badAnswer(response, "the error response is not JSON");
       }
+    }
+    String refusal = PROXY_REFUSALS.get(response.statusCode());
+    if (refusal != null) {
+      return new ProblemException(new Problem(response.statusCode(), "", refusal, null, Map.of()));
     }
     if (PROXY_ERRORS.contains(response.statusCode())) {
       return new LostAnswerException(

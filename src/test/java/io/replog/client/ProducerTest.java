@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -134,6 +135,7 @@ class ProducerTest {
     Map<String, String> end = Map.of("Stream-Next-Offset", "1");
     Map<String, String> forgotten = Map.of("Producer-Expected-Seq", "0");
     node.answers(200, JSON, "{}", end).answers(409, PROBLEM, "{}", forgotten);
+    node.answers(200, JSON, "[]", end); // the stream still has the confirmed offset
     node.answers(200, JSON, "{}", end).answers(504, PROBLEM, "{}");
     node.answers(409, PROBLEM, "{}", forgotten);
     var producer = client.stream("s").producer("a/b");
@@ -145,7 +147,7 @@ class ProducerTest {
     assertThatThrownBy(producer::close).isInstanceOf(LostAnswerException.class);
     assertThat(node.requests())
         .map(request -> request.header("Producer-seq"))
-        .containsExactly("0", "1", "0", "1", "1");
+        .containsExactly("0", "1", "", "0", "1", "1");
   }
 
   @Test
@@ -159,6 +161,8 @@ class ProducerTest {
             .isInstanceOf(IllegalArgumentException.class);
       }
       assertThatThrownBy(() -> bytes.send(new byte[0])).hasMessageContaining("one byte");
+      assertThatThrownBy(() -> bytes.send(new byte[9 << 20])).isInstanceOf(IllegalArgumentException.class);
+      assertThatThrownBy(() -> values.send(("1" + " ".repeat((8 << 20) - 2)).getBytes(UTF_8))).hasMessageContaining("8 MiB");
       assertThatThrownBy(() -> messages.send("é".repeat(600_000))).hasMessageContaining("1 MiB");
     }
     assertThat(node.requests()).isEmpty();
@@ -180,5 +184,47 @@ class ProducerTest {
     StubNode.Request stored = node.requests().get(6);
     assertThat(stored.line() + " " + stored.header("If-match") + " " + stored.body())
         .isEqualTo("PUT /v1/readers/r%2F1/a%20b/c 1 2");
+  }
+
+  @Test
+  void aProducerDoesNotWritePastAppendsThatItsStreamHasLost() throws Exception {
+    node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "7"));
+    node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0")).answers(410, PROBLEM, "{}");
+    var producer = client.stream("s").producer("a/b");
+    producer.send(new byte[1]).get();
+    var _ = producer.send(new byte[1]);
+
+    assertThatThrownBy(producer::close).hasMessageContaining("lost confirmed appends");
+    assertThat(node.requests().getLast().line()).isEqualTo("GET /v1/stream/s?offset=7");
+  }
+
+  /** After a restore, the log is shorter, or other writers have filled it again. */
+  @ParameterizedTest
+  @ValueSource(ints = {6, 60})
+  void aProducerOfMessagesPassesATakeoverButReportsARestore(int sequence) throws Exception {
+    String entry = "{\"sequence\":%d,\"epoch\":%d,\"committed\":true,\"message\":\"m\"}";
+    node.answers(201, JSON, entry.formatted(5, 1)).answers(201, JSON, entry.formatted(6, 2));
+    node.answers(200, "application/x-ndjson", entry.formatted(5, 1));
+    node.answers(201, JSON, entry.formatted(sequence, 9));
+    node.answers(200, "application/x-ndjson", entry.formatted(6, 9));
+    var producer = client.producer();
+    producer.send("a").get();
+    producer.send("b").get();
+    var _ = producer.send("c");
+
+    assertThatThrownBy(producer::close).hasMessageContaining("lost confirmed messages");
+  }
+
+  @Test
+  void anEmptyOffsetDoesNotTurnTheConditionOff() {
+    assertThatThrownBy(() -> client.stream("s").appendAt("", "a/b", new byte[1])).isInstanceOf(IllegalArgumentException.class);
+    assertThat(node.requests()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"; charset=ISO-8859-1", ";a=b;Charset=\"latin-1\"", "; charset=cp1252; a=b"})
+  void aPageHasTheCharsetOfItsStream(String parameters) {
+    var page = new StreamPage("Müller".getBytes(ISO_8859_1), "text/plain" + parameters, "1", true, false);
+    assertThat(page.text()).isEqualTo("Müller");
   }
 }

@@ -66,8 +66,10 @@ public final class ConnectionOptions {
     return flags.given().get(Property.URL) != null;
   }
 
+  /** Returns a client that goes on with the next URL, if there are several. */
   public ReplogClient client() {
-    return new ReplogClient(url(), credentials());
+    Failover failover = failover();
+    return new ReplogClient(url(), Limits.DEFAULT, credentials(), failover.otherNodes().size() > 1 ? failover : null);
   }
 
   /** Returns how a command goes on over a takeover: with each of its URLs, for half a minute. */

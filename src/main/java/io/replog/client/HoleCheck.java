@@ -1,0 +1,69 @@
+package io.replog.client;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices that the log has lost a writer's committed messages, as after a restore to an earlier
+ * point. A {@link Producer} has its own check; this class also serves a writer that calls {@link
+ * ReplogClient#append} in a loop. It reads the log only after a change of master. For one thread.
+ */
+public final class HoleCheck {
+  private final Retries retries;
+  private @Nullable Appended committed;
+  private long checkedEpoch;
+
+  public HoleCheck(ReplogClient client, Failover failover) {
+    this(new Retries(client, failover));
+  }
+
+  HoleCheck(Retries retries) {
+    this.retries = retries;
+  }
+
+  /**
+   * Checks the result of the writer's next append.
+   *
+   * @throws LostAnswerException if the log has this append, but lacks an earlier one or cannot tell
+   */
+  public void check(Appended next) throws LostAnswerException {
+    if (committed != null && isLost(committed, next)) {
+      throw new LostAnswerException(
+          ("the log has lost confirmed messages, up to the one that had the sequence %d, as after a"
+                  + " restore; the entries %d to %d were appended after this hole")
+              .formatted(committed.lastSequence(), next.firstSequence(), next.lastSequence()),
+          null);
+    }
+    if (next.committed()) {
+      committed = next;
+    }
+    checkedEpoch = next.epoch();
+  }
+
+  private boolean isLost(Appended earlier, Appended next) throws LostAnswerException {
+    if (!next.replayed() && next.firstSequence() <= earlier.lastSequence()) {
+      return true;
+    }
+    if (next.epoch() == checkedEpoch) {
+      return false;
+    }
+    String path = new Read(earlier.lastSequence(), 1L, "linearizable").pathAndQuery(null);
+    try {
+      return retries.send(
+          Retries.Kind.READ,
+          node -> {
+            try (RecordStream records = RecordStream.lines(node, path)) {
+              LogRecord entry = records.nextLine();
+              return entry == null || entry.epoch() > earlier.epoch();
+            }
+          });
+    } catch (ClientException e) {
+      if (e.status() == 410) {
+        return false; // retention has passed that place, so no reader meets a hole there
+      }
+      throw new LostAnswerException(
+          "entry %d is appended, but the new master has not confirmed the earlier ones: %s"
+              .formatted(next.lastSequence(), e.getMessage()),
+          e);
+    }
+  }
+}

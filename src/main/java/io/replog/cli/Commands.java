@@ -37,12 +37,16 @@ import io.replog.config.Spelling;
 import io.replog.observability.NonBlockingOutput;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -274,7 +278,26 @@ public final class Commands {
   private static Optional<String> encodingError(List<String> arguments) {
     List<String> given = new ArrayList<>(arguments);
     System.getenv().forEach((name, value) -> given.add(name.startsWith("REPLOG_") ? value : ""));
-    return encodingError(given, System.getProperty("sun.jnu.encoding", ""));
+    Optional<String> ofLocale = encodingError(given, System.getProperty("sun.jnu.encoding", ""));
+    return ofLocale.isPresent() || wereUtf8(arguments)
+        ? ofLocale
+        : Optional.of(
+            "replog: an argument is not UTF-8; convert it with iconv, or pass the data on the"
+                + " standard input");
+  }
+
+  /** The JVM replaces other bytes with U+FFFD. Only Linux tells whether the user has typed that. */
+  private static boolean wereUtf8(List<String> arguments) {
+    if (arguments.stream().noneMatch(argument -> argument.contains("\ufffd"))) {
+      return true;
+    }
+    try {
+      byte[] typed = Files.readAllBytes(Path.of("/proc/self/cmdline"));
+      var _ = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(typed));
+      return true;
+    } catch (IOException malformedOrUnknown) {
+      return false;
+    }
   }
 
   static Optional<String> encodingError(List<String> arguments, String encoding) {

@@ -5,7 +5,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How a {@link ReplogClient}, a {@link Producer} or a {@link NamedStream} goes on while the cluster changes its master.
+ * How a {@link ReplogClient}, a {@link Producer} or a {@link NamedStream} goes on while the cluster
+ * changes its master.
  *
  * @param patience how long a request is repeated after its first failure
  * @param otherNodes nodes to try in turn with the client's own, such as a standby. None are needed

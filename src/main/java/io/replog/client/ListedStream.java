@@ -1,10 +1,10 @@
 package io.replog.client;
 
-import java.util.stream.Collectors;
-import java.util.Set;
 import static java.util.Objects.requireNonNullElse;
 
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +34,8 @@ public record ListedStream(
    * @param skipped how many of its first appends are gone
    * @param readersBehind the readers whose position lies among these, so that their reads get 410
    */
-  public record WithLosses(ListedStream stream, long skipped, long remainingBytes, Set<String> readersBehind) {
+  public record WithLosses(
+      ListedStream stream, long skipped, long remainingBytes, Set<String> readersBehind) {
     private static WithLosses of(Json stream) {
       return new WithLosses(
           ListedStream.of(stream),
@@ -54,8 +55,7 @@ public record ListedStream(
     static @Nullable Page of(Json answer, String text) {
       return answer.members().containsKey("streams")
           ? new Page(
-              answer.objects("streams").stream().map(WithLosses::of).toList(),
-              answer.text("next"))
+              answer.objects("streams").stream().map(WithLosses::of).toList(), answer.text("next"))
           : null;
     }
   }

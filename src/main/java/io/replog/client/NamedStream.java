@@ -1,8 +1,5 @@
 package io.replog.client;
 
-import java.util.Set;
-import java.net.http.HttpTimeoutException;
-import java.util.Optional;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.client.Retries.Kind;
@@ -10,7 +7,10 @@ import java.io.InputStream;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -264,7 +264,8 @@ public final class NamedStream {
           try {
             return answer(node, request(node, "GET", target + live[0], NO_BODY));
           } catch (LostAnswerException e) {
-            // a long poll may outlast a timeout, also a proxy's; a plain read tells whether it hangs
+            // a long poll may outlast a timeout, also a proxy's; a plain read tells whether it
+            // hangs
             boolean wasLive = !live[0].isEmpty();
             live[0] = "";
             if (!wasLive || !(e.getCause() instanceof HttpTimeoutException)) {
@@ -300,7 +301,8 @@ public final class NamedStream {
                   throw e;
                 }
                 // only an attempt whose answer was lost can have moved the reader for this worker
-                boolean isOwn = e.status() == 412 && call.isInDoubt() && position(node, reader).equals(to);
+                boolean isOwn =
+                    e.status() == 412 && call.isInDoubt() && position(node, reader).equals(to);
                 return isOwn ? Optional.empty() : Optional.of(e);
               }
             });
@@ -328,9 +330,7 @@ public final class NamedStream {
       Transport node, String method, String target, byte[] body, String... headers)
       throws ClientException {
     HttpRequest.Builder request =
-        node
-            .request(target, "*/*")
-            .method(method, HttpRequest.BodyPublishers.ofByteArray(body));
+        node.request(target, "*/*").method(method, HttpRequest.BodyPublishers.ofByteArray(body));
     for (int i = 0; i < headers.length; i += 2) {
       if (!headers[i + 1].isEmpty()) {
         request.header(headers[i], headers[i + 1]);

@@ -1,7 +1,5 @@
 package io.replog.client;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CountDownLatch;
 import io.replog.client.Retries.Kind;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,6 +16,8 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>If a response to a read is lost, the client retries and continues after the last received
  *       entry.
- *   <li>After a lost response, the client sends an append again only if it has an idempotency key, because only then can
- *       the node recognize the repetition.
+ *   <li>After a lost response, the client sends an append again only if it has an idempotency key,
+ *       because only then can the node recognize the repetition.
  *   <li>The client does not follow redirects. A node that is not the master names the master in its
  *       {@link Problem}.
  * </ul>
@@ -85,7 +85,8 @@ public final class ReplogClient implements AutoCloseable {
    *
    * @param failover also the default of this client's producers and streams; null for none
    */
-  public ReplogClient(URI url, Limits limits, Credentials credentials, @Nullable Failover failover) {
+  public ReplogClient(
+      URI url, Limits limits, Credentials credentials, @Nullable Failover failover) {
     this.credentials = credentials;
     this.limits = limits;
     this.transport = new Transport(url, limits, credentials);
@@ -139,7 +140,8 @@ public final class ReplogClient implements AutoCloseable {
    * Needs the role {@code operate}, an expected sequence, and a master with streams turned off.
    */
   public Appended importStreamEntries(Append entries) throws ClientException {
-    return retries.send(Kind.SINGLE_WRITE, node -> appendOnce(node, "/messages?import=true", entries));
+    return retries.send(
+        Kind.SINGLE_WRITE, node -> appendOnce(node, "/messages?import=true", entries));
   }
 
   /** Starts a producer of messages with {@link Producer.Options#DEFAULT}. */
@@ -149,7 +151,8 @@ public final class ReplogClient implements AutoCloseable {
 
   /** Starts a producer of messages. Close it before this client. */
   public Producer<String, Appended> producer(Producer.Options options) {
-    return Producer.start(new MessageBatches(this, patient(options.failover()), options), options.bufferBytes());
+    return Producer.start(
+        new MessageBatches(this, patient(options.failover()), options), options.bufferBytes());
   }
 
   /** Returns the stream of a name, without a request. It need not exist yet. */
@@ -168,7 +171,8 @@ public final class ReplogClient implements AutoCloseable {
   }
 
   /** Like {@link #streams}, and tells what retention has taken from each. */
-  public void streamsWithLosses(String prefix, Consumer<ListedStream.WithLosses> each) throws ClientException {
+  public void streamsWithLosses(String prefix, Consumer<ListedStream.WithLosses> each)
+      throws ClientException {
     String path = "/v1/streams?prefix=" + NamedStream.encode(prefix);
     for (String rest = ""; rest != null; ) {
       ListedStream.Page page = get(path + rest, ListedStream.Page::of);
@@ -186,12 +190,14 @@ public final class ReplogClient implements AutoCloseable {
   public long startOfLast(long count, @Nullable String concern) throws ClientException {
     String path =
         "/messages?last=" + count + "&limit=1" + (concern == null ? "" : "&concern=" + concern);
-    return retries.send(Kind.READ, node -> {
-      try (RecordStream records = RecordStream.lines(node, path)) {
-        LogRecord first = records.nextLine();
-        return first == null ? 0L : first.sequence();
-      }
-    });
+    return retries.send(
+        Kind.READ,
+        node -> {
+          try (RecordStream records = RecordStream.lines(node, path)) {
+            LogRecord first = records.nextLine();
+            return first == null ? 0L : first.sequence();
+          }
+        });
   }
 
   Appended appendOnce(Transport node, String path, Append append) throws ClientException {
@@ -233,20 +239,23 @@ public final class ReplogClient implements AutoCloseable {
       throws ClientException {
     Read[] rest = {wanted};
     Retries.Call call = retries.call(Kind.READ);
-    call.send(node -> {
-      try (RecordStream records = RecordStream.lines(node, rest[0].pathAndQuery(since))) {
-        for (LogRecord record = records.nextLine(); record != null; record = records.nextLine()) {
-          each.accept(record);
-          call.onProgress(Kind.READ);
-          Read remaining = rest[0].remainingAfter(record);
-          if (remaining == null) {
-            break; // another program could send more entries than the limit
+    call.send(
+        node -> {
+          try (RecordStream records = RecordStream.lines(node, rest[0].pathAndQuery(since))) {
+            for (LogRecord record = records.nextLine();
+                record != null;
+                record = records.nextLine()) {
+              each.accept(record);
+              call.onProgress(Kind.READ);
+              Read remaining = rest[0].remainingAfter(record);
+              if (remaining == null) {
+                break; // another program could send more entries than the limit
+              }
+              rest[0] = remaining;
+            }
+            return true;
           }
-          rest[0] = remaining;
-        }
-        return true;
-      }
-    });
+        });
   }
 
   /**
@@ -263,8 +272,10 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void copyTo(Read read, @Nullable Instant since, PrintWriter out) throws ClientException {
     record Opened(Transport node, HttpResponse<InputStream> response) {}
-    Opened opened = retries.send(Kind.READ, node -> new Opened(node, node.get(read.pathAndQuery(since), JSON)));
-    try (Reader body = new InputStreamReader(opened.node.stream(opened.response), StandardCharsets.UTF_8)) {
+    Opened opened =
+        retries.send(Kind.READ, node -> new Opened(node, node.get(read.pathAndQuery(since), JSON)));
+    try (Reader body =
+        new InputStreamReader(opened.node.stream(opened.response), StandardCharsets.UTF_8)) {
       char[] part = new char[COPIED_AT_ONCE];
       for (int n = body.read(part); n >= 0 && !out.checkError(); n = body.read(part)) {
         out.write(part, 0, n);
@@ -334,10 +345,13 @@ public final class ReplogClient implements AutoCloseable {
    */
   public Trimmed trim(long before) throws ClientException {
     String json = Json.write(out -> out.writeNumberField("before", before));
-    return retries.send(Kind.REPEATABLE_WRITE, node -> {
-      HttpResponse<InputStream> response = node.expect(200, request(node, "POST", "/trim", json));
-      return node.parse(response, node.body(response), Trimmed::of);
-    });
+    return retries.send(
+        Kind.REPEATABLE_WRITE,
+        node -> {
+          HttpResponse<InputStream> response =
+              node.expect(200, request(node, "POST", "/trim", json));
+          return node.parse(response, node.body(response), Trimmed::of);
+        });
   }
 
   /** Returns the secondaries that this node knows. */
@@ -353,7 +367,8 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void removeSecondary(String id) throws ClientException {
     String path = "/secondaries/" + URLEncoder.encode(id, StandardCharsets.UTF_8);
-    retries.send(Kind.SINGLE_WRITE, node -> node.body(node.expect(202, node.request(path, JSON).DELETE())));
+    retries.send(
+        Kind.SINGLE_WRITE, node -> node.body(node.expect(202, node.request(path, JSON).DELETE())));
   }
 
   /** Checks whether the node is ready. This method does not retry. */
@@ -374,29 +389,36 @@ public final class ReplogClient implements AutoCloseable {
    * @throws ProblemException with status 404 if faults are not enabled on the node
    */
   public void setFaults(Faults faults) throws ClientException {
-    ownNode.send(Kind.SINGLE_WRITE, node -> node.body(node.expect(200, request(node, "PUT", "/faults", faults.json()))));
+    ownNode.send(
+        Kind.SINGLE_WRITE,
+        node -> node.body(node.expect(200, request(node, "PUT", "/faults", faults.json()))));
   }
 
   /** Removes all artificial faults. */
   public void clearFaults() throws ClientException {
-    ownNode.send(Kind.SINGLE_WRITE, node -> node.body(node.expect(204, node.request("/faults", JSON).DELETE())));
+    ownNode.send(
+        Kind.SINGLE_WRITE,
+        node -> node.body(node.expect(204, node.request("/faults", JSON).DELETE())));
   }
 
   /** Returns whether artificial faults are enabled on this node. */
   public boolean faultsEnabled() throws ClientException {
-    return ownNode.send(Kind.READ, node -> {
-      HttpResponse<InputStream> response = node.send(node.request("/faults", JSON), limits.answer());
-      if (response.statusCode() != 200 && response.statusCode() != 404) {
-        throw node.errorFrom(response);
-      }
-      node.body(response);
-      return response.statusCode() == 200;
-    });
+    return ownNode.send(
+        Kind.READ,
+        node -> {
+          HttpResponse<InputStream> response =
+              node.send(node.request("/faults", JSON), limits.answer());
+          if (response.statusCode() != 200 && response.statusCode() != 404) {
+            throw node.errorFrom(response);
+          }
+          node.body(response);
+          return response.statusCode() == 200;
+        });
   }
 
-  private static HttpRequest.Builder request(Transport node, String method, String path, String json) {
-    return node
-        .request(path, JSON)
+  private static HttpRequest.Builder request(
+      Transport node, String method, String path, String json) {
+    return node.request(path, JSON)
         .header("Content-Type", JSON)
         .method(method, HttpRequest.BodyPublishers.ofString(json));
   }

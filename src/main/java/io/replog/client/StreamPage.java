@@ -1,11 +1,11 @@
 package io.replog.client;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import java.nio.charset.Charset;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.nio.charset.Charset;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Consecutive appends of a stream.
@@ -19,7 +19,8 @@ import java.util.List;
 public record StreamPage(
     byte[] data, String contentType, String nextOffset, boolean upToDate, boolean closed) {
 
-  private static final Pattern CHARSET = Pattern.compile("(?i);\\s*charset\\s*=\\s*[\"']?([\\w.:+-]+)");
+  private static final Pattern CHARSET =
+      Pattern.compile("(?i);\\s*charset\\s*=\\s*[\"']?([\\w.:+-]+)");
 
   /** Returns whether a stream of this type has JSON values rather than bytes. */
   public static boolean isJson(String contentType) {

@@ -1,9 +1,5 @@
 package io.replog.client;
 
-import java.time.format.DateTimeFormatter;
-import java.time.DateTimeException;
-import java.time.Instant;
-import java.util.Map;
 import io.replog.tls.StrictSslContext;
 import java.io.BufferedInputStream;
 import java.io.FilterInputStream;
@@ -18,7 +14,11 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,7 +40,8 @@ final class Transport implements AutoCloseable {
 
   /** With these, a proxy refuses a request without passing it on. */
   private static final Map<Integer, String> PROXY_REFUSALS =
-      Map.of(413, "The request is too large for a proxy", 429, "A proxy limits the rate of requests");
+      Map.of(
+          413, "The request is too large for a proxy", 429, "A proxy limits the rate of requests");
 
   private static final Duration MAX_RETRY_AFTER = Duration.ofDays(1);
 
@@ -220,15 +221,19 @@ final class Transport implements AutoCloseable {
       double millis =
           retryAfter.matches("\\d+(\\.\\d+)?")
               ? 1000 * Double.parseDouble(retryAfter)
-              : (double) (DateTimeFormatter.RFC_1123_DATE_TIME.parse(retryAfter, Instant::from).toEpochMilli()
-                  - System.currentTimeMillis());
+              : (double)
+                  (DateTimeFormatter.RFC_1123_DATE_TIME
+                          .parse(retryAfter, Instant::from)
+                          .toEpochMilli()
+                      - System.currentTimeMillis());
       return Duration.ofMillis(Math.clamp((long) millis, 0L, MAX_RETRY_AFTER.toMillis()));
     } catch (DateTimeException e) {
       return null;
     }
   }
 
-  private ClientException errorInBody(HttpResponse<InputStream> response) throws LostAnswerException {
+  private ClientException errorInBody(HttpResponse<InputStream> response)
+      throws LostAnswerException {
     String text = new String(read(response, MAX_PROBLEM), StandardCharsets.UTF_8);
     String type = response.headers().firstValue("Content-Type").orElse("");
     if (type.startsWith("application/problem+json")) {

@@ -14,10 +14,11 @@
  *   <li>{@link io.replog.client.BadAnswerException}: the server is not a replog node.
  * </ul>
  *
- * <p><b>Retries.</b> The client never risks appending a message twice. After a lost response or status 504, it repeats only reads and writes that the node recognizes,
- * such as an append with a key. After 429 or 503 it repeats any request, and observes {@code
- * Retry-After}. A {@link io.replog.client.Failover} names other nodes and a time limit; without one,
- * {@link io.replog.client.Limits#attempts} applies. A read continues after the last received entry.
+ * <p><b>Retries.</b> The client never risks appending a message twice. After a lost response or
+ * status 504, it repeats only reads and writes that the node recognizes, such as an append with a
+ * key. After 429 or 503 it repeats any request, and observes {@code Retry-After}. A {@link
+ * io.replog.client.Failover} names other nodes and a time limit; without one, {@link
+ * io.replog.client.Limits#attempts} applies. A read continues after the last received entry.
  *
  * <p><b>Timeouts.</b> {@link io.replog.client.Limits} defines them. An append without a timeout
  * waits for its copies without limit. Interrupting the thread ends every wait, and {@link

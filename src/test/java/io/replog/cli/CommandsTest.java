@@ -519,4 +519,27 @@ public class CommandsTest {
     assertThat(asking("tail", "--since", "10m", "--from", "1")).isEqualTo(2);
     assertThat(err.toString()).contains("a time with its zone", "either --from or --since");
   }
+
+  @Test
+  void theHintForADashNamesTheCommandOfAStream() {
+    assertThat(replog("stream", "append", "a", "- item")).isEqualTo(2);
+    assertThat(err.toString()).contains("replog stream append NAME -- '- item'");
+  }
+
+  @Test
+  void aReaderBehindRetentionIsMarkedAndLearnsTheWayOut() {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"streams":[{"name":"a b","appends":11,"bytes":60,"skipped":9,"remainingBytes":12,
+         "readers":[{"name":"w","lag":10,"behindRetention":true}]}]}
+        """);
+    assertThat(asking("stream", "list")).isZero();
+    assertThat(out.toString()).containsPattern(" 2 +12 +open +w 10 \\(behind retention\\)");
+
+    node.answers(200, "text/plain", "1").answers(410, PROBLEM, "{}");
+    assertThat(asking("stream", "follow", "a b", "--reader", "w")).isEqualTo(1);
+    assertThat(err.toString()).contains("replog stream reset --reader=w 'a b'");
+  }
 }

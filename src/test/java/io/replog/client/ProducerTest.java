@@ -161,8 +161,10 @@ class ProducerTest {
             .isInstanceOf(IllegalArgumentException.class);
       }
       assertThatThrownBy(() -> bytes.send(new byte[0])).hasMessageContaining("one byte");
-      assertThatThrownBy(() -> bytes.send(new byte[9 << 20])).isInstanceOf(IllegalArgumentException.class);
-      assertThatThrownBy(() -> values.send(("1" + " ".repeat((8 << 20) - 2)).getBytes(UTF_8))).hasMessageContaining("8 MiB");
+      assertThatThrownBy(() -> bytes.send(new byte[9 << 20]))
+          .isInstanceOf(IllegalArgumentException.class);
+      assertThatThrownBy(() -> values.send(("1" + " ".repeat((8 << 20) - 2)).getBytes(UTF_8)))
+          .hasMessageContaining("8 MiB");
       assertThatThrownBy(() -> messages.send("é".repeat(600_000))).hasMessageContaining("1 MiB");
     }
     assertThat(node.requests()).isEmpty();
@@ -189,7 +191,8 @@ class ProducerTest {
   @Test
   void aProducerDoesNotWritePastAppendsThatItsStreamHasLost() throws Exception {
     node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "7"));
-    node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0")).answers(410, PROBLEM, "{}");
+    node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0"))
+        .answers(410, PROBLEM, "{}");
     var producer = client.stream("s").producer("a/b");
     producer.send(new byte[1]).get();
     var _ = producer.send(new byte[1]);
@@ -217,14 +220,17 @@ class ProducerTest {
 
   @Test
   void anEmptyOffsetDoesNotTurnTheConditionOff() {
-    assertThatThrownBy(() -> client.stream("s").appendAt("", "a/b", new byte[1])).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> client.stream("s").appendAt("", "a/b", new byte[1]))
+        .isInstanceOf(IllegalArgumentException.class);
     assertThat(node.requests()).isEmpty();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"; charset=ISO-8859-1", ";a=b;Charset=\"latin-1\"", "; charset=cp1252; a=b"})
+  @ValueSource(
+      strings = {"; charset=ISO-8859-1", ";a=b;Charset=\"latin-1\"", "; charset=cp1252; a=b"})
   void aPageHasTheCharsetOfItsStream(String parameters) {
-    var page = new StreamPage("Müller".getBytes(ISO_8859_1), "text/plain" + parameters, "1", true, false);
+    var page =
+        new StreamPage("Müller".getBytes(ISO_8859_1), "text/plain" + parameters, "1", true, false);
     assertThat(page.text()).isEqualTo("Müller");
   }
 }

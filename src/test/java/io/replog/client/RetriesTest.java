@@ -1,6 +1,5 @@
 package io.replog.client;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -58,7 +57,8 @@ class RetriesTest {
   @AutoClose private final ReplogClient both = ofBoth();
 
   private ReplogClient ofBoth() {
-    return new ReplogClient(first.url(), Limits.DEFAULT, Credentials.NONE, Failover.to(second.url()));
+    return new ReplogClient(
+        first.url(), Limits.DEFAULT, Credentials.NONE, Failover.to(second.url()));
   }
 
   private static String entry(int sequence) {
@@ -134,7 +134,8 @@ class RetriesTest {
   @Test
   void aProxysSizeLimitAndLostEntriesAreFinal() {
     first.answers(413, HTML, "large").answers(503, PROBLEM, "{\"title\":\"Gap\",\"afterGap\":2}");
-    assertThatThrownBy(() -> both.append(Append.of("a"))).hasMessageContaining("too large for a proxy");
+    assertThatThrownBy(() -> both.append(Append.of("a")))
+        .hasMessageContaining("too large for a proxy");
     assertThatThrownBy(() -> both.hashAt(1)).hasMessage("Gap");
     assertThat(second.requests()).isEmpty();
   }
@@ -159,8 +160,12 @@ class RetriesTest {
   @Test
   void aLongPollThatAProxyCutsIsRepeatedAsAPlainRead() throws ClientException {
     first.answers(200, JSON, "[]", Map.of("Stream-Next-Offset", "1"));
-    first.answers(504, HTML, "timeout").answers(200, JSON, "[1]", Map.of("Stream-Next-Offset", "2"));
+    first
+        .answers(504, HTML, "timeout")
+        .answers(200, JSON, "[1]", Map.of("Stream-Next-Offset", "2"));
     assertThat(plain.stream("s").follow("1", _ -> false)).isEqualTo("2");
-    assertThat(first.requests()).map(one -> one.line().contains("live=")).containsExactly(false, true, false);
+    assertThat(first.requests())
+        .map(one -> one.line().contains("live="))
+        .containsExactly(false, true, false);
   }
 }

@@ -102,7 +102,7 @@ class StreamWriteTest {
         bad("POST", "s", "Producer-Seq must be", TYPE, TEXT, "Producer-Seq", "9007199254740992"),
         bad("PUT", "s", "If-Match is a condition of POST", "If-Match", END.toString()),
         bad("POST", "s", "If-Match is not valid", TYPE, TEXT, "If-Match", "now"),
- bad("POST", "s", "not a list", TYPE, TEXT, "If-Match", "-1, " + END),
+        bad("POST", "s", "not a list", TYPE, TEXT, "If-Match", "-1, " + END),
         bad("PUT", "s", "Replog-Retention must be log", "Replog-Retention", "7d"),
         bad("POST", "s", "not valid gzip", TYPE, TEXT, "Content-Encoding", "gzip"));
   }

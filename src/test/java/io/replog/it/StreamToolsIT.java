@@ -1,7 +1,9 @@
 package io.replog.it;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.cli.client.AppendCommand;
 import io.replog.cli.client.ReadCommand;
@@ -10,6 +12,7 @@ import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.Failover;
 import io.replog.client.NamedStream;
+import io.replog.client.ProblemException;
 import io.replog.client.Producer;
 import io.replog.client.ReplogClient;
 import java.io.ByteArrayInputStream;
@@ -17,15 +20,23 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -33,6 +44,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /**
@@ -42,6 +55,12 @@ import picocli.CommandLine;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class StreamToolsIT {
   @RegisterExtension static final Processes PROCESSES = Processes.ofAllTests();
+
+  @AutoClose
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  private static final String TYPE = "Content-Type";
   private static TestCluster cluster;
   private static TestNode master;
 
@@ -91,6 +110,10 @@ class StreamToolsIT {
     assertThat(stream(1, "append" + name + "4")).contains("closed");
     assertThat(stream(0, "follow" + name + "--reader r")).endsWith("null\n");
     assertThat(stream(0, "follow" + name + "--reader r")).isEmpty();
+    stream(0, "reset" + name + "--reader r");
+    assertThat(stream(0, "follow" + name + "--reader r")).startsWith("[1,2]");
+    stream(0, "reset" + name + "--reader r --offset " + first);
+    stream(0, "reset" + name + "--reader r --offset now");
     assertThat(stream(0, "list life/"))
         .containsPattern("life/ž\\?#% +application/json .* closed +r 0");
     assertThat(stream(0, "list life/ --output json")).contains("\"closed\":true", "\"lag\":0");
@@ -122,6 +145,120 @@ class StreamToolsIT {
     assertThat(run(0, new byte[0], false, "read --last 3000").lines()).isEqualTo(lines);
     assertThat(master.api().records().stream().skip(before).filter(entry -> entry.has("key")))
         .hasSizeLessThan(1000);
+  }
+
+  /** A tilde stands for a byte-order mark. The last column is the stored charset, or a status. */
+  @ParameterizedTest
+  @CsvSource({
+    "text/plain; charset=utf-8, text/plain; charset=ISO-8859-1, Müller, latin1, Müller, UTF-8",
+    "text/csv, text/csv; charset=cp1252, 5 €, cp1252, 5 €, UTF-8",
+    "text/plain, text/plain; charset=utf-16le, ab, UTF-16LE, ab, UTF-8",
+    "text/plain, text/plain; charset=gbk, 模, GBK, 模, UTF-8",
+    "text/plain; charset=utf-8, text/plain, ~ü, UTF-16LE, ü, UTF-8",
+    "text/plain, text/plain; charset=ISO-8859-1, Müller, UTF-8, Müller, UTF-8",
+    "text/plain, text/plain, Müller, latin1, Müller, latin1",
+    "text/plain; charset=latin1, text/plain; charset=ISO-8859-1, Müller, latin1, Müller, latin1",
+    "text/plain; charset=latin1, text/plain; charset=utf-8, Miller, UTF-8, Miller, latin1",
+    "text/plain; charset=latin1, text/plain; charset=utf-8, Müller, UTF-8, ISO-8859-1, 409",
+    "text/plain, text/plain; charset=what, Müller, latin1, unknown charset, 409",
+    "a/b; charset=utf-8, a/b; charset=utf-16, ~ü, UTF-16LE, ~ü, UTF-16LE",
+    "application/x-ndjson, application/x-ndjson, ~{}, UTF-8, {}, UTF-8",
+    "application/json, application/json, ~[1], UTF-8, [1], UTF-8",
+    "application/json, application/json, ~\"ü\", UTF-16LE, [\"ü\"], UTF-8",
+    "application/json, application/json; charset=latin1, \"ü\", latin1, [\"ü\"], UTF-8",
+    "application/json, application/json; charset=latin1, \"ü\", UTF-8, [\"ü\"], UTF-8",
+    "application/json, application/json, \"ü\", latin1, not UTF-8, 400",
+  })
+  void textReachesReadersInTheCharsetOfItsStream(
+      String ofStream, String ofAppend, String text, Charset sent, String expected, String stored)
+      throws Exception {
+    String name = "charset/" + UUID.randomUUID();
+    viaStandby("PUT", name, new byte[0], TYPE, ofStream);
+    var answer =
+        viaStandby("POST", name, text.replace('~', '\ufeff').getBytes(sent), TYPE, ofAppend);
+    if (stored.matches("\\d+")) {
+      assertThat(answer.body()).asString(UTF_8).contains("\"status\":" + stored, expected);
+    } else {
+      assertThat(viaStandby("GET", name, new byte[0]).body())
+          .isEqualTo(expected.replace('~', '\ufeff').getBytes(Charset.forName(stored)));
+    }
+  }
+
+  @Test
+  void aNewStreamNamesTheCharsetOfItsData() throws Exception {
+    var packed = new ByteArrayOutputStream();
+    try (var gzip = new GZIPOutputStream(packed)) {
+      gzip.write("\"ü\"".getBytes(UTF_16));
+    }
+    var created =
+        viaStandby("PUT", "wide", packed.toByteArray(), TYPE, "application/json; charset=utf-16");
+    assertThat(created.headers().allValues(TYPE)).containsExactly("application/json");
+    assertThat(stream(0, "read wide")).isEqualTo("\"ü\"\n");
+
+    stream(0, "create source --type text/plain;charset=latin1");
+    var fork =
+        viaStandby(
+            "PUT",
+            "fork",
+            new byte[0],
+            TYPE,
+            "text/plain;charset=utf-8",
+            "Stream-Forked-From",
+            "/v1/stream/source");
+    assertThat(fork.statusCode()).isEqualTo(409);
+  }
+
+  @Test
+  void writesTakeTheConditionsOfHttp() throws Exception {
+    assertThat(conditional("POST", "If-Match", "*")).isEqualTo(404);
+    assertThat(conditional("PUT", "If-None-Match", "*")).isEqualTo(201);
+    assertThat(conditional("PUT", "If-None-Match", "*")).isEqualTo(412);
+    String first = entityTag();
+    assertThat(conditional("POST", "If-Match", first)).isEqualTo(204);
+    assertThat(conditional("POST", "If-Match", first)).isEqualTo(412);
+    assertThat(conditional("POST", "If-Match", "W/" + entityTag())).isEqualTo(204);
+    assertThat(conditional("POST", "If-Match", "*")).isEqualTo(204);
+    assertThat(conditional("DELETE", "If-Match", first)).isEqualTo(412);
+    assertThat(stream(0, "read conditional")).isEqualTo("aaaa");
+    assertThat(conditional("DELETE", "If-Match", entityTag())).isEqualTo(204);
+    assertThat(conditional("PUT", "If-None-Match", "*")).isEqualTo(201);
+    assertThat(conditional("POST", "If-Match", first))
+        .as("the tag of the deleted stream")
+        .isEqualTo(412);
+  }
+
+  @Test
+  void theCommandsKeepCharactersAndValuesWhole() {
+    stream(0, "create latin --type text/plain;charset=latin1");
+    stream(0, "append latin Müller");
+    assertThat(stream(1, "append latin €")).contains("ISO-8859-1");
+    assertThat(run(0, new byte[0], true, "stream read latin")).isEqualTo("Müller");
+
+    stream(0, "create windows --type text/plain");
+    run(0, "ü\n".getBytes(UTF_16), false, "stream append windows -");
+    run(0, "\ufeffa\nb\n".getBytes(UTF_8), false, "stream append windows - --no-batch");
+    assertThat(stream(0, "read windows --last 1")).isEqualTo("b\n");
+    List<String> append = List.of("stream", "append", "windows", "--url", "" + master.url());
+    String line =
+        "'" + String.join("' '", ReplogProcess.command(ReplogProcess.SMALL, append)) + "'";
+    assertThat(PROCESSES.shell(Map.of("LC_ALL", "C.UTF-8"), line + " $(printf 'M\\374ller')").err())
+        .contains("an argument is not UTF-8");
+    assertThat(stream(0, "read windows")).isEqualTo("ü\na\nb\n");
+  }
+
+  @Test
+  void ofTwoWorkersWithTheSamePageOneFails() throws Exception {
+    stream(0, "create twice");
+    stream(0, "append twice job");
+    stream(0, "close twice");
+    try (ReplogClient client = new ReplogClient(master.url())) {
+      assertThatThrownBy(
+              () ->
+                  client.stream("twice")
+                      .work("r", page -> stream(0, "follow twice --reader r").equals(page.text())))
+          .isInstanceOfSatisfying(
+              ProblemException.class, e -> assertThat(e.problem().status()).isEqualTo(412));
+    }
   }
 
   @Test
@@ -181,6 +318,25 @@ class StreamToolsIT {
         // the next worker starts
       }
     }
+  }
+
+  private static int conditional(String method, String header, String value) throws Exception {
+    return viaStandby(method, "conditional", new byte[] {'a'}, TYPE, "a/b", header, value)
+        .statusCode();
+  }
+
+  private static String entityTag() throws Exception {
+    return viaStandby("GET", "conditional", new byte[0]).headers().firstValue("ETag").orElseThrow();
+  }
+
+  private static HttpResponse<byte[]> viaStandby(
+      String method, String name, byte[] body, String... headers) throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create(cluster.otherMaster(master).url() + "/v1/stream/" + name))
+            .method(method, HttpRequest.BodyPublishers.ofByteArray(body));
+    return HTTP.send(
+        (headers.length == 0 ? request : request.headers(headers)).build(),
+        HttpResponse.BodyHandlers.ofByteArray());
   }
 
   private static String stream(int exitCode, String line) {

@@ -69,7 +69,8 @@ public final class ConnectionOptions {
   /** Returns a client that goes on with the next URL, if there are several. */
   public ReplogClient client() {
     Failover failover = failover();
-    return new ReplogClient(url(), Limits.DEFAULT, credentials(), failover.otherNodes().size() > 1 ? failover : null);
+    return new ReplogClient(
+        url(), Limits.DEFAULT, credentials(), failover.otherNodes().size() > 1 ? failover : null);
   }
 
   /** Returns how a command goes on over a takeover: with each of its URLs, for half a minute. */

@@ -11,6 +11,7 @@ import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.Append;
 import io.replog.client.Appended;
 import io.replog.client.ClientException;
+import io.replog.client.HoleCheck;
 import io.replog.client.LostAnswerException;
 import io.replog.client.ProblemException;
 import io.replog.client.Producer;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -138,10 +140,13 @@ public final class AppendCommand extends ReplogCommand {
       if (batch.matches()) {
         repeatBatch(client, lines, batch);
       }
+      HoleCheck holes = new HoleCheck(client, node.failover());
       for (String line = lines.next(); line != null; line = lines.next()) {
-        print(append(client, List.of(line), keyOfLine(repeatKey, lines.number())), 1);
+        Appended appended = append(client, List.of(line), keyOfLine(repeatKey, lines.number()));
+        print(appended, 1);
+        holes.check(appended);
         if (key == null && lines.number() == SINGLE_LINES && mayBatch(client, line)) {
-          produce(client, lines);
+          produce(client, lines, holes);
           return;
         }
       }
@@ -170,16 +175,19 @@ public final class AppendCommand extends ReplogCommand {
     }
   }
 
-  private void produce(ReplogClient client, InputLines lines)
+  private void produce(ReplogClient client, InputLines lines, HoleCheck holes)
       throws ClientException, InterruptedException {
     long buffer = Producer.Options.DEFAULT.bufferBytes();
     Producer<String, Appended> producer =
         client.producer(
             new Producer.Options(write.w, write.journal, timeout(), buffer, node.failover()));
+    CompletableFuture<Appended> first = null;
     try (producer) {
       try {
         for (String line = lines.next(); line != null; line = lines.next()) {
-          var _ = producer.send(line).thenAccept(appended -> print(appended, 1));
+          CompletableFuture<Appended> result = producer.send(line);
+          first = first == null ? result : first;
+          var _ = result.thenAccept(appended -> print(appended, 1));
         }
       } catch (CommandFailedException badLine) {
         producer.flush(); // the failure of an earlier line matters more
@@ -189,6 +197,9 @@ public final class AppendCommand extends ReplogCommand {
       Producer.Batch failed = Objects.requireNonNull(producer.failedBatch());
       repeatKey = "%s@%d-%d".formatted(failed.key(), confirmed + 1, confirmed + failed.items());
       throw e;
+    }
+    if (first != null) {
+      holes.check(first.join()); // the producer has checked only its own batches
     }
   }
 

@@ -3,14 +3,20 @@ package io.replog.cli.stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.cli.terminal.CommandFailedException;
-import io.replog.cli.terminal.InputLines;
+import io.replog.cli.terminal.TextInput;
 import io.replog.client.ClientException;
 import io.replog.client.NamedStream;
+import io.replog.client.ProblemException;
 import io.replog.client.Producer;
 import io.replog.client.StreamPage;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamSettings;
+import io.replog.core.stream.TextForms;
 import java.io.IOException;
-import java.util.Arrays;
-import java.util.Locale;
+import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -23,14 +29,14 @@ import picocli.CommandLine.Parameters;
     name = "append",
     description = "Appends a text or the standard input, and prints the offset after it.")
 final class AppendCommand extends OneStreamCommand {
-  private static final int MAX_LINE = (8 << 20) - 2;
-  private static final int CHUNK_BYTES = 64 << 10;
+  private static final Duration LINE_PAUSE = Duration.ofSeconds(1);
 
   @Parameters(
       index = "1",
       paramLabel = "TEXT|-",
       description =
-          "The data; - for the standard input. For a JSON stream one value, or one value a line.")
+          "The data; - for the standard input. For a JSON stream, TEXT is one value, and the input"
+              + " has any number of values.")
   private String text = "";
 
   @Option(
@@ -38,6 +44,18 @@ final class AppendCommand extends OneStreamCommand {
       paramLabel = "OFFSET",
       description = "Append TEXT only if the stream ends at this offset; -1 for an empty stream.")
   private @Nullable String ifMatch;
+
+  @Option(
+      names = "--no-batch",
+      description =
+          "Make each line or JSON value of the input an append of its own. This is slower.")
+  private boolean isUnbatched;
+
+  @Option(
+      names = "--unbuffered",
+      description =
+          "Send an unfinished line at once, not after a pause. Another writer can then split it.")
+  private boolean isUnbuffered;
 
   /** The lines or bytes of the input that the stream is known to have. */
   private final AtomicLong confirmed = new AtomicLong();
@@ -55,21 +73,21 @@ final class AppendCommand extends OneStreamCommand {
     boolean isJson = StreamPage.isJson(type);
     if (ifMatch != null) {
       // the stream would take each element of an array as a value
-      byte[] body =
-          (isJson && text.strip().startsWith("[") ? "[" + text + "]" : text).getBytes(UTF_8);
+      byte[] data = encode(type);
+      byte[] body = isJson ? ("[" + new String(data, UTF_8) + "]").getBytes(UTF_8) : data;
       escapingOut().println(stream.appendAt(headerValue("--if-match", ifMatch), type, body));
       return;
     }
     try (Producer<byte[], String> producer = stream.producer(type)) {
       if (!isPiped) {
-        send(producer, text.getBytes(UTF_8), 0, "TEXT");
+        send(producer, encode(type), 0, "TEXT");
       } else if (isJson) {
-        sendLines(producer);
+        sendValues(producer);
       } else {
-        sendBytes(producer, type.toLowerCase(Locale.ROOT).startsWith("text/"));
+        sendBytes(producer, before);
       }
     } catch (ClientException e) {
-      if (isPiped) {
+      if (isPiped && !(e instanceof ProblemException lost && lost.problem().status() == 410)) {
         String unit = isJson ? "line" : "byte";
         err().printf("replog: the input is confirmed up to %s %d%n", unit, confirmed.get());
       }
@@ -78,14 +96,25 @@ final class AppendCommand extends OneStreamCommand {
     escapingOut().println(last == null ? before.endOffset() : last.join());
   }
 
-  private void sendLines(Producer<byte[], String> producer)
+  /** Returns TEXT in the charset of the stream. */
+  private byte[] encode(String type) {
+    if (StreamPage.isJson(type)) {
+      return JsonInput.checked(text, "TEXT");
+    }
+    Charset charset = TextForms.isText(type) ? StreamPage.charsetOf(type) : UTF_8;
+    if (!charset.canEncode() || !charset.newEncoder().canEncode(text)) {
+      throw new CommandFailedException(
+          "TEXT has a character that the stream's charset lacks: " + charset);
+    }
+    return text.getBytes(charset);
+  }
+
+  private void sendValues(Producer<byte[], String> producer)
       throws ClientException, InterruptedException {
-    InputLines lines = new InputLines(parent().in, MAX_LINE);
+    JsonInput values = new JsonInput(parent().in);
     try {
-      for (String line = lines.next(); line != null; line = lines.next()) {
-        if (!line.isBlank()) {
-          send(producer, line.getBytes(UTF_8), lines.number(), "line " + lines.number());
-        }
+      for (byte[] value = values.next(); value != null; value = values.next()) {
+        send(producer, value, values.finishedLines(), values.place());
       }
     } catch (CommandFailedException badLine) {
       producer.flush(); // the failure of an earlier line matters more
@@ -93,57 +122,48 @@ final class AppendCommand extends OneStreamCommand {
     }
   }
 
-  /** Sends what has arrived. An append of text ends with a whole character, for event streams. */
-  private void sendBytes(Producer<byte[], String> producer, boolean isText)
+  private void sendBytes(Producer<byte[], String> producer, NamedStream.Metadata stream)
       throws ClientException, InterruptedException {
-    byte[] buffer = new byte[CHUNK_BYTES];
+    String type = stream.contentType();
+    boolean isUtf8 = TextForms.isText(type) && StreamPage.charsetOf(type).equals(UTF_8);
+    // a byte-order mark means something only at the beginning of a document
+    boolean keepsMark =
+        StreamSettings.mediaType(type).startsWith("text/")
+            && Offset.parse(stream.endOffset()).n() == 0;
     long sent = 0;
-    int length = 0;
-    for (int read = 0; read >= 0; ) {
-      try {
-        read = parent().in.read(buffer, length, buffer.length - length);
-      } catch (IOException e) {
-        producer.flush();
-        throw new CommandFailedException(
-            "cannot read the input after the %d appended bytes: %s"
-                .formatted(sent, e.getMessage()));
+    try {
+      InputStream in = parent().in;
+      if (isUtf8) {
+        in = keepsMark ? TextInput.asUtf8(in) : TextInput.withoutMark(in);
       }
-      length += Math.max(0, read);
-      int end = isText && read >= 0 ? endOfCharacters(buffer, length) : length;
-      if (end > 0) {
-        sent += end;
-        send(producer, Arrays.copyOf(buffer, end), sent, "the input");
-        length -= end;
-        System.arraycopy(buffer, end, buffer, 0, length);
+      var chunks =
+          new LineChunks(in, isUtf8, isUnbatched, isUnbuffered ? Duration.ZERO : LINE_PAUSE);
+      for (byte[] chunk = chunks.next(); chunk != null; chunk = chunks.next()) {
+        sent += chunk.length;
+        send(producer, chunk, sent, "the input");
       }
+    } catch (IOException e) {
+      producer.flush();
+      throw new CommandFailedException(
+          "cannot read the input after the %d appended bytes: %s"
+              .formatted(
+                  sent,
+                  e instanceof CharacterCodingException
+                      ? "it does not fit its byte-order mark"
+                      : e.getMessage()));
     }
-  }
-
-  /** Returns the length without the beginning of a character of UTF-8 at the end. */
-  private static int endOfCharacters(byte[] bytes, int length) {
-    for (int at = length - 1; at >= Math.max(0, length - 3); at--) {
-      int ones = Integer.numberOfLeadingZeros(~(bytes[at] << 24));
-      if (ones != 1) { // not a continuation
-        return ones > length - at ? at : length;
-      }
-    }
-    return length;
   }
 
   private void send(Producer<byte[], String> producer, byte[] data, long position, String what)
       throws ClientException, InterruptedException {
     try {
       last = producer.send(data);
-      var _ = last.thenRun(() -> confirmed.set(position));
+      var _ = last.thenRun(() -> confirmed.accumulateAndGet(position, Math::max));
     } catch (IllegalArgumentException e) {
-      throw new CommandFailedException(
-          "%s was not appended, nor anything after it: %s%s"
-              .formatted(
-                  what,
-                  e.getMessage(),
-                  text.equals("-")
-                      ? "; the input needs one JSON value a line, as from jq -c"
-                      : ""));
+      throw JsonInput.notAppended(what, String.valueOf(e.getMessage()));
+    }
+    if (isUnbatched) {
+      producer.flush();
     }
   }
 }

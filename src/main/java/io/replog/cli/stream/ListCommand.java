@@ -9,6 +9,7 @@ import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.Table;
 import io.replog.client.ClientException;
 import io.replog.client.ListedStream;
+import io.replog.client.ListedStream.WithLosses;
 import io.replog.client.ReplogClient;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -46,9 +47,9 @@ final class ListCommand extends ReplogCommand {
 
   @Override
   public Integer call() throws ClientException {
-    List<ListedStream> rows = new ArrayList<>();
+    List<WithLosses> rows = new ArrayList<>();
     try (ReplogClient client = node.client()) {
-      client.streams(
+      client.streamsWithLosses(
           prefix,
           stream -> {
             if (rows.size() == TABLE_ROWS) {
@@ -62,20 +63,28 @@ final class ListCommand extends ReplogCommand {
     return ExitCodes.DONE;
   }
 
-  private void print(List<ListedStream> streams) {
+  private void print(List<WithLosses> streams) {
     if (output == OutputFormat.json) {
       streams.forEach(stream -> escapingOut().println(json(stream)));
     } else {
       Table table = new Table("NAME", "TYPE", "APPENDS>", "BYTES>", "STATE", "LAG OF READERS");
-      for (ListedStream stream : streams) {
+      for (WithLosses listed : streams) {
+        ListedStream stream = listed.stream();
         table.row(
             stream.name(),
             stream.contentType(),
-            stream.appends(),
-            stream.bytes(),
+            stream.appends() - listed.skipped(),
+            listed.remainingBytes(),
             stream.closed() ? "closed" : "open",
             stream.readers().stream()
-                .map(reader -> reader.name() + " " + reader.lag())
+                .map(
+                    reader ->
+                        reader.name()
+                            + " "
+                            + reader.lag()
+                            + (listed.readersBehind().contains(reader.name())
+                                ? " (behind retention)"
+                                : ""))
                 .collect(Collectors.joining(", ")));
       }
       table.print(out());
@@ -83,18 +92,31 @@ final class ListCommand extends ReplogCommand {
     CheckedOutput.check(out());
   }
 
-  private static String json(ListedStream stream) {
+  private static String json(WithLosses listed) {
+    ListedStream stream = listed.stream();
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("name", stream.name());
     json.put("contentType", stream.contentType());
     json.put("appends", stream.appends());
     json.put("bytes", stream.bytes());
+    json.put("skipped", listed.skipped());
+    json.put("remainingBytes", listed.remainingBytes());
     json.put("offset", stream.offset());
     json.put("closed", stream.closed());
     json.put(
         "readers",
         stream.readers().stream()
-            .map(one -> Map.of("name", one.name(), "offset", one.offset(), "lag", one.lag()))
+            .map(
+                one ->
+                    Map.of(
+                        "name",
+                        one.name(),
+                        "offset",
+                        one.offset(),
+                        "lag",
+                        one.lag(),
+                        "behindRetention",
+                        listed.readersBehind().contains(one.name())))
             .toList());
     return JsonText.of(json);
   }

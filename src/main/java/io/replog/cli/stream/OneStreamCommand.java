@@ -43,6 +43,10 @@ abstract class OneStreamCommand extends ReplogCommand {
 
   abstract void run(NamedStream stream) throws ClientException, InterruptedException;
 
+  final String name() {
+    return name;
+  }
+
   final StreamCommand parent() {
     return Objects.requireNonNull(parent);
   }

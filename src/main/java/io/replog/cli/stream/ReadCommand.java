@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.cli.terminal.CheckedOutput;
 import io.replog.cli.terminal.CommandFailedException;
+import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.StandardStreams;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.NamedStream;
+import io.replog.client.ProblemException;
 import io.replog.client.StreamPage;
 import java.io.IOException;
 import java.util.Objects;
@@ -24,7 +26,12 @@ abstract class ReadCommand extends OneStreamCommand {
       description = "Begin after this offset. Default: the beginning.")
   @Nullable String offset;
 
-  @Option(names = "--last", paramLabel = "N", description = "Begin with the last N appends.")
+  @Option(
+      names = "--last",
+      paramLabel = "N",
+      description =
+          "Begin with the last N appends. One append can have many lines or values, unless they"
+              + " were sent with append --no-batch.")
   @Nullable Long last;
 
   /** The reader of the pipe has closed it. */
@@ -49,16 +56,9 @@ abstract class ReadCommand extends OneStreamCommand {
 
   /** Returns true, or throws if the page cannot be written. */
   final boolean print(StreamPage page) {
-    byte[] bytes = page.data();
-    if (StreamPage.isJson(page.contentType())) {
-      bytes =
-          page.jsonValues().stream()
-              .map(value -> value.replace('\r', ' ').replace('\n', ' ') + "\n")
-              .collect(Collectors.joining())
-              .getBytes(UTF_8);
-    }
+    byte[] bytes = bytesOf(page);
     if (out() instanceof TerminalWriter) {
-      escapingOut().print(new String(bytes, UTF_8));
+      escapingOut().print(new String(bytes, StreamPage.charsetOf(page.contentType())));
       CheckedOutput.check(out());
       return true;
     }
@@ -70,6 +70,17 @@ abstract class ReadCommand extends OneStreamCommand {
           ? new ClosedPipe()
           : new CommandFailedException("write error: " + e.getMessage());
     }
+  }
+
+  /** Returns the bytes of a page, or its JSON values with one a line. */
+  static byte[] bytesOf(StreamPage page) {
+    if (!StreamPage.isJson(page.contentType())) {
+      return page.data();
+    }
+    return page.jsonValues().stream()
+        .map(value -> value.replace('\r', ' ').replace('\n', ' ') + "\n")
+        .collect(Collectors.joining())
+        .getBytes(UTF_8);
   }
 
   @Command(name = "read", description = "Prints the bytes of a stream, or a JSON value a line.")
@@ -96,9 +107,24 @@ abstract class ReadCommand extends OneStreamCommand {
         var _ =
             last == null ? stream.follow(start, this::print) : stream.followLast(last, this::print);
       } else if (offset == null && last == null) {
-        stream.work(reader, this::print);
+        work(stream, reader);
       } else {
         throw usageError("--reader has its own position; leave out --offset and --last");
+      }
+    }
+
+    private void work(NamedStream stream, String readerName) throws ClientException {
+      try {
+        stream.work(readerName, this::print);
+      } catch (ProblemException e) {
+        String advice =
+            switch (e.problem().status()) {
+              case 410 -> StreamCommand.Reset.advice(name(), readerName);
+              case 412 ->
+                  "another process has moved this reader, and may have printed the last page too";
+              default -> throw e;
+            };
+        throw new CommandFailedException(Failure.text(e) + "\n  " + advice);
       }
     }
   }

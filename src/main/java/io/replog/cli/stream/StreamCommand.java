@@ -16,13 +16,14 @@ import picocli.CommandLine.Option;
 /** {@code replog stream}, and those of its commands that neither read nor write data. */
 @Command(
     name = "stream",
-    description = "Works on named streams. Bytes pass through pipes unchanged.",
+    description = "Works on named streams. Binary data passes through pipes unchanged.",
     subcommands = {
       StreamCommand.Create.class,
       ListCommand.class,
       AppendCommand.class,
       ReadCommand.Once.class,
       ReadCommand.Follow.class,
+      StreamCommand.Reset.class,
       StreamCommand.Close.class,
       StreamCommand.Delete.class
     })
@@ -43,7 +44,7 @@ public final class StreamCommand extends ReplogCommand {
 
   @Override
   public Integer call() {
-    throw usageError("say what to do: create, list, append, read, follow, close or delete");
+    throw usageError("say what to do: create, list, append, read, follow, reset, close or delete");
   }
 
   @Command(name = "create", description = "Creates a stream, unless it exists like this already.")
@@ -82,6 +83,40 @@ public final class StreamCommand extends ReplogCommand {
           headerValue("--type", type),
           ttl == null ? null : TTL.require("--ttl", ttl),
           retention != null);
+    }
+  }
+
+  @Command(name = "reset", description = "Moves a reader to the beginning, or to an offset.")
+  static final class Reset extends OneStreamCommand {
+    @Option(names = "--reader", required = true, paramLabel = "NAME", description = "The reader.")
+    private String reader = "";
+
+    @Option(
+        names = "--offset",
+        paramLabel = "OFFSET|now",
+        description =
+            "The new position. Default: forget the reader, so that it begins with the oldest"
+                + " remaining append.")
+    private @Nullable String offset;
+
+    /** Returns the way out for a reader whose position gets 410. */
+    static String advice(String name, String reader) {
+      return "to skip what is lost, run: replog stream reset --reader=%s %s%s"
+          .formatted(shellWord(reader), name.startsWith("-") ? "-- " : "", shellWord(name));
+    }
+
+    private static String shellWord(String text) {
+      return text.matches("[\\w./:-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+
+    @Override
+    void run(NamedStream stream) throws ClientException {
+      if (offset == null) {
+        stream.forgetPosition(reader);
+      } else {
+        stream.storePosition(
+            reader, offset.equals(NamedStream.NOW) ? stream.metadata().endOffset() : offset);
+      }
     }
   }
 

@@ -79,7 +79,10 @@ public final class Failure {
     }
     if (command.getCommandName().equals("append")
         && Arrays.stream(arguments).anyMatch(argument -> isDashedText(argument, command))) {
-      err.println("Put -- before a message that begins with a dash: replog append -- '- item'");
+      boolean isOfStream = command.getParent().getCommandName().equals("stream");
+      err.printf(
+          "Put -- before a message that begins with a dash: replog %s -- '- item'%n",
+          isOfStream ? "stream append NAME" : "append");
     }
     if (!isTop) {
       err.print("Usage: " + command.getHelp().fullSynopsis().replace("Usage: ", ""));

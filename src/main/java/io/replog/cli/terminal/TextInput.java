@@ -1,6 +1,7 @@
 package io.replog.cli.terminal;
 
 import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_32;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
@@ -9,24 +10,46 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
+import java.nio.charset.Charset;
 
 /** Turns UTF-16 input, such as a file that Windows PowerShell has written, into UTF-8. */
 public final class TextInput extends InputStream {
   private final Reader text;
   private ByteArrayInputStream line = new ByteArrayInputStream(new byte[0]);
 
-  private TextInput(InputStream utf16) {
-    text = new InputStreamReader(utf16, UTF_16.newDecoder());
+  private TextInput(InputStream in, Charset charset) {
+    text = new InputStreamReader(in, charset.newDecoder());
   }
 
-  /** Returns the input unchanged, unless it begins with the byte-order mark of UTF-16. */
+  /** Returns the input unchanged, unless it begins with the byte-order mark of UTF-16 or UTF-32. */
   public static InputStream asUtf8(InputStream input) throws IOException {
     InputStream in = new BufferedInputStream(input);
-    in.mark(2);
-    int first = in.read();
-    boolean isUtf16 = first >= 0xfe && in.read() == (first ^ 1);
+    if (beginsWith(in, 0xff, 0xfe, 0, 0) || beginsWith(in, 0, 0, 0xfe, 0xff)) {
+      return new TextInput(in, UTF_32);
+    }
+    return beginsWith(in, 0xff, 0xfe) || beginsWith(in, 0xfe, 0xff)
+        ? new TextInput(in, UTF_16)
+        : in;
+  }
+
+  /** Like {@link #asUtf8}, and skips the byte-order mark of UTF-8. */
+  public static InputStream withoutMark(InputStream input) throws IOException {
+    InputStream in = new BufferedInputStream(input);
+    if (beginsWith(in, 0xef, 0xbb, 0xbf)) {
+      in.skipNBytes(3);
+    }
+    return asUtf8(in);
+  }
+
+  /** Waits for no byte after the first one that differs. */
+  private static boolean beginsWith(InputStream in, int... mark) throws IOException {
+    in.mark(mark.length);
+    int equal = 0;
+    while (equal < mark.length && in.read() == mark[equal]) {
+      equal++;
+    }
     in.reset();
-    return isUtf16 ? new TextInput(in) : in;
+    return equal == mark.length;
   }
 
   @Override

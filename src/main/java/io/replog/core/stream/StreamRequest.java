@@ -80,7 +80,13 @@ public record StreamRequest(
     }
 
     /** Appends a body as it is. */
-    public Append(@Nullable String contentType, StreamBody body, boolean close, @Nullable Producer producer, @Nullable String seq, @Nullable Offset ifMatch) {
+    public Append(
+        @Nullable String contentType,
+        StreamBody body,
+        boolean close,
+        @Nullable Producer producer,
+        @Nullable String seq,
+        @Nullable Offset ifMatch) {
       this(contentType, body, close, producer, seq, ifMatch, null);
     }
 

@@ -66,7 +66,9 @@ public record StreamRules(
       case Create create -> create(request.name(), create, check);
       case Append append when row != null && !row.gone() -> append(row, append);
       case Delete(Offset end) when row != null && !row.gone() ->
-          end == null || isSameOffset(end, row.end()) ? delete(row) : new Answer(new StreamOutcome.WrongOffset(row.end()));
+          end == null || isSameOffset(end, row.end())
+              ? delete(row)
+              : new Answer(new StreamOutcome.WrongOffset(row.end()));
       case StoreReader reader when row != null && !row.gone() -> storeReader(row, reader, check);
       case Append _, Delete _, StoreReader _ ->
           new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
@@ -181,7 +183,9 @@ public record StreamRules(
       return new Answer(new Conflict("the source of the fork was deleted"));
     }
     String type = source.settings().contentType();
-    if (create.contentType() != null && (!isSameType(create.contentType(), type) || TextForms.relabels(create.contentType(), type))) {
+    if (create.contentType() != null
+        && (!isSameType(create.contentType(), type)
+            || TextForms.relabels(create.contentType(), type))) {
       return new Answer(new StreamOutcome.WrongContentType(type));
     }
     if (check == null || check.source().id() != source.id()) {

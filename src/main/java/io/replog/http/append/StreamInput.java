@@ -89,7 +89,8 @@ final class StreamInput {
    * hardly ever valid UTF-8, unless it is ASCII; text in a multibyte charset can be.
    */
   private static boolean isMislabelledUtf8(String charset, byte[] bytes) {
-    if (charset.matches("ISO-8859-.*|windows-125.|US-ASCII") || Charset.forName(charset, null) == null) {
+    if (charset.matches("ISO-8859-.*|windows-125.|US-ASCII")
+        || Charset.forName(charset, null) == null) {
       return RequestBody.isUtf8(bytes);
     }
     return TextForms.extendsAscii(charset)

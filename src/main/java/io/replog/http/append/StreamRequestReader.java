@@ -1,8 +1,5 @@
 package io.replog.http.append;
 
-import io.replog.http.request.ContentType;
-import java.util.regex.Matcher;
-import io.replog.core.stream.TextForms;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micronaut.http.HttpHeaders;
@@ -15,13 +12,16 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequest.Action;
 import io.replog.core.stream.StreamRequest.ForkOf;
 import io.replog.core.stream.StreamSettings;
+import io.replog.core.stream.TextForms;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.ContentType;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +65,8 @@ final class StreamRequestReader {
   private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,15}");
 
   /** The {@code ETag} of a read has the offset after its page. A proxy may weaken or extend it. */
-  private static final Pattern ENTITY_TAG = Pattern.compile("(?:W/)?\"?(?:[\\w-]*+:){0,8}(\\d{16}-[0-9a-f]{8})(?:[:-][\\w:-]*)?\"?");
+  private static final Pattern ENTITY_TAG =
+      Pattern.compile("(?:W/)?\"?(?:[\\w-]*+:){0,8}(\\d{16}-[0-9a-f]{8})(?:[:-][\\w:-]*)?\"?");
 
   private static final Pattern MEDIA_TYPE =
       Pattern.compile("[\\w!#$%&'*+.^`|~-]+/[\\w!#$%&'*+.^`|~-]+[ \\t]*(;[\\t -~]*)?");
@@ -91,7 +92,8 @@ final class StreamRequestReader {
       return new StreamRequest.StoreReader(readerName, offset, reader.ifMatch());
     }
     if (headers.contains(HttpHeaders.IF_MATCH) && method.equals(HttpMethod.PUT)) {
-      throw ProblemException.invalid("If-Match is a condition of POST and DELETE; a PUT never changes a stream that exists");
+      throw ProblemException.invalid(
+          "If-Match is a condition of POST and DELETE; a PUT never changes a stream that exists");
     }
     try {
       return switch (method.name()) {

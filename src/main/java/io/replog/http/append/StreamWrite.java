@@ -1,8 +1,7 @@
 package io.replog.http.append;
 
-import io.micronaut.http.HttpStatus;
-import io.replog.http.problem.Problem;
 import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.AppendOutcome;
@@ -13,6 +12,7 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.append.AppendMetrics.Outcome;
 import io.replog.http.forward.ForwardedRequest;
+import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;

@@ -1,11 +1,10 @@
 package io.replog.http.request;
 
-import io.replog.core.stream.StreamSettings;
-import io.replog.core.stream.TextForms;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micronaut.http.MediaType;
+import io.replog.core.stream.StreamSettings;
+import io.replog.core.stream.TextForms;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -19,7 +18,6 @@ import java.io.Writer;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +49,8 @@ public record ContentType(String name, Charset charset) {
 
   private static ContentType parse(String header) {
     String named = TextForms.charsetIn(header);
-    return new ContentType(usualName(StreamSettings.mediaType(header)), named == null ? UTF_8 : charset(named));
+    return new ContentType(
+        usualName(StreamSettings.mediaType(header)), named == null ? UTF_8 : charset(named));
   }
 
   /** Returns the usual name of a media type that is in lower case. */

@@ -43,7 +43,7 @@ class UpgradeIT {
   private Path previous;
 
   @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
-  @CsvSource({"0.2.0, false", "0.2.0, true", "0.1.0, true"})
+  @CsvSource({"0.3.0, true", "0.2.0, false", "0.2.0, true", "0.1.0, true"})
   void keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(String release, boolean isSecure)
       throws Exception {
     previous = Path.of("target", "released", release + ".jar").toAbsolutePath();

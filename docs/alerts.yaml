@@ -138,6 +138,15 @@ groups:
           summary: The stream {{ $labels.stream }} holds the retention of replog back
           description: The log grows beyond its retention while this stream needs its oldest entries.
           runbook: docs/operations.md#a-stream-holds-retention-back
+      - alert: ReplogDiskNearsReserve
+        expr: replog_streams_disk_free_bytes < replog_streams_disk_warning_bytes
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of node {{ $labels.instance }} nears its reserve
+          description: At the reserve, appends get 507. Enlarge the disk, or delete the oldest streams and trim the log.
+          runbook: docs/operations.md#a-disk-nears-its-reserve
       - alert: ReplogStreamTableFillsUp
         expr: max(replog_streams_memory_bytes / replog_streams_memory_limit_bytes) > 0.9
         for: 5m

@@ -1757,6 +1757,17 @@ components:
             count: {type: integer, format: int64}
             memoryBytes: {type: integer, format: int64}
             memoryLimitBytes: {type: integer, format: int64}
+            lowDisks:
+              type: array
+              description: The disks near their reserve for deletions of streams. A node lists its own, and the active master also those of the secondaries
+              items:
+                type: object
+                required: [node, freeBytes, reserveBytes]
+                properties:
+                  node: {type: string}
+                  freeBytes: {type: integer, format: int64}
+                  reserveBytes: {type: integer, format: int64}
+                additionalProperties: false
             retentionHeldBy:
               type: object
               description: On the active master, the stream that keeps retention from trimming the log from this sequence on

@@ -2,6 +2,7 @@ package io.replog.client;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,18 +16,42 @@ public record StreamsStatus(
 
   /** Returns the status in a view; null if the node has no streams. */
   public static @Nullable StreamsStatus of(ClusterView view) {
+    Json streams = streams(view);
+    if (streams == null) {
+      return null;
+    }
+    Json hold = streams.object("retentionHeldBy");
+    return new StreamsStatus(
+        number(streams, "count"),
+        number(streams, "memoryBytes"),
+        number(streams, "memoryLimitBytes"),
+        hold == null ? null : hold.text("stream"),
+        hold == null ? 0 : number(hold, "sequence"));
+  }
+
+  /** A node whose disk is near the reserve that it keeps for deletions of streams, or within it. */
+  public record LowDisk(String node, long freeBytes, long reserveBytes) {}
+
+  /**
+   * Returns the low disks in a view: the node's own, and for the active master its secondaries'.
+   */
+  public static List<LowDisk> lowDisks(ClusterView view) {
+    Json streams = streams(view);
+    return streams == null
+        ? List.of()
+        : streams.objects("lowDisks").stream()
+            .map(
+                disk ->
+                    new LowDisk(
+                        String.valueOf(disk.text("node")),
+                        number(disk, "freeBytes"),
+                        number(disk, "reserveBytes")))
+            .toList();
+  }
+
+  private static @Nullable Json streams(ClusterView view) {
     try {
-      Json streams = view.json().isEmpty() ? null : Json.read(view.json()).object("streams");
-      if (streams == null) {
-        return null;
-      }
-      Json hold = streams.object("retentionHeldBy");
-      return new StreamsStatus(
-          number(streams, "count"),
-          number(streams, "memoryBytes"),
-          number(streams, "memoryLimitBytes"),
-          hold == null ? null : hold.text("stream"),
-          hold == null ? 0 : number(hold, "sequence"));
+      return view.json().isEmpty() ? null : Json.read(view.json()).object("streams");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

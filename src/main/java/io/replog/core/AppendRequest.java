@@ -51,4 +51,9 @@ public record AppendRequest(
     }
     return size;
   }
+
+  /** Returns about the size of the frame: each entry adds its hash and its length. */
+  public long frameBytes() {
+    return size() + (Hash.BYTES + 3L) * payloads.size() + FrameCodec.CLAIM_BYTES;
+  }
 }

@@ -52,7 +52,7 @@ record NodeStreams(LocalNode node) implements StreamApi {
 
   @Override
   public Stats stats() {
-    return applier().stats(node.config.streams().memoryBytes());
+    return applier().stats(node.config.streams().memoryBytes(), node.localLog.space().disks());
   }
 
   @Override

@@ -45,6 +45,9 @@ public final class Meters {
   public static final String STREAMS_APPLIED = "replog.streams.applied.sequence";
   public static final String STREAM_APPENDS = "replog.stream.appends";
   public static final String STREAM_BYTES = "replog.stream.appended.bytes";
+  public static final String STREAMS_DISK_FREE = "replog.streams.disk.free.bytes";
+  public static final String STREAMS_DISK_RESERVE = "replog.streams.disk.reserve.bytes";
+  public static final String STREAMS_DISK_WARNING = "replog.streams.disk.warning.bytes";
   public static final String STREAM_HOLD = "replog.stream.holds.retention";
   public static final String ARCHIVE_SEQUENCE = "replog.archive.sequence";
   public static final String ARCHIVE_LAG = "replog.archive.lag.seconds";

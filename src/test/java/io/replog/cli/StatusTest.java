@@ -64,6 +64,7 @@ class StatusTest {
          "archive":{"url":"s3://b","archivedSequence":200,"lagMs":0,
           "gaps":[{"from":2,"to":2},{"from":41,"to":160}]},
          "streams":{"count":7,"memoryBytes":30,"memoryLimitBytes":120,
+          "lowDisks":[{"node":"secondary-1","freeBytes":3145728,"reserveBytes":2097152}],
           "retentionHeldBy":{"stream":"chat\\n42","sequence":5}}}\
         """);
     assertThat(replog("status")).isZero();
@@ -71,6 +72,8 @@ class StatusTest {
         .contains(
             "has the log up to entry 200 except for 2, 41 to 160, and is 0 s behind",
             "Streams: 7, using 25 % of replog.streams.memory.",
+            "Low disk: secondary-1 has 3 MiB free, and keeps 2 MiB",
+            "Enlarge the disk, or delete the oldest streams",
             "the stream chat" + '\\' + "u000a42 needs the log from entry 5 on");
   }
 

@@ -7,9 +7,11 @@ import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 
 /**
@@ -18,6 +20,7 @@ import java.util.function.Consumer;
  */
 final class RecordedStreams implements StreamApi {
   volatile Hold hold;
+  final BlockingQueue<String> renewed = new LinkedBlockingQueue<>();
   final List<StreamRequest> requests = new CopyOnWriteArrayList<>();
   volatile CompletableFuture<StreamOutcome> outcome =
       CompletableFuture.completedFuture(new StreamOutcome.NotFound());
@@ -66,7 +69,7 @@ final class RecordedStreams implements StreamApi {
 
   @Override
   public Stats stats() {
-    return new Stats(0, 0, 1 << 20, hold);
+    return new Stats(0, 0, 1 << 20, hold, List.of());
   }
 
   @Override
@@ -80,7 +83,9 @@ final class RecordedStreams implements StreamApi {
   }
 
   @Override
-  public void renew(String name) {}
+  public void renew(String name) {
+    renewed.add(name);
+  }
 
   @Override
   public Cancellable followClosely() {

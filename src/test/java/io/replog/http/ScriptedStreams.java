@@ -123,7 +123,7 @@ final class ScriptedStreams implements StreamApi {
 
   @Override
   public Stats stats() {
-    return new Stats(0, 0, 1 << 20, null);
+    return new Stats(0, 0, 1 << 20, null, List.of());
   }
 
   @Override

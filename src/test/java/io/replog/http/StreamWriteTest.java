@@ -27,6 +27,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -70,6 +71,14 @@ class StreamWriteTest {
 
   private static Answer send(Api to, String method, String path, byte[] body, String... headers) {
     return to.send(request(to, method, path, body, headers));
+  }
+
+  @Test
+  void aWriteThatNoMasterTakesCountsAsAUse() throws InterruptedException {
+    streams.answer(StreamOutcome.refused(new Refusal.Overloaded(1)));
+
+    assertThat(send(api, "POST", PATH, DATA, TYPE, TEXT).status()).isEqualTo(503);
+    assertThat(streams.renewed.poll(30, TimeUnit.SECONDS)).isEqualTo("s");
   }
 
   private static Arguments bad(String method, String name, String cause, String... headers) {

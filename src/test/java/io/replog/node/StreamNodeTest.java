@@ -43,6 +43,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -360,6 +361,146 @@ class StreamNodeTest {
     assertThat(refusal(write("t", put("")))).isInstanceOf(Refusal.DiskFull.class);
     trim();
     assertThat(write("t", put(""))).isInstanceOf(Created.class);
+  }
+
+  @Test
+  void aLongAppendCannotJumpOverTheReserve() {
+    write("s", put("a"));
+    leaveFree(3 * LoneMaster.SEGMENT_BYTES);
+    master.pass(SECOND);
+
+    assertThat(master.node.streams().stats().disks())
+        .singleElement()
+        .matches(StreamApi.Disk::isLow);
+    assertThat(refusal(write("s", append("x".repeat(8000)))))
+        .asString()
+        .contains("master-0", "enlarge");
+    assertThat(appendEntries(null, null, Collections.nCopies(250, new byte[0])))
+        .isInstanceOf(AppendOutcome.Refused.class);
+    assertThat(write("s", append("b"))).isInstanceOf(Appended.class);
+  }
+
+  @Test
+  void aDiskThatHasRefusedAnAppendStillTakesADeletion() {
+    write("s", put("a"));
+    master.pass(SECOND);
+    leaveFree(500);
+    assertThat(refusal(write("s", append("x".repeat(2000))))).isInstanceOf(Refusal.DiskFull.class);
+    assertThat(master.node.localLog.isFull()).isTrue();
+
+    assertThat(write("s", DELETE)).isEqualTo(new StreamOutcome.Deleted());
+  }
+
+  @Test
+  void aUseWithinTheReserveWritesNothingAndOutlivesARestart() {
+    write("read", expiring(200L, null));
+    write("idle", expiring(200L, null));
+    write("jobs", expiring(2000L, null));
+    write("jobs", new StreamRequest.StoreReader("r", Offset.BEGINNING, null));
+    leaveFree(2 * LoneMaster.SEGMENT_BYTES);
+    long last = master.node.log().lastSequence();
+    master.pass(Duration.ofSeconds(190));
+    master.node.streams().renew("read");
+    master.pass(Duration.ofSeconds(40));
+    assertThat(row("idle")).isNull();
+    assertThat(master.node.log().lastSequence()).isEqualTo(last + 1);
+
+    Offset end = row("jobs").end();
+    assertThat(write("jobs", new StreamRequest.StoreReader("r", end, null)))
+        .isEqualTo(new StreamOutcome.ReaderStored());
+    assertThat(refusal(write("jobs", new StreamRequest.StoreReader("new reader", end, null))))
+        .isInstanceOf(Refusal.DiskFull.class);
+    master.start(true, null);
+    master.pass(Duration.ofSeconds(150));
+    assertThat(row("read")).isNotNull();
+  }
+
+  @Test
+  void theCountOfForksIsCorrectedOnceTheDiskHasRoom() {
+    write("s", put("a"));
+    IntStream.range(0, 3).forEach(i -> write("f" + i, fork("s", null, 0)));
+    leaveFree(2 * LoneMaster.SEGMENT_BYTES);
+    master.pass(SECOND);
+    write("f0", DELETE);
+    master.start(true, null);
+    write("f1", DELETE);
+    assertThat(row("s").forks()).isEqualTo(3);
+
+    master.disk.setCapacity(Long.MAX_VALUE);
+    master.pass(SECOND);
+    assertThat(row("s").forks()).isEqualTo(1);
+  }
+
+  @Test
+  void aLongChainOfDeletedSourcesGoesInSeveralFrames() {
+    write("s0", put("a"));
+    for (int i = 0; i < 600; i++) {
+      write("s" + (i + 1), fork("s" + i, null, 0));
+      write("s" + i, DELETE);
+    }
+
+    write("s600", DELETE);
+    assertThat(master.node.streams().stats().streams()).isEqualTo(601 - 256);
+    master.pass(SECOND);
+    assertThat(master.node.streams().stats().streams()).isZero();
+  }
+
+  @Test
+  void forksOfALongAppendTakeTurnsAndDelayNoOtherCheck() {
+    write("long", put("x".repeat(200_000)));
+    write("short", put("ab"));
+    long last = master.node.log().lastSequence();
+    master.holdSyncs(true);
+    var forks =
+        IntStream.range(0, 24)
+            .mapToObj(i -> send("f" + i, fork("long", Offset.BEGINNING, 199_999)))
+            .toList();
+    send("g", fork("short", Offset.BEGINNING, 1));
+    master.settle();
+    assertThat(master.node.log().lastSequence())
+        .as("two forks of three entries")
+        .isEqualTo(last + 6);
+
+    master.holdSyncs(false);
+    master.settle();
+    assertThat(forks).allMatch(outcome -> outcome.get() instanceof Created);
+  }
+
+  @Test
+  void forksThatTimeOutGiveTheirTurnsBack() {
+    write("long", put("x".repeat(200_000)));
+    master.holdSyncs(true);
+    var forks =
+        IntStream.range(0, 3)
+            .mapToObj(i -> send("f" + i, fork("long", Offset.BEGINNING, 5)))
+            .toList();
+    master.pass(Duration.ofSeconds(31));
+    assertThat(forks).allMatch(outcome -> outcome.get() instanceof Failed);
+
+    master.holdSyncs(false);
+    assertThat(write("g", fork("long", Offset.BEGINNING, 5))).isInstanceOf(Created.class);
+  }
+
+  @Test
+  void uncommittedRowsWithManyProducersHaveALimit() {
+    master.start(false, null);
+    String producers =
+        IntStream.range(0, 1000)
+            .mapToObj(i -> " producer=p" + i + ",0,0")
+            .collect(Collectors.joining());
+    String fields = " id=00000001 type=text/plain n=0 bytes=0 sum=00000001" + producers;
+    appendEntries(
+        "",
+        1L,
+        IntStream.range(0, 110)
+            .mapToObj(i -> ("\u001estream create s" + i + fields).getBytes(UTF_8))
+            .toList());
+    master.start(true, null);
+
+    var outcomes = IntStream.range(0, 110).mapToObj(i -> send("s" + i, append("a"))).toList();
+    master.settle();
+    assertThat(refusal(outcomes.getLast().get())).asString().contains("many producers");
+    assertThat(write("s109", append("a"))).isInstanceOf(Appended.class);
   }
 
   @Test

@@ -32,6 +32,10 @@ enum Hazard {
   TRIGGERED_FAULTS,
   /** Clients of named streams, beside those of messages. */
   STREAMS,
+  /** Outages and pauses that are longer than a TTL, in a {@link MishapRun}. */
+  OUTAGES,
+  /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */
+  SMALL_DISKS,
   /** As many lying nodes as the ring of keys tolerates, in a {@link ByzantineRun}. */
   LYING_NODES
 }

@@ -50,8 +50,16 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           new Profile("triggered", 3, 4, Set.of(FAULTS, TRIGGERED_FAULTS), Duration.ofSeconds(20)),
           new Profile("liars", 3, 5, Set.of(FAULTS, LYING_NODES), LENGTH));
 
+  static final List<Profile> MISHAPS =
+      List.of(
+          new Profile("outages", 2, 3, Set.of(Hazard.OUTAGES), LENGTH),
+          new Profile("small-disks", 2, 4, Set.of(Hazard.SMALL_DISKS), LENGTH));
+
   static final List<Profile> ALL =
-      WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())).toList();
+      Stream.concat(
+              WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())),
+              MISHAPS.stream())
+          .toList();
 
   static Profile named(String name) {
     return ALL.stream()

@@ -22,7 +22,7 @@ import java.util.function.BooleanSupplier;
 final class Scenario {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  private final SimClock clock = new SimClock(Trace.off());
+  private final SimClock clock;
   private final History history = new History();
   private final SimCluster cluster;
   private final Invariants invariants;
@@ -38,13 +38,20 @@ final class Scenario {
   }
 
   Scenario(int masters, int secondaries, long seed, PlantedPortBug ports) {
-    SimulatorMain.quiet(Level.OFF);
-    SimCluster.Shape shape =
+    this(
         new SimCluster.Shape(
-            masters, secondaries, true, 10_000, NetworkConditions.FINE, 1_000_000, null);
-    this.invariants = new Invariants(clock, Trace.off(), history, shape);
+            masters, secondaries, true, 10_000, NetworkConditions.FINE, 1_000_000, null),
+        seed,
+        ports,
+        Trace.off());
+    SimulatorMain.quiet(Level.OFF);
+  }
+
+  Scenario(SimCluster.Shape shape, long seed, PlantedPortBug ports, Trace trace) {
+    this.clock = new SimClock(trace);
+    this.invariants = new Invariants(clock, trace, history, shape);
     this.cluster =
-        new SimCluster(shape, clock, Trace.off(), new SplittableRandom(seed), invariants, ports);
+        new SimCluster(shape, clock, trace, new SplittableRandom(seed), invariants, ports);
     invariants.watch(cluster);
     invariants.log().streams().leaveToTest();
   }
@@ -53,6 +60,14 @@ final class Scenario {
 
   SimCluster cluster() {
     return cluster;
+  }
+
+  SimClock clock() {
+    return clock;
+  }
+
+  CommittedLog committedLog() {
+    return invariants.log();
   }
 
   SimNode node(String id) {

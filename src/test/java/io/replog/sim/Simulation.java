@@ -186,6 +186,9 @@ final class Simulation {
   }
 
   private static Outcome run(long seed, Profile profile, PlantedPortBug portBug, Trace trace) {
+    if (Profile.MISHAPS.contains(profile)) {
+      return MishapRun.run(seed, profile, portBug, trace);
+    }
     return profile.has(Hazard.LYING_NODES)
         ? ByzantineRun.run(seed, profile, portBug, trace)
         : new Simulation(seed, profile, portBug, trace).run();

@@ -33,6 +33,7 @@ class SimulatorTest {
 
   @ParameterizedTest
   @FieldSource("io.replog.sim.Profile#WITHOUT_STREAMS")
+  @FieldSource("io.replog.sim.Profile#MISHAPS")
   void keepsEveryPropertyForOneSecond(Profile profile) {
     run(profile, 1, Integer.MAX_VALUE, 1);
   }
@@ -52,6 +53,8 @@ class SimulatorTest {
     "clocks,60",
     "churn,40",
     "triggered,200",
+    "outages,40",
+    "small-disks,30",
     "liars,40"
   })
   void keepsEveryPropertyUnderEverySeed(String profile, int seeds) {
@@ -65,7 +68,8 @@ class SimulatorTest {
     int run = 0;
     while (run < 2
         || (run < seeds && System.nanoTime() - began < TimeUnit.SECONDS.toNanos(seconds))) {
-      Profile variant = run % 2 == 0 ? profile : profile.withStreams();
+      Profile variant =
+          run % 2 == 0 || Profile.MISHAPS.contains(profile) ? profile : profile.withStreams();
       events += runWithoutViolation(firstSeed + run++, variant).events();
     }
     System.out.printf("simulator: profile=%s seeds=%d events=%d%n", profile.name(), run, events);

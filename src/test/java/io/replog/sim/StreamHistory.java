@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +61,7 @@ final class StreamHistory {
   private final Map<String, Long> anchors = new HashMap<>();
   private final Map<String, Long> usedNanos = new HashMap<>();
   private final Map<String, Renewal> renewals = new HashMap<>();
+  private final Map<String, TreeMap<Long, Long>> countedForks = new HashMap<>();
   private long expiries;
   private boolean isDirected;
 
@@ -100,6 +102,15 @@ final class StreamHistory {
   /** Returns the sequence of a stream's first append; the highest number if it has none. */
   long firstOf(String name) {
     return firsts.get(name);
+  }
+
+  /**
+   * Returns the forks that a row counts after an entry: those of the model at the row's anchor. A
+   * deletion on a tight disk leaves the count as it is, unless it takes the last fork.
+   */
+  long countedForks(String name, long sequence) {
+    long forks = at(sequence).forksOf(name);
+    return forks == 0 ? 0 : Math.max(forks, countedForks.get(name).floorEntry(sequence).getValue());
   }
 
   // ---- clients
@@ -181,6 +192,13 @@ final class StreamHistory {
         }
         commit(frame.subList(i, end), nowNanos);
         i = end;
+      }
+      for (StreamText text : frame) {
+        if (text.is("create") || text.is("state")) {
+          countedForks
+              .computeIfAbsent(text.name(), _ -> new TreeMap<>())
+              .put(entry.sequence(), now().forksOf(text.name()));
+        }
       }
       frame.clear();
     }

@@ -60,7 +60,7 @@ final class StreamInvariants {
           "S3", "%s confirms %s at %d, after %d".formatted(node.id(), name, applied, newest));
     }
     if (lookup.row() != null || newest != null || node.directory().log().firstSequence() == 1) {
-      compare(node, name, lookup.row(), history.at(applied));
+      compare(node, name, lookup.row(), applied);
     }
   }
 
@@ -113,7 +113,7 @@ final class StreamInvariants {
   /** Checks that a replay of a log that has caught up gives the table of the whole log. */
   void checkReplay(SimNode node) {
     StreamTable table = replay(node, node.committed());
-    history.now().streams().keySet().forEach(n -> compare(node, n, table.get(n), history.now()));
+    history.now().streams().keySet().forEach(n -> compare(node, n, table.get(n), node.committed()));
     if (table.size() != history.now().streams().size()) {
       throw new Violation("S5", node.id() + " replays " + table.snapshot().rows().toList());
     }
@@ -143,10 +143,10 @@ final class StreamInvariants {
         && history.firstOf(row.name()) == row.tail().first();
   }
 
-  private static void compare(
-      SimNode node, String name, @Nullable StreamRow row, StreamModel model) {
-    Plain stream = model.streams().get(name);
-    String expected = stream == null ? "nothing" : describe(stream, model.forksOf(name));
+  private void compare(SimNode node, String name, @Nullable StreamRow row, long sequence) {
+    Plain stream = history.at(sequence).streams().get(name);
+    String expected =
+        stream == null ? "nothing" : describe(stream, history.countedForks(name, sequence));
     String found = row == null ? "nothing" : describe(row);
     if (!found.equals(expected)) {
       throw new Violation(

@@ -8,6 +8,7 @@ import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.ReplogClient;
 import io.replog.client.StreamsStatus;
+import io.replog.client.StreamsStatus.LowDisk;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -130,6 +132,20 @@ final class StatusTable {
     ClusterView best = activeView == null ? view : activeView;
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
     printStreams(StreamsStatus.of(best), out);
+    Map<String, LowDisk> lowDisks = new TreeMap<>();
+    Stream.concat(Stream.of(view, best), masters.stream())
+        .flatMap(one -> StreamsStatus.lowDisks(one).stream())
+        .forEach(disk -> lowDisks.put(disk.node(), disk));
+    lowDisks.values().forEach(disk -> printLowDisk(disk, out));
+  }
+
+  private static void printLowDisk(LowDisk disk, PrintWriter out) {
+    out.printf(
+        "Low disk: %s has %d MiB free, and keeps %d MiB for deletions of streams. Enlarge the disk,"
+            + " or delete the oldest streams and trim the log.%n",
+        TerminalWriter.escapeLine(out, disk.node()),
+        disk.freeBytes() >> 20,
+        disk.reserveBytes() >> 20);
   }
 
   private static void printStreams(@Nullable StreamsStatus streams, PrintWriter out) {

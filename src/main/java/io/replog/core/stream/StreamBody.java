@@ -127,6 +127,18 @@ public final class StreamBody {
     return (int) crc.getValue();
   }
 
+  /** Returns the most that the stored form takes as JSON strings, whatever a writer escapes. */
+  long maxJsonBytes() {
+    long bytes = 0;
+    for (ByteBuffer part : parts) {
+      for (int i = part.position(); i < part.limit(); i++) {
+        byte b = part.get(i);
+        bytes += b < 0 ? 3 : b < ' ' ? 6 : 2;
+      }
+    }
+    return bytes;
+  }
+
   List<ByteBuffer> parts() {
     return parts;
   }

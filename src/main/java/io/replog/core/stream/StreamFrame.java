@@ -56,6 +56,14 @@ public final class StreamFrame {
     return add(new StreamEntry.Update(row.name(), change), row);
   }
 
+  /**
+   * Notes that a source has fewer forks, without an entry. Only the master has this row; the tables
+   * keep the higher count until the next {@code state}.
+   */
+  void recount(StreamRow source) {
+    rows.put(source.name(), source);
+  }
+
   public void delete(String name) {
     entries.add(new StreamEntry.Delete(name));
     rows.put(name, null);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param producers the remembered producers, the most recently active one last
  * @param readers the stored positions of readers, by name
  * @param usedMillis the last recorded use on the stream clock, from which a TTL counts
- * @param forks number of rows that name this stream as their source
+ * @param forks number of rows that name this stream as their source; a table may count too many
+ *     after deletions on a tight disk
  * @param gone true if the stream is deleted, and its row stays only for its forks
  * @param anchor sequence of the newest {@code create} or {@code state}; a replay from there
  *     rebuilds the row
@@ -64,6 +65,11 @@ public record StreamRow(
 
   public boolean isJson() {
     return StreamSettings.isJson(settings.contentType());
+  }
+
+  /** Returns whether the stream is deleted, and no fork needs its row any more. */
+  public boolean isUnused() {
+    return gone && forks == 0;
   }
 
   /** Returns the oldest entry that this stream needs: its anchor, or its first append. */

@@ -27,14 +27,22 @@ import org.jspecify.annotations.Nullable;
  * @param nextSequence the sequence of the first entry that the request would write
  * @param clockMillis the stream clock, on which TTLs count
  * @param ids returns a random number for a new stream
+ * @param isDiskTight whether a deletion has to write as little as it can
  */
 public record StreamRules(
     Function<String, @Nullable StreamRow> rows,
     long nextSequence,
     long clockMillis,
-    IntSupplier ids) {
+    IntSupplier ids,
+    boolean isDiskTight) {
 
   private static final String DEFAULT_TYPE = "application/octet-stream";
+
+  /** The master removes the rest of a longer chain of gone sources in later frames. */
+  private static final int MAX_DELETIONS_PER_FRAME = 256;
+
+  /** An import takes a frame as at most 64 MiB of JSON, and the source's row needs some of them. */
+  private static final long MAX_FORK_JSON_BYTES = 62 << 20;
 
   /** What the master has to do. */
   public sealed interface Decision {}
@@ -104,21 +112,36 @@ public record StreamRules(
 
   /**
    * Deletes a stream. One with forks stays as gone. The last fork of a gone source takes the source
-   * with it, and so on.
+   * with it, and so on. A row can take 600 KB, so on a tight disk only the last fork of a source
+   * writes its row.
    */
   public Write delete(StreamRow row) {
     StreamFrame frame = new StreamFrame(nextSequence);
     StreamRow next = row.asGone();
-    while (next != null && next.gone() && next.forks() == 0) {
+    while (next != null && next.isUnused() && frame.size() < MAX_DELETIONS_PER_FRAME) {
       frame.delete(next.name());
       Fork fork = next.settings().fork();
       StreamRow source = fork == null ? null : rows.apply(fork.source());
       next = source == null || frame.rows().containsKey(source.name()) ? null : release(source);
     }
-    if (next != null) {
+    if (next != null
+        && frame.size() > 0
+        && (next.isUnused() || (isDiskTight && next.forks() > 0))) {
+      frame.recount(next);
+    } else if (next != null) {
       frame.state(next);
     }
     return new Write(frame, new StreamOutcome.Deleted(), 0);
+  }
+
+  /** Returns the write that gives the tables a source's true count of forks. */
+  public StreamFrame correct(StreamRow source) {
+    if (source.isUnused()) {
+      return delete(source).frame();
+    }
+    StreamFrame frame = new StreamFrame(nextSequence);
+    frame.state(source);
+    return frame;
   }
 
   private static StreamRow release(StreamRow source) {
@@ -194,11 +217,23 @@ public record StreamRules(
     if (!(check instanceof OffsetCheck.ForkStart(_, Links.ForkPoint point, StreamBody body))) {
       return new Answer(((OffsetCheck.Refused) check).outcome());
     }
+    if (!mayBeImported(point.partial(), body)) {
+      return new Answer(
+          new StreamOutcome.Invalid(
+              "the body and the data before Stream-Fork-Sub-Offset would be too large together for"
+                  + " an import; create the fork without a body, and then append it"));
+    }
     Fork fork = new Fork(of.source(), point.tail().end(), of.subOffset());
     StreamRow row = newRow(name, settings(create, source, fork), point.tail());
     StreamFrame frame = new StreamFrame(nextSequence);
     frame.state(source.withForks(source.forks() + 1));
     return fill(frame, row, point.partial(), body, create);
+  }
+
+  /** JSON takes at most six bytes for one, so only two very long bodies need counting. */
+  private static boolean mayBeImported(StreamBody partial, StreamBody body) {
+    return 6L * (partial.storedBytes() + body.storedBytes()) <= MAX_FORK_JSON_BYTES
+        || partial.maxJsonBytes() + body.maxJsonBytes() <= MAX_FORK_JSON_BYTES;
   }
 
   /** A fork inherits the content type and the expiry that its request leaves open. */

@@ -119,7 +119,11 @@ record ClusterDocument(
   @Serdeable.Serializable
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Streams(
-      long count, long memoryBytes, long memoryLimitBytes, @Nullable Hold retentionHeldBy) {
+      long count,
+      long memoryBytes,
+      long memoryLimitBytes,
+      @Nullable Hold retentionHeldBy,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LowDisk> lowDisks) {
     static @Nullable Streams of(StreamApi.Stats stats) {
       StreamApi.Hold hold = stats.hold();
       return stats.streams() == 0
@@ -128,12 +132,19 @@ record ClusterDocument(
               stats.streams(),
               stats.memoryBytes(),
               stats.memoryLimitBytes(),
-              hold == null ? null : new Hold(hold.stream(), hold.sequence()));
+              hold == null ? null : new Hold(hold.stream(), hold.sequence()),
+              stats.disks().stream()
+                  .filter(StreamApi.Disk::isLow)
+                  .map(disk -> new LowDisk(disk.node(), disk.freeBytes(), disk.reserveBytes()))
+                  .toList());
     }
   }
 
   @Serdeable.Serializable
   record Hold(String stream, long sequence) {}
+
+  @Serdeable.Serializable
+  record LowDisk(String node, long freeBytes, long reserveBytes) {}
 
   enum Mode {
     READ_WRITE,

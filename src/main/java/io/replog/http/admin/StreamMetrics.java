@@ -14,6 +14,7 @@ import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node;
 import io.replog.node.api.StreamApi;
+import io.replog.node.api.StreamApi.Disk;
 import io.replog.node.api.StreamApi.Hold;
 import io.replog.observability.Meters;
 import jakarta.inject.Singleton;
@@ -49,6 +50,15 @@ final class StreamMetrics implements StreamApi.Listener {
         Meters.STREAMS_APPLIED,
         "Last sequence that the table of streams reflects",
         StreamApi::appliedSequence);
+    diskGauge(Meters.STREAMS_DISK_FREE, "Free space on this node's disk", Disk::freeBytes);
+    diskGauge(
+        Meters.STREAMS_DISK_RESERVE,
+        "Free space that is kept for deletions of streams",
+        Disk::reserveBytes);
+    diskGauge(
+        Meters.STREAMS_DISK_WARNING,
+        "Free space below which the disk counts as low",
+        Disk::warningBytes);
     appends =
         Counter.builder(Meters.STREAM_APPENDS)
             .description("Appends to streams that this node has committed as the active master")
@@ -103,6 +113,17 @@ final class StreamMetrics implements StreamApi.Listener {
                     _ ->
                         Objects.requireNonNullElse(node.streams().stats().hold(), hold)
                             .sequence())));
+  }
+
+  private void diskGauge(String name, String description, ToDoubleFunction<Disk> value) {
+    gauge(
+        name,
+        description + "; 0 without streams",
+        api ->
+            api.stats().disks().stream()
+                .filter(disk -> disk.node().equals(node.id()))
+                .mapToDouble(value)
+                .sum());
   }
 
   private void gauge(String name, String description, ToDoubleFunction<StreamApi> value) {

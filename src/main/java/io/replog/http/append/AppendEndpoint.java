@@ -31,6 +31,7 @@ import io.replog.http.response.ProblemResponses;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
+import io.replog.node.read.Renewals;
 import io.replog.trust.Caller;
 import io.replog.trust.Scope;
 import jakarta.inject.Named;
@@ -65,6 +66,7 @@ public final class AppendEndpoint {
   final Node node;
   final BeanProvider<Forwarder> forwarder;
   final RequestHold hold;
+  final Renewals renewals;
   private final Appends appends;
   private final AppendMetrics metrics;
   private final AppendTraces traces;
@@ -81,6 +83,7 @@ public final class AppendEndpoint {
       AppendTraces traces,
       BeanProvider<Forwarder> forwarder,
       RequestHold hold,
+      Renewals renewals,
       RequestAuthenticator authenticator,
       RequestBody bodies,
       ListResponses lists,
@@ -91,6 +94,7 @@ public final class AppendEndpoint {
     this.traces = traces;
     this.forwarder = forwarder;
     this.hold = hold;
+    this.renewals = renewals;
     this.authenticator = authenticator;
     this.bodies = bodies;
     this.lists = lists;
@@ -142,12 +146,17 @@ public final class AppendEndpoint {
         : authenticator.allows(caller, needed))) {
       return Exchange.rejected(request, RequestAuthenticator.denial(caller, needed));
     }
+    var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
     Refusal.Overloaded full = node.overloaded();
     if (full != null) {
       metrics.recordShed();
+      if (isOfStream) {
+        new StreamWrite(request.method(), path, headers, caller, connection, readers)
+            .onFailed(renewals);
+      }
       throw new ProblemException(Problem.overloaded(full.limit()));
     }
-    var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
+
     Forwarder.rejectIfPartitioned(headers, node.faults());
     if (isOfStream) { // the role append may also read a fork's source
       var write = new StreamWrite(request.method(), path, headers, caller, connection, readers);

@@ -106,6 +106,13 @@ final class AppendExchange<O> extends Exchange {
   }
 
   @Override
+  protected void onResponse(int status) {
+    if (status >= 500) {
+      write.onFailed(endpoint.renewals);
+    }
+  }
+
+  @Override
   protected void endWait() {
     if (isForwarded) {
       respond(

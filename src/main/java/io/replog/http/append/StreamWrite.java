@@ -16,6 +16,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.node.read.Renewals;
 import io.replog.trust.Caller;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -131,6 +132,13 @@ final class StreamWrite implements Write<StreamOutcome> {
       response.status(HttpStatus.PRECONDITION_FAILED).getHeaders().remove(HttpHeaders.CONTENT_TYPE);
       new Problem(Problem.Kind.STREAM_EXISTS, "the body was not stored; POST appends to the stream")
           .writeTo(response, HttpStatus.PRECONDITION_FAILED);
+    }
+  }
+
+  @Override
+  public void onFailed(Renewals renewals) {
+    if (!method.equals(HttpMethod.DELETE)) {
+      renewals.renew(name);
     }
   }
 

@@ -7,6 +7,7 @@ import io.replog.http.forward.ForwardedRequest;
 import io.replog.http.problem.ProblemException;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.read.Renewals;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -51,6 +52,9 @@ interface Write<O> {
 
   /** Completes a response for the client, also one that the active master has made. */
   void adapt(MutableHttpResponse<?> response);
+
+  /** Called if the write fails through no fault of its client, also before it reaches a master. */
+  default void onFailed(Renewals renewals) {}
 
   /** Returns whether the node may take a later write before this one. */
   default boolean mayBeOvertaken() {

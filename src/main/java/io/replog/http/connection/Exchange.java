@@ -126,9 +126,13 @@ public abstract class Exchange {
   protected final void respond(MutableHttpResponse<?> given) {
     if (response == null) {
       response = given;
+      onResponse(given.code());
       resume();
     }
   }
+
+  /** Called once, whoever has made the response. */
+  protected void onResponse(int status) {}
 
   /** Responds with the problem of a {@link ProblemException}, or with 500. */
   protected final void fail(Throwable failure) {

@@ -5,6 +5,7 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node.Cancellable;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -83,8 +84,21 @@ public interface StreamApi {
    *
    * @param streams number of rows, with those of deleted streams that still have forks
    * @param hold null unless this is the active master, and a stream holds its retention back
+   * @param disks while there are streams: this node's, and on the active master the secondaries'
    */
-  record Stats(long streams, long memoryBytes, long memoryLimitBytes, @Nullable Hold hold) {}
+  record Stats(
+      long streams,
+      long memoryBytes,
+      long memoryLimitBytes,
+      @Nullable Hold hold,
+      List<Disk> disks) {}
+
+  /** The free space of a node, the reserve for deletions in it, and the level of the warning. */
+  record Disk(String node, long freeBytes, long reserveBytes, long warningBytes) {
+    public boolean isLow() {
+      return freeBytes < warningBytes;
+    }
+  }
 
   /** The configured retention would delete the entry {@code sequence}, but this stream needs it. */
   record Hold(String stream, long sequence) {}

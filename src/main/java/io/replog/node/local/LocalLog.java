@@ -63,6 +63,7 @@ public final class LocalLog {
   private final GroupCommit groupCommit;
   private final StreamApplier streams;
   private final StreamCheckpoints checkpoints;
+  private final DiskSpace space = new DiskSpace(this);
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private List<Frame> lastFrames = List.of();
@@ -73,6 +74,9 @@ public final class LocalLog {
 
   /** Why the disk does not take entries, null while it does. */
   private @Nullable String lackOfRoom;
+
+  /** Unlike {@link #lackOfRoom}, this stays true while only a long frame does not fit. */
+  private boolean wasAppendRefused;
 
   private boolean slowDisk;
   private int heartbeatsToStandBack;
@@ -131,6 +135,7 @@ public final class LocalLog {
   /** Called at every heartbeat. Begins the replay after a start, and saves the table at times. */
   public void tickStreams() {
     streams.advance();
+    space.tick();
     checkpoints.tick();
     archiveLifecycle.tick();
   }
@@ -138,6 +143,11 @@ public final class LocalLog {
   /** Returns the free space on the disk of this log, in bytes. */
   public long usableBytes() {
     return directory.usableBytes();
+  }
+
+  /** From any thread. */
+  public DiskSpace space() {
+    return space;
   }
 
   public NodeState state() {
@@ -238,8 +248,10 @@ public final class LocalLog {
             e.getMessage());
       }
       lackOfRoom = e.getMessage();
+      wasAppendRefused = true;
       throw e;
     }
+    wasAppendRefused = false;
     streams.onAppended(frames);
     lastFrames = frames;
     lastFramesJoined = null;
@@ -371,13 +383,21 @@ public final class LocalLog {
    * Trims whole segments before {@code sequence}, if they are committed and durable on this node.
    * Keeps a segment that a stream needs, that cannot be read, or whose file cannot be deleted.
    *
+   * <p>A full disk cannot take the entry that frees an anchor. The master has committed that entry
+   * before it trims, so a full node follows it. Until it has caught up, its log is then like one
+   * that has {@linkplain #restartAt restarted}.
+   *
    * @return the first sequence after the trim
    */
   public long trimBefore(long sequence) {
     if (log().failure() == null) {
       try {
         long wanted = Math.min(sequence, committed + 1);
-        return log().trimBefore(streams.hold().limitLocalTrim(wanted, durableSequence()));
+        return log()
+            .trimBefore(
+                wasAppendRefused
+                    ? Math.min(wanted, streams.appliedSequence() + 1)
+                    : streams.hold().limitLocalTrim(wanted, durableSequence()));
       } catch (StorageException e) {
         LOG.warn("not trimmed node={} why={}", state().node(), e.getMessage());
       }
@@ -493,6 +513,11 @@ public final class LocalLog {
    */
   public boolean shouldStandBack() {
     return isFull() || heartbeatsToStandBack > 0;
+  }
+
+  /** Returns whether the disk had no room for the last append. */
+  public boolean wasAppendRefused() {
+    return wasAppendRefused;
   }
 
   /** Returns whether entries can be stored and made durable. */

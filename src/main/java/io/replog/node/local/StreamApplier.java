@@ -7,6 +7,7 @@ import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.StreamApi.Disk;
 import io.replog.node.api.StreamApi.Hold;
 import io.replog.node.api.StreamApi.Listener;
 import io.replog.node.api.StreamApi.Stats;
@@ -118,8 +119,8 @@ public final class StreamApplier {
     reportedHold = holding;
   }
 
-  public Stats stats(long memoryLimitBytes) {
-    return new Stats(size, memoryBytes, memoryLimitBytes, reportedHold);
+  public Stats stats(long memoryLimitBytes, List<Disk> disks) {
+    return new Stats(size, memoryBytes, memoryLimitBytes, reportedHold, disks);
   }
 
   /** Returns how the streams hold retention back. */

@@ -79,7 +79,8 @@ final class StreamCheckpoints {
   private boolean isOutdated() {
     return (applier.hold().hasHadRow() || applier.seenBytes() >= SHORT_REPLAY_BYTES)
         && applier.appliedSequence() != savedSequence
-        && localLog.isWritable();
+        && localLog.isWritable()
+        && localLog.space().hasRoomForCaches();
   }
 
   private Runnable prepare() {

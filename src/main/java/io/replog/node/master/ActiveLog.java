@@ -19,6 +19,11 @@ record ActiveLog(
   }
 
   @Override
+  public @Nullable Refusal refusalOfDeletion() {
+    return availability.refusalOfDeletion();
+  }
+
+  @Override
   public long nextSequence() {
     return appends.nextSequence();
   }

@@ -115,7 +115,6 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             localLog.lastSequence()); // a takeover commits the whole log
     this.timeline = new ReplicationTimeline(context, replicators.values());
     this.overlay = new StreamOverlay(localLog);
-    this.headroom = new StreamHeadroom(context);
     this.appends =
         new Appends(
             context.config(),
@@ -128,6 +127,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             this::onStored,
             overlay::onRefused,
             this::scheduleEvaluation);
+    this.headroom =
+        new StreamHeadroom(context, overlay, replicators.values(), appends::assignedBytes);
     timeline.setMasterTimes(appends.appendedTimes(), appends.durableTimes());
     this.reads = new LinearizableReads(context, replicators.values(), this::nextHeartbeat);
     this.recordUpdater =
@@ -214,6 +215,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     retention.end();
     context.localLog().archiveLifecycle().resign();
     streamWrites.end();
+    headroom.end();
     appends.failPending();
     certification.failPending();
     reads.failPending();
@@ -272,6 +274,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   /** Replicates the frames that were just written, while the local fsync runs. */
   private void onStored() {
     overlay.onWritten();
+    headroom.onWritten();
     replicators.values().forEach(SecondaryReplicator::sendPending);
     scheduleEvaluation();
   }

@@ -93,7 +93,7 @@ final class Admission {
 
   /** Refuses while the master is read-only, or if the client expects another sequence. */
   private @Nullable Refusal checkAvailable(AppendRequest request) {
-    Refusal unavailable = availability.refusal();
+    Refusal unavailable = availability.refusal(request.frameBytes());
     if (unavailable != null) {
       return unavailable;
     }

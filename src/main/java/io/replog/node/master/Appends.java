@@ -120,6 +120,7 @@ final class Appends {
   private final HashChain chain = new HashChain();
   private final List<Frame> frames = new ArrayList<>();
   private int frameBytes;
+  private long writtenBytes;
   private final List<Pending> turnAppends = new ArrayList<>();
   private final SequenceTimes appendedTimes = new SequenceTimes(MAX_REMEMBERED_TIMES);
   private final SequenceTimes durableTimes = new SequenceTimes(MAX_REMEMBERED_TIMES);
@@ -306,6 +307,11 @@ final class Appends {
     return lastSequence + 1;
   }
 
+  /** Returns the size of all frames that have got a sequence from this master. */
+  long assignedBytes() {
+    return writtenBytes + frameBytes;
+  }
+
   /** Answers the appends whose write concern is met. */
   void answerSatisfied() {
     for (CommitTracker.Waiter<Pending> waiter : tracker.satisfied()) {
@@ -351,6 +357,7 @@ final class Appends {
     }
     List<Pending> written = List.copyOf(turnAppends);
     List<Frame> batch = List.copyOf(frames);
+    int batchBytes = frameBytes;
     List<TokenKey> keys = List.copyOf(turnKeys);
     turnAppends.clear();
     clearFrames();
@@ -359,9 +366,10 @@ final class Appends {
       localLog.append(batch);
     } catch (StorageException e) {
       boolean mayReappear = !failedBefore && !(e instanceof DiskFullException);
-      refuseUnwritten(written, batch.stream().mapToLong(Frame::size).sum(), e, mayReappear);
+      refuseUnwritten(written, batchBytes, e, mayReappear);
       return;
     }
+    writtenBytes += batchBytes;
     deduplicator.written();
     for (TokenKey key : keys) {
       tokenKeys.remember(key.token(), key.identity(), key.append(), loop.nanoTime());

@@ -66,15 +66,25 @@ final class Availability {
     this.isLeaving = isLeaving;
   }
 
-  /** Returns why the master refuses appends now, null if it accepts them. */
-  @Nullable Refusal refusal() {
+  /** Returns why the master refuses an append of this size now, null if it accepts it. */
+  @Nullable Refusal refusal(long frameBytes) {
     Refusal refusal = refusalOfAll();
-    return refusal == null ? headroom.refusal() : refusal;
+    return refusal == null ? headroom.refusal(frameBytes) : refusal;
   }
 
-  /** Returns why the master refuses even the deletion of a stream, null if it accepts that. */
+  /** Returns why the master refuses even what may use the reserve, null if it accepts that. */
   @Nullable Refusal refusalOfAll() {
-    return switch (reason()) {
+    return refusalFor(reason());
+  }
+
+  /** Like {@link #refusalOfAll}, but leaves it to a full disk to refuse the write. */
+  @Nullable Refusal refusalOfDeletion() {
+    ReadOnlyReason reason = reason();
+    return refusalFor(reason == ReadOnlyReason.DISK_FULL ? reasonOfCluster() : reason);
+  }
+
+  private @Nullable Refusal refusalFor(@Nullable ReadOnlyReason reason) {
+    return switch (reason) {
       case null -> null;
       case DISK_FAILED -> new Refusal.DiskFailed(String.valueOf(context.localLog().failure()));
       case DISK_FULL -> new Refusal.DiskFull(String.valueOf(context.localLog().lackOfRoom()));
@@ -93,6 +103,10 @@ final class Availability {
     if (context.localLog().isFull()) {
       return ReadOnlyReason.DISK_FULL;
     }
+    return reasonOfCluster();
+  }
+
+  private @Nullable ReadOnlyReason reasonOfCluster() {
     if (awaitsFirstConfiguration()) {
       return ReadOnlyReason.NOT_ACTIVE;
     }
@@ -142,7 +156,7 @@ final class Availability {
     Membership membership = context.state().membership();
     Configuration newest = membership.newest();
     ReadOnlyReason reason = reason();
-    if (reason == null && headroom.refusal() != null) {
+    if (reason == null && headroom.refusal(0) != null) {
       reason = ReadOnlyReason.DISK_FULL;
     }
     logChange(reason, available(newest) + 1, newest.majority());

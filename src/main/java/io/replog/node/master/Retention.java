@@ -231,8 +231,7 @@ final class Retention {
     for (SecondaryReplicator replicator : replicators.values()) {
       limit =
           limit.atMost(
-              replicator.durableSequence() + 1,
-              replicator.node() + " does not have the later entries");
+              unneededUpTo(replicator) + 1, replicator.node() + " does not have the later entries");
     }
     return limit;
   }
@@ -240,9 +239,16 @@ final class Retention {
   private long durableAt(@Nullable UUID store) {
     for (SecondaryReplicator replicator : replicators.values()) {
       if (store != null && store.equals(replicator.store())) {
-        return replicator.durableSequence();
+        return unneededUpTo(replicator);
       }
     }
     return 0;
+  }
+
+  /** A secondary that the trim passes restarts its log, which frees its disk. */
+  private long unneededUpTo(SecondaryReplicator replicator) {
+    return replicator.isTooFullToReconcile()
+        ? context.localLog().committedSequence()
+        : replicator.durableSequence();
   }
 }

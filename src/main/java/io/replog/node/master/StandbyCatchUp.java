@@ -75,7 +75,7 @@ final class StandbyCatchUp {
         || status == null
         || status.lastSequence() < context.localLog().committedSequence()
         || commitIfEqual(status)
-        || context.localLog().isFull()) {
+        || isWaitingForRoom(status)) {
       return;
     }
     long high = Math.min(context.localLog().lastSequence(), status.lastSequence());
@@ -85,6 +85,12 @@ final class StandbyCatchUp {
     high = Math.max(low, high);
     // The first request is for the last entry that both logs may have: usually they have it.
     compare(source, status, new PrefixSearch(low, high), high);
+  }
+
+  /** A full standby that the source's log has left behind makes room by restarting its own. */
+  private boolean isWaitingForRoom(ReplicaStatus source) {
+    return context.localLog().isFull()
+        && source.start().before() <= context.localLog().lastSequence();
   }
 
   /** Returns whether the standby waits for frames that it has requested. */

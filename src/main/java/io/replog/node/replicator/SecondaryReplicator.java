@@ -15,6 +15,7 @@ import io.replog.node.replicator.ReplicatorState.Streaming;
 import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.DeliveryFailed;
 import io.replog.replication.PeerMessage.Diverged;
+import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class SecondaryReplicator {
   private static final Logger LOG = LoggerFactory.getLogger(SecondaryReplicator.class);
+  private static final long ROOM_FOR_ANY_FRAME_BYTES = 32 << 20;
 
   /** Maximum {@code Replicate} messages in one turn of the node's thread. */
   private static final int MAX_BATCHES_PER_TURN = 4;
@@ -81,6 +83,10 @@ public final class SecondaryReplicator {
   private ReplicatorState state = new AwaitingStatus();
   private long sentCommitted;
   private boolean backingOff;
+
+  /** Where the secondary's log ended when its disk last refused entries. */
+  private long refusedAfter = -1;
+
   private boolean continuationScheduled;
   private NodeLoop.@Nullable Timer retryTimer;
   private StoreAcks storeAcks;
@@ -146,6 +152,18 @@ public final class SecondaryReplicator {
       case SearchingPrefix _, Reconciling _, ReplicatorState.Diverged _ -> 0;
       case Streaming _, AwaitingStatus _ -> storeAcks.durableSequence();
     };
+  }
+
+  /**
+   * Returns whether the secondary's disk has no room to finish the reconciliation. Only a trim can
+   * help it then, so the master must not wait for it before it trims.
+   */
+  public boolean isTooFullToReconcile() {
+    FreeSpace report = session.freeSpace();
+    return state instanceof Reconciling
+        && report != null
+        && report.lastSequence() == refusedAfter
+        && report.usableBytes() < ROOM_FOR_ANY_FRAME_BYTES;
   }
 
   /** Acknowledgements of the secondary's current store in this epoch. */
@@ -420,6 +438,9 @@ public final class SecondaryReplicator {
   private void onAcknowledge(Acknowledge acknowledge) {
     if (acknowledge.epoch() != mastership.epoch() || !acknowledge.store().equals(store())) {
       return;
+    }
+    if (!acknowledge.writable()) {
+      refusedAfter = acknowledge.storedSequence();
     }
     boolean reconciled = acknowledge.logEpoch() == mastership.epoch();
     long now = loop.nanoTime();

@@ -343,6 +343,8 @@ public final class SecondaryRole {
     }
     if (localLog.isReconciledWithMaster()) {
       receiver.onCommitted(heartbeat.committedSequence());
+    }
+    if (localLog.isReconciledWithMaster() || localLog.wasAppendRefused()) {
       localLog.trimBefore(heartbeat.keepFrom());
     }
     acknowledge();

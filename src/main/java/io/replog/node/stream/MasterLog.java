@@ -16,6 +16,11 @@ public interface MasterLog {
   /** Returns why the master can append nothing now, or null. It ignores {@link StreamHeadroom}. */
   @Nullable Refusal refusalOfAll();
 
+  /**
+   * Like {@link #refusalOfAll}, but a disk that has refused an append may still take a deletion.
+   */
+  @Nullable Refusal refusalOfDeletion();
+
   /** Returns the sequence that the next append will get. */
   long nextSequence();
 

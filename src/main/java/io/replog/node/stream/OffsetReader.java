@@ -2,11 +2,10 @@ package io.replog.node.stream;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
+import io.replog.archive.EntriesLostException;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Entry;
-import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
-import io.replog.core.Refusal;
 import io.replog.core.stream.OffsetCheck;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
@@ -21,88 +20,141 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one {@link OffsetCheck} for {@link StreamWrites}, off the node's thread. A slow store must
- * delay no read of the local log, so a check that needs the archive begins again on its threads.
- * The callbacks run on the thread that reads.
+ * Reads one {@link OffsetCheck} for {@link OffsetChecks}, off the node's thread. A read that meets
+ * a long frame or the archive ends, and begins again in another {@link Lane}.
  */
 record OffsetReader(
-    LocalLog localLog,
-    StreamRow source,
-    StreamRequest.Action action,
-    Consumer<OffsetCheck> onResult,
-    Consumer<Refusal> onFailure) {
+    LocalLog localLog, StreamRow source, StreamRequest.Action action, Executor readers) {
+  private static final int SHORT_FRAME_BYTES = 128 << 10;
 
-  private static final class NeedsArchive extends Exception {
+  /** The archive returns whole blocks. */
+  private static final int SHORT_BLOCK_BYTES = 2 << 20;
+
+  /** What a read may load. Neither long frames nor a slow store delay the other checks. */
+  enum Lane {
+    SHORT(16),
+    LONG(1),
+    ARCHIVE(2),
+    LONG_ARCHIVE(1);
+
+    /** How many checks may have their data in memory at a time. */
+    final int places;
+
+    Lane(int places) {
+      this.places = places;
+    }
+
+    boolean isLong() {
+      return this == LONG || this == LONG_ARCHIVE;
+    }
+
+    boolean mayUseArchive() {
+      return this == ARCHIVE || this == LONG_ARCHIVE;
+    }
+  }
+
+  sealed interface Result {
+    record Checked(OffsetCheck check) implements Result {}
+
+    record Failed(String why) implements Result {}
+
+    record Needs(Lane lane) implements Result {}
+  }
+
+  private static final class WrongLane extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final transient Archive archive;
+    private final Lane needed;
 
-    NeedsArchive(Archive archive) {
+    WrongLane(Lane needed) {
       super(null, null, false, false);
-      this.archive = archive;
+      this.needed = needed;
     }
   }
 
-  void start(Executor readers) {
-    submit(readers, false);
+  /** A check may copy the request's own body too. */
+  Lane firstLane() {
+    return action.body().storedBytes() > SHORT_FRAME_BYTES ? Lane.LONG : Lane.SHORT;
   }
 
-  private void submit(Executor threads, boolean mayUseArchive) {
+  /** Calls back exactly once, on any thread. */
+  void start(Lane lane, Consumer<Result> onResult) {
+    Archive archive = localLog.archive();
+    Executor threads = archive != null && lane.mayUseArchive() ? archive.readers() : readers;
     try {
-      threads.execute(() -> read(mayUseArchive));
+      threads.execute(() -> read(lane, onResult));
     } catch (RejectedExecutionException busy) {
-      onFailure.accept(new Refusal.NotActive("too many reads wait; the offset was not checked"));
+      onResult.accept(new Result.Failed("too many reads wait; the offset was not checked"));
     }
   }
 
-  private void read(boolean mayUseArchive) {
-    List<Entry> lastFrame = new ArrayList<>();
+  private void read(Lane lane, Consumer<Result> onResult) {
+    List<Entry> lastFrames = new ArrayList<>();
+    Result result = new Result.Failed("cannot check the offset; see the master's log output");
     try {
-      onResult.accept(
-          OffsetCheck.read(source, action, at -> payloadAt(at, lastFrame, mayUseArchive)));
-    } catch (NeedsArchive e) {
-      submit(e.archive.readers(), true);
+      result =
+          new Result.Checked(
+              OffsetCheck.read(source, action, at -> payloadAt(at, lastFrames, lane)));
+    } catch (WrongLane e) {
+      result = new Result.Needs(e.needed);
     } catch (StorageException | ArchiveException e) {
-      onFailure.accept(new Refusal.NotActive("cannot check the offset: " + e.getMessage()));
+      result = new Result.Failed("cannot check the offset: " + e.getMessage());
+    } finally {
+      onResult.accept(result);
     }
   }
 
-  /** Keeps the entries of the last frame, because the parts of a long append share one. */
-  private byte @Nullable [] payloadAt(long sequence, List<Entry> lastFrame, boolean mayUseArchive)
-      throws NeedsArchive {
-    if (lastFrame.stream().noneMatch(entry -> entry.sequence() == sequence)) {
-      lastFrame.clear();
-      Frame local = localLog.log().frameAt(sequence).orElse(null);
-      lastFrame.addAll(local == null ? archivedAround(sequence, mayUseArchive) : local.entries());
+  /** Keeps the entries of the last read, because the parts of a long append share one frame. */
+  private byte @Nullable [] payloadAt(long sequence, List<Entry> lastFrames, Lane lane)
+      throws WrongLane {
+    if (lastFrames.stream().noneMatch(entry -> entry.sequence() == sequence)) {
+      lastFrames.clear();
+      if (framesAround(sequence, lane) instanceof LogRead.Frames read) {
+        try {
+          FrameCodec.decodeWithEmptyKey(read.bytes())
+              .forEach(frame -> lastFrames.addAll(frame.entries()));
+        } catch (DamagedFrameException e) {
+          throw new IllegalStateException("a frame with a valid CRC cannot be parsed", e);
+        }
+      }
     }
-    return lastFrame.stream()
+    return lastFrames.stream()
         .filter(entry -> entry.sequence() == sequence)
         .map(Entry::payload)
         .findFirst()
         .orElse(null);
   }
 
-  /** Returns stream entries that include the sequence; none if it has been trimmed. */
-  private List<Entry> archivedAround(long sequence, boolean mayUseArchive) throws NeedsArchive {
+  private LogRead framesAround(long sequence, Lane lane) throws WrongLane {
+    int maxFrameBytes = lane.isLong() ? Integer.MAX_VALUE : SHORT_FRAME_BYTES;
+    LogRead local = localLog.log().cursor(sequence).next(1, maxFrameBytes, Long.MAX_VALUE);
+    if (local instanceof LogRead.TooLong) {
+      throw new WrongLane(lane.mayUseArchive() ? Lane.LONG_ARCHIVE : Lane.LONG);
+    }
+    if (!(local instanceof LogRead.Trimmed)) {
+      return local;
+    }
     Archive archive = localLog.archive();
     if (archive == null) {
       if (localLog.archiveNote().hasArchive()) {
         throw new ArchiveException("this master lacks replog.archive.url to read earlier entries");
       }
-      return List.of();
+      return local;
     }
-    if (!mayUseArchive) {
-      throw new NeedsArchive(archive);
+    if (!lane.mayUseArchive()) {
+      throw new WrongLane(lane.isLong() ? Lane.LONG_ARCHIVE : Lane.ARCHIVE);
     }
-    if (!(archive.read(sequence, null, Long.MAX_VALUE) instanceof LogRead.Frames read)) {
-      return List.of();
-    }
+    LogRead archived;
     try {
-      return FrameCodec.decodeWithEmptyKey(read.bytes()).stream()
-          .flatMap(frame -> frame.entries().stream())
-          .toList();
-    } catch (DamagedFrameException e) {
-      throw new IllegalStateException("the archive returned a damaged frame", e);
+      archived = archive.read(sequence, null, Long.MAX_VALUE);
+    } catch (EntriesLostException lost) {
+      return local; // an accepted gap is as final as a trim
     }
+    if (!lane.isLong()
+        && archived instanceof LogRead.Frames read
+        && read.bytes().remaining() > SHORT_BLOCK_BYTES) {
+      throw new WrongLane(Lane.LONG_ARCHIVE);
+    }
+    return archived;
   }
 }

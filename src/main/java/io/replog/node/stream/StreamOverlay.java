@@ -4,19 +4,29 @@ import io.replog.core.stream.StreamRow;
 import io.replog.node.local.LocalLog;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The table of streams as the active master sees it: with the rows that result from entries which
- * have a sequence but are not applied yet. On the node's thread only.
+ * have a sequence but are not applied yet, and with the true counts of forks. On the node's thread
+ * only.
  */
 public final class StreamOverlay {
+  /** These take 10 to 30 MB. */
+  private static final int MAX_MEMBERS = 100_000;
+
   /**
    * @param row null if the stream was removed
    * @param sequence the last entry of the frame that made this version
    */
-  private record Version(@Nullable StreamRow row, long sequence) {}
+  private record Version(@Nullable StreamRow row, long sequence) {
+    int members() {
+      return row == null ? 0 : row.producers().size() + row.readers().size();
+    }
+  }
 
   /** The frame that ends with {@code sequence} adds {@code bytes} to the table. */
   private record Growth(long sequence, long bytes) {}
@@ -32,13 +42,52 @@ public final class StreamOverlay {
   private final ArrayDeque<Growth> growths = new ArrayDeque<>();
   private long addedBytes;
 
+  /** The true counts of the sources whose row in the table counts too many forks, or is unused. */
+  private final Map<String, Long> recounted = new LinkedHashMap<>();
+
+  /** The producers and readers of all versions. */
+  private long members;
+
   public StreamOverlay(LocalLog localLog) {
     this.localLog = localLog;
   }
 
   @Nullable StreamRow row(String name) {
     Version version = newest(name);
-    return version == null ? localLog.streams().row(name) : version.row();
+    if (version != null) {
+      return version.row();
+    }
+    StreamRow row = localLog.streams().row(name);
+    Long forks = recounted.get(name);
+    return row == null || forks == null ? row : row.withForks(forks);
+  }
+
+  /** Notes that the table counts so many forks too many for a stream. */
+  void recount(String name, long surplus) {
+    StreamRow row = localLog.streams().row(name);
+    if (row != null) {
+      recounted.put(name, row.forks() - surplus);
+    }
+  }
+
+  /** Returns some sources that need a {@code state} or a deletion, and have none on its way. */
+  List<String> miscounted(BooleanSupplier onlyWithoutForks, int limit) {
+    boolean takesAll = recounted.isEmpty() || !onlyWithoutForks.getAsBoolean();
+    return recounted.entrySet().stream()
+        .filter(source -> takesAll || source.getValue() == 0)
+        .map(Map.Entry::getKey)
+        .filter(name -> newest(name) == null)
+        .limit(limit)
+        .toList();
+  }
+
+  /**
+   * Returns whether the rows of uncommitted frames use up their memory. The table packs its rows,
+   * but these are objects: one small append to a stream with 1000 producers keeps over 100 KB.
+   */
+  boolean isCrowded() {
+    dropApplied();
+    return members > MAX_MEMBERS;
   }
 
   /** Returns the sequence that has to be committed for {@link #row} to be final; may be 0. */
@@ -55,7 +104,12 @@ public final class StreamOverlay {
 
   /** Adds the rows of a frame that has just got its sequences. */
   void put(Map<String, @Nullable StreamRow> rows, long lastSequence, long bytes) {
-    rows.forEach((name, row) -> unwritten.putLast(name, new Version(row, lastSequence)));
+    rows.forEach(
+        (name, row) -> {
+          Version version = new Version(row, lastSequence);
+          members += version.members();
+          forget(unwritten.putLast(name, version));
+        });
     if (bytes > 0) {
       growths.add(new Growth(lastSequence, bytes));
       addedBytes += bytes;
@@ -69,13 +123,14 @@ public final class StreamOverlay {
   public void onWritten() {
     if (!unwritten.isEmpty()) {
       dropApplied();
-      unwritten.forEach(written::putLast);
+      unwritten.forEach((name, version) -> forget(written.putLast(name, version)));
       unwritten.clear();
     }
   }
 
   /** The frames of this turn are not in the log, and later ones get their sequences. */
   public void onRefused() {
+    unwritten.values().forEach(this::forget);
     unwritten.clear();
     while (!growths.isEmpty() && growths.getLast().sequence() > localLog.lastSequence()) {
       addedBytes -= growths.removeLast().bytes();
@@ -86,11 +141,28 @@ public final class StreamOverlay {
   void dropApplied() {
     long applied = localLog.streams().appliedSequence();
     while (!written.isEmpty() && written.firstEntry().getValue().sequence() <= applied) {
-      written.pollFirstEntry();
+      Map.Entry<String, Version> oldest = written.pollFirstEntry();
+      forget(oldest.getValue());
+      keepCount(oldest.getKey(), oldest.getValue().row());
     }
     while (!growths.isEmpty() && growths.getFirst().sequence() <= applied) {
       addedBytes -= growths.removeFirst().bytes();
     }
+  }
+
+  /** Compares the last version of a source with what its entries have made of the table's row. */
+  private void keepCount(String name, @Nullable StreamRow row) {
+    boolean wasMiscounted = recounted.remove(name) != null;
+    if (row != null && (wasMiscounted || row.forks() > 0 || row.gone())) {
+      StreamRow applied = localLog.streams().row(name);
+      if (applied != null && (applied.forks() != row.forks() || row.isUnused())) {
+        recounted.put(name, row.forks());
+      }
+    }
+  }
+
+  private void forget(@Nullable Version version) {
+    members -= version == null ? 0 : version.members();
   }
 
   private @Nullable Version newest(String name) {

@@ -88,7 +88,7 @@ public final class StreamRetention {
    * after them is four times the size of the table, or the new entries would chase each other.
    */
   public void moveAnchors(long wanted, TrimPurpose purpose) {
-    if (movingBefore > 0 || applier.isEmpty() || !context.config().streams().enabled()) {
+    if (movingBefore > 0 || applier.isEmpty() || !writes.isReady()) {
       return;
     }
     SegmentedLog log = context.localLog().log();

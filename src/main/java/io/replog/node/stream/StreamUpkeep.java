@@ -1,8 +1,10 @@
 package io.replog.node.stream;
 
+import io.replog.core.AppendOutcome;
 import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamRules;
+import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.local.StreamApplier;
@@ -10,17 +12,17 @@ import io.replog.node.membership.MasterContext;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the stream clock of the active master, renews streams and deletes those that have expired.
- * The clock starts at the latest use in the table and follows monotonic time, so neither a wrong
- * wall clock nor an outage ends a TTL early. A scan of the table only suggests an expiry: the
- * overlay decides.
+ * Appends what no client asks for: it records the uses of streams, deletes those that have expired,
+ * and corrects counts of forks. A scan of the table only suggests an expiry: the overlay decides,
+ * once a quorum has confirmed that this master was not cut off at the deadline.
  *
  * <p>On the node's thread only.
  */
@@ -35,24 +37,30 @@ final class StreamUpkeep {
 
   private static final int MAX_STEPS_PER_TURN = 256;
 
-  private record Due(long clockMillis, String name) {}
+  /** Each may write a whole row. */
+  private static final int MAX_RECOUNTS_PER_TICK = 16;
+
+  /** The earliest moment at which a stream can expire, in {@link #uptimeMillis}. */
+  private record Due(long millis, String name) {}
 
   private final MasterContext context;
   private final StreamApplier applier;
   private final MasterLog log;
   private final StreamOverlay overlay;
-  private final Consumer<StreamFrame> append;
+  private final StreamHeadroom headroom;
+  private final StreamClock clock;
+  private final UnrecordedUses uses;
+  private final BiConsumer<StreamFrame, Consumer<AppendOutcome>> append;
+  private final long beganNanos;
   private final TreeSet<Due> deadlines =
-      new TreeSet<>(Comparator.comparingLong(Due::clockMillis).thenComparing(Due::name));
+      new TreeSet<>(Comparator.comparingLong(Due::millis).thenComparing(Due::name));
   private final Map<String, Due> watched = new HashMap<>();
-
-  /** Streams that were read while the master could not record it. At most one for each row. */
-  private final LinkedHashSet<String> renewals = new LinkedHashSet<>();
 
   private Cancellable replay = () -> {};
   private NodeLoop.@Nullable Timer timer;
-  private long clockStartMillis;
-  private long clockStartNanos;
+  private long latestUseMillis;
+  private long confirmedMillis = -1;
+  private boolean isConfirming;
   private long nextScanMillis;
   private long lastExpiringCreation;
   private boolean isReady;
@@ -65,18 +73,26 @@ final class StreamUpkeep {
    * @param append gives a frame its sequences, and adds its rows to the overlay
    */
   StreamUpkeep(
-      MasterContext context, MasterLog log, StreamOverlay overlay, Consumer<StreamFrame> append) {
+      MasterContext context,
+      MasterLog log,
+      StreamOverlay overlay,
+      StreamHeadroom headroom,
+      BiConsumer<StreamFrame, Consumer<AppendOutcome>> append) {
     this.context = context;
     this.applier = context.localLog().streams();
     this.log = log;
     this.overlay = overlay;
+    this.headroom = headroom;
+    this.clock = new StreamClock(context);
+    this.uses = new UnrecordedUses(headroom);
     this.append = append;
+    this.beganNanos = context.loop().nanoTime();
   }
 
   /** Starts the clock once the table has the whole log that this master has adopted. */
   void begin() {
     applier.advance();
-    replay = applier.await(context.localLog().lastSequence(), this::findLatestUse);
+    replay = applier.await(context.localLog().lastSequence(), this::readTable);
   }
 
   void end() {
@@ -89,10 +105,9 @@ final class StreamUpkeep {
     return isReady;
   }
 
-  /** Returns the rules for the next frame. */
+  /** Returns the rules for the next frame. Within the reserve it records no use. */
   StreamRules rules() {
-    return new StreamRules(
-        overlay::row, log.nextSequence(), clockMillis(), context.random()::nextInt);
+    return rulesAt(headroom.isReached() ? 0 : clock.millis());
   }
 
   /** Called at every heartbeat. */
@@ -100,9 +115,10 @@ final class StreamUpkeep {
     if (!isReady) {
       return;
     }
-    boolean isDue = clockMillis() >= nextScanMillis || (hasOverflowed && watched.isEmpty());
+    clock.tick(log.refusalOfDeletion() == null);
+    boolean isDue = uptimeMillis() >= nextScanMillis || (hasOverflowed && watched.isEmpty());
     if (isDue && !isScanning && mayHaveExpiries && !applier.isEmpty()) {
-      nextScanMillis = clockMillis() + SCAN_INTERVAL_MILLIS;
+      nextScanMillis = uptimeMillis() + SCAN_INTERVAL_MILLIS;
       hasOverflowed = false;
       // a stream that is only in the overlay needs the next scan
       mayHaveExpiries = applier.appliedSequence() < lastExpiringCreation;
@@ -110,14 +126,32 @@ final class StreamUpkeep {
       applier.scan(this::suggest, () -> isScanning = false);
     }
     run();
+    correctCounts();
   }
 
-  /** Restarts the TTL of a stream that a client has read. */
+  /** Restarts the TTL of a stream that a client has read, or has tried to write. */
   void renew(String name) {
+    StreamRow row = hasEnded ? null : overlay.row(name);
+    if (row != null
+        && row.settings().ttlSeconds() != null
+        && (!isReady || rulesAt(clock.millis()).renew(row) != null)) {
+      uses.add(name, clock.millis());
+      schedule();
+    }
+  }
+
+  /** Called before a write, which may take the room that the unrecorded uses have just got. */
+  void claimRoom() {
+    if (uses.mayRecord()) {
+      schedule();
+    }
+  }
+
+  /** Forgets a stream whose deletion is committed, unless a new one has its name. */
+  void onDeleted(String name) {
     StreamRow row = overlay.row(name);
-    if (row != null && (!isReady || rules().renew(row) != null)) {
-      renewals.add(name);
-      run();
+    if (row == null || row.gone()) {
+      uses.remove(name);
     }
   }
 
@@ -133,17 +167,55 @@ final class StreamUpkeep {
     }
   }
 
-  private void findLatestUse() {
+  /** Finds the latest use, and the forks whose deletion an earlier master has not counted. */
+  private void readTable() {
+    Map<String, Long> surplus = new LinkedHashMap<>();
+
     applier.scan(
-        row -> clockStartMillis = Math.max(clockStartMillis, row.usedMillis()),
+        row -> {
+          latestUseMillis = Math.max(latestUseMillis, row.usedMillis());
+          count(surplus, row.name(), row.forks());
+          if (row.settings().fork() != null) {
+            count(surplus, row.settings().fork().source(), -1);
+          }
+          if (row.isUnused()) {
+            overlay.recount(row.name(), 0);
+          }
+        },
         () -> {
-          clockStartNanos = context.loop().nanoTime();
+          surplus.values().removeIf(count -> count < 0); // an import may lack the source
+          surplus.forEach(overlay::recount);
+          clock.start(latestUseMillis);
+          uses.dateAll(latestUseMillis);
           isReady = true;
         });
   }
 
-  private long clockMillis() {
-    return clockStartMillis + (context.loop().nanoTime() - clockStartNanos) / 1_000_000;
+  private static void count(Map<String, Long> counts, String name, long more) {
+    if (more != 0 && counts.merge(name, more, Long::sum) == 0) {
+      counts.remove(name);
+    }
+  }
+
+  private StreamRules rulesAt(long clockMillis) {
+    return new StreamRules(
+        overlay::row,
+        log.nextSequence(),
+        clockMillis,
+        context.random()::nextInt,
+        headroom.isTight());
+  }
+
+  private long uptimeMillis() {
+    return (context.loop().nanoTime() - beganNanos) / 1_000_000;
+  }
+
+  private long millisUntilExpiry(StreamRow row) {
+    long left = rulesAt(clock.millis()).millisUntilExpiry(row, context.loop().currentTimeMillis());
+    Long ttl = row.settings().ttlSeconds();
+    return ttl == null || row.gone()
+        ? left
+        : clock.withGrace(left + uses.millisAfterRecorded(row), ttl);
   }
 
   /** The row is from a snapshot, so it must not replace what is known of a newer stream. */
@@ -161,8 +233,7 @@ final class StreamUpkeep {
   }
 
   private boolean add(StreamRow row) {
-    StreamRules rules = rules();
-    long left = rules.millisUntilExpiry(row, context.loop().currentTimeMillis());
+    long left = millisUntilExpiry(row);
     if (left > HORIZON_MILLIS) {
       return false;
     }
@@ -170,7 +241,7 @@ final class StreamUpkeep {
       hasOverflowed = true;
       return false;
     }
-    Due due = new Due(rules.clockMillis() + left, row.name());
+    Due due = new Due(uptimeMillis() + Math.max(0, left), row.name());
     Due replaced = watched.put(row.name(), due);
     if (replaced != null) {
       deadlines.remove(replaced);
@@ -179,19 +250,17 @@ final class StreamUpkeep {
     return true;
   }
 
-  /** Records the reads first, since they prevent expiries. The next tick does what is left. */
+  /** The next tick does what the master cannot append now. */
   private void run() {
-    for (int step = 0; step < MAX_STEPS_PER_TURN; step++) {
-      if (renewals.isEmpty() && (deadlines.isEmpty() || millisUntilFirst() > 0)) {
+    for (int step = 0; step < MAX_STEPS_PER_TURN && mayAppend(); step++) {
+      if (mayRecordUse()) {
+        recordUse(uses.removeFirst());
+      } else if (!mayExpire() || millisUntilFirst() > 0) {
         break;
-      }
-      if (!mayAppend()) {
-        return;
-      }
-      if (renewals.isEmpty()) {
+      } else if (deadlines.getFirst().millis() <= confirmedMillis) {
         expire(deadlines.removeFirst().name());
       } else {
-        recordUse(renewals.removeFirst());
+        confirm();
       }
     }
     schedule();
@@ -201,16 +270,49 @@ final class StreamUpkeep {
   private boolean mayAppend() {
     return isReady
         && !hasEnded
-        && log.refusalOfAll() == null
+        && log.refusalOfDeletion() == null
+        && !overlay.isCrowded()
         && log.waiting() <= context.config().appends().maxWaiting() / 2;
   }
 
-  private void recordUse(String name) {
-    StreamRow row = overlay.row(name);
-    StreamFrame frame = row == null ? null : rules().renew(row);
+  private boolean mayRecordUse() {
+    return uses.mayRecord() && log.refusalOfAll() == null;
+  }
+
+  private boolean mayExpire() {
+    return !deadlines.isEmpty() && !isConfirming && clock.isRunning();
+  }
+
+  private void recordUse(Map.Entry<String, Long> use) {
+    StreamRow row = overlay.row(use.getKey());
+    StreamFrame frame = row == null ? null : rulesAt(use.getValue()).renew(row);
     if (frame != null) {
-      append.accept(frame);
+      append.accept(
+          frame,
+          outcome -> {
+            if (outcome instanceof AppendOutcome.Refused) {
+              renew(use.getKey());
+            }
+          });
     }
+  }
+
+  /** The master notices an outage late, and a deletion from that time would commit after it. */
+  private void confirm() {
+    long askedMillis = uptimeMillis();
+    isConfirming = true;
+    log.requestReadIndex(
+        permit -> {
+          if (permit instanceof ReadPermit.Granted) {
+            isConfirming = false;
+            confirmedMillis = askedMillis;
+            schedule();
+          } else {
+            context
+                .loop()
+                .schedule(context.config().detection().heartbeat(), () -> isConfirming = false);
+          }
+        });
   }
 
   private void expire(String name) {
@@ -219,11 +321,21 @@ final class StreamUpkeep {
     if (row == null) {
       return;
     }
-    StreamRules rules = rules();
-    if (rules.millisUntilExpiry(row, context.loop().currentTimeMillis()) > 0) {
+    if (millisUntilExpiry(row) > 0) {
       add(row);
     } else {
-      append.accept(rules.delete(row).frame());
+      uses.remove(name);
+      append.accept(rules().delete(row).frame(), _ -> {});
+    }
+  }
+
+  /** A master of 0.3.0 trusts the table's count, and would keep a deleted source for ever. */
+  private void correctCounts() {
+    for (String name : overlay.miscounted(headroom::isTight, MAX_RECOUNTS_PER_TICK)) {
+      StreamRow row = overlay.row(name);
+      if (row != null && mayAppend() && (row.forks() == 0 || !headroom.isTight())) {
+        append.accept(rules().correct(row), _ -> {});
+      }
     }
   }
 
@@ -232,13 +344,13 @@ final class StreamUpkeep {
       timer.cancel();
       timer = null;
     }
-    if (!deadlines.isEmpty() || !renewals.isEmpty()) {
-      long millis = renewals.isEmpty() ? Math.max(0, millisUntilFirst()) : 0;
+    if (mayAppend() && (mayRecordUse() || mayExpire())) {
+      long millis = mayRecordUse() ? 0 : Math.max(0, millisUntilFirst());
       timer = context.loop().schedule(Duration.ofMillis(millis), this::run);
     }
   }
 
   private long millisUntilFirst() {
-    return deadlines.getFirst().clockMillis() - clockMillis();
+    return deadlines.getFirst().millis() - uptimeMillis();
   }
 }

@@ -43,6 +43,7 @@ public final class StreamWrites {
   private final StreamHeadroom headroom;
   private final StreamOverlay overlay;
   private final StreamUpkeep upkeep;
+  private final OffsetChecks checks;
   private final Set<Wait> waits = new LinkedHashSet<>();
 
   /** A request that waits without having written anything, so that its client may repeat it. */
@@ -51,6 +52,7 @@ public final class StreamWrites {
     private final DeferredCancellation handle = new DeferredCancellation();
     private final NodeLoop.@Nullable Timer timer;
     private Cancellable forCommit = () -> {};
+    private OffsetChecks.@Nullable Check check;
 
     Wait(@Nullable Duration timeout, Consumer<StreamOutcome> onResult) {
       this.onResult = onResult;
@@ -95,6 +97,10 @@ public final class StreamWrites {
         timer.cancel();
       }
       forCommit.close();
+      if (check != null) {
+        check.cancel();
+        check = null;
+      }
       return true;
     }
   }
@@ -105,7 +111,8 @@ public final class StreamWrites {
     this.log = log;
     this.headroom = headroom;
     this.overlay = overlay;
-    this.upkeep = new StreamUpkeep(context, log, overlay, frame -> appendOwn(frame, _ -> {}));
+    this.upkeep = new StreamUpkeep(context, log, overlay, headroom, this::appendOwn);
+    this.checks = new OffsetChecks(context.localLog(), context.loop());
   }
 
   /** Called when the master becomes active. */
@@ -129,6 +136,11 @@ public final class StreamWrites {
     }
   }
 
+  /** Returns whether streams are enabled, and the overlay has all their rows. */
+  boolean isReady() {
+    return upkeep.isReady();
+  }
+
   /** Returns the number of requests that wait here, and not in the {@link MasterLog}. */
   public int waiting() {
     return waits.size();
@@ -142,6 +154,36 @@ public final class StreamWrites {
   }
 
   public Cancellable write(
+      StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+    String name = request.name(); // the callback must not keep the body in memory
+    String used =
+        switch (request.action()) {
+          case Create create -> create.fork() == null ? name : create.fork().source();
+          case StreamRequest.Delete _ -> null;
+          case StreamRequest.Append _, StreamRequest.StoreReader _ -> name;
+        };
+    return admit(
+        request,
+        outcome -> {
+          if (outcome instanceof StreamOutcome.Deleted) {
+            upkeep.onDeleted(name);
+          } else if (used != null && mayBeUnrecorded(outcome)) {
+            renew(used);
+          }
+          onResult.accept(outcome);
+        },
+        readers);
+  }
+
+  /** Returns whether a request counts as a use, although no entry may say so. */
+  private static boolean mayBeUnrecorded(StreamOutcome outcome) {
+    return outcome instanceof StreamOutcome.Failed
+        || outcome instanceof StreamOutcome.TableFull
+        || outcome instanceof StreamOutcome.ReaderStored
+        || (outcome instanceof StreamOutcome.Appended appended && appended.isDuplicate());
+  }
+
+  private Cancellable admit(
       StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
     int limit = context.config().appends().maxWaiting();
     if (!context.config().streams().enabled()) {
@@ -174,7 +216,14 @@ public final class StreamWrites {
       case StreamRules.Answer(StreamOutcome outcome) -> confirm(request, outcome, onResult);
       case StreamRules.ReadSource(StreamRow source) -> {
         Wait wait = new Wait(request.timeout(), onResult);
-        wait.afterCommitOf(reliedOn(request), () -> readSource(request, source, wait, readers));
+        wait.check =
+            checks.prepare(
+                source,
+                request.action(),
+                readers,
+                (found, onDone) -> decideAgain(request, found, wait, readers, onDone),
+                wait::refuse);
+        wait.afterCommitOf(reliedOn(request), wait.check::start);
         yield wait.handle();
       }
     };
@@ -190,13 +239,8 @@ public final class StreamWrites {
 
   private Cancellable append(
       StreamRequest request, StreamRules.Write write, Consumer<StreamOutcome> onResult) {
-    Refusal refusal = log.refusalOfAll();
-    if (refusal == null && !(request.action() instanceof StreamRequest.Delete)) {
-      refusal = headroom.refusal();
-    }
-    if (refusal == null && request.action() instanceof Create) {
-      refusal = headroom.refusalOfFirstStream();
-    }
+    AppendRequest append = toAppend(write.frame(), request.timeout(), request.token());
+    Refusal refusal = refusal(request, append.frameBytes(), write.addedBytes());
     if (refusal != null) {
       return refuseNow(refusal, onResult);
     }
@@ -205,15 +249,32 @@ public final class StreamWrites {
       return answerNow(new StreamOutcome.TableFull(limit), onResult);
     }
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
+    upkeep.claimRoom();
     long first = log.nextSequence();
     Cancellable handle =
-        log.append(
-            toAppend(write.frame(), request.timeout(), request.token()),
-            outcome -> onResult.accept(outcomeOf(outcome, success)));
+        log.append(append, outcome -> onResult.accept(outcomeOf(outcome, success)));
     if (record(write.frame(), first, write.addedBytes()) && request.action() instanceof Create) {
       upkeep.watch(request.name());
     }
     return handle;
+  }
+
+  /** A reader that exists may move on within the reserve, so that a worker can drain its stream. */
+  private @Nullable Refusal refusal(StreamRequest request, long frameBytes, long tableBytes) {
+    if (overlay.isCrowded()) {
+      return new Refusal.NotActive(
+          "too many writes to streams with many producers wait for a majority");
+    }
+    if (request.action() instanceof StreamRequest.Delete) {
+      return log.refusalOfDeletion();
+    }
+    Refusal refusal = log.refusalOfAll();
+    if (refusal != null) {
+      return refusal;
+    }
+    return request.action() instanceof StreamRequest.StoreReader && tableBytes == 0
+        ? headroom.refusalWithinShare(frameBytes)
+        : headroom.refusalOfStream(frameBytes, tableBytes);
   }
 
   /** Begins a frame for {@link #appendOwn}, which must follow before any other append. */
@@ -275,20 +336,22 @@ public final class StreamWrites {
     return wait.handle();
   }
 
-  private void readSource(StreamRequest request, StreamRow source, Wait wait, Executor readers) {
-    NodeLoop loop = context.loop();
-    new OffsetReader(
-            context.localLog(),
-            source,
-            request.action(),
-            check -> loop.execute(() -> decideAgain(request, check, wait, readers)),
-            why -> loop.execute(() -> wait.refuse(why)))
-        .start(readers);
-  }
-
-  private void decideAgain(StreamRequest request, OffsetCheck check, Wait wait, Executor readers) {
-    if (wait.end()) {
-      wait.handle.attach(decide(request, check, wait.onResult, readers));
+  private void decideAgain(
+      StreamRequest request, OffsetCheck check, Wait wait, Executor readers, Runnable onDone) {
+    if (!wait.end()) {
+      onDone.run();
+      return;
+    }
+    if (reliedOn(request) > context.localLog().lastSequence()
+        && check instanceof OffsetCheck.ForkStart) {
+      log.flush(); // a refusal of the disk could bring another source back
+    }
+    StreamRow source = overlay.row(check.source().name());
+    if (source != null && source.id() == check.source().id()) {
+      wait.handle.attach(decide(request, check, wait.onResult.andThen(_ -> onDone.run()), readers));
+    } else {
+      onDone.run(); // the check of a recreated stream needs this place
+      wait.handle.attach(decide(request, null, wait.onResult, readers));
     }
   }
 

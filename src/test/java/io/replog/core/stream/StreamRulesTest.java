@@ -133,6 +133,18 @@ class StreamRulesTest {
   }
 
   @Test
+  void aForkIsRefusedOnlyIfNoImportCouldTakeIt() {
+    String zeros = "\0".repeat(8 << 20);
+    send("s", put(zeros));
+    ForkOf of = new ForkOf("s", Offset.BEGINNING, 4_000_000);
+
+    assertThat(send("f", new Create(null, body(zeros), false, null, null, of)))
+        .isInstanceOf(Invalid.class);
+    assertThat(send("f", new Create(null, body("x".repeat(8 << 20)), false, null, null, of)))
+        .isInstanceOf(Created.class);
+  }
+
+  @Test
   void aForkReadsAgainIfItsSourceWasRecreatedMeanwhile() {
     send("s", put("old"));
     Create fork = fork("s", null, 0);
@@ -243,7 +255,7 @@ class StreamRulesTest {
   }
 
   private StreamRules rules() {
-    return new StreamRules(rows::get, log.size() + 1L, clockMillis, () -> nextId++);
+    return new StreamRules(rows::get, log.size() + 1L, clockMillis, () -> nextId++, false);
   }
 
   private StreamOutcome send(String name, Action action) {

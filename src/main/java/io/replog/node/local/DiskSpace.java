@@ -1,0 +1,89 @@
+package io.replog.node.local;
+
+import io.replog.node.api.StreamApi.Disk;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.LogView;
+import io.replog.storage.log.SealedSegment;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Measures the disk of a {@link LocalLog}, and knows the reserve that each disk keeps for the
+ * deletions of streams. On the node's thread only, except for {@link #disks}.
+ */
+public final class DiskSpace {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
+
+  private final LocalLog localLog;
+  private volatile @Nullable Disk own;
+  private volatile List<Disk> secondaries = List.of();
+  private boolean hasFailed;
+
+  DiskSpace(LocalLog localLog) {
+    this.localLog = localLog;
+  }
+
+  /** Returns the reserve: room to describe and delete each stream. */
+  public static long reserveBytes(long segmentBytes, long tableBytes) {
+    return 2 * segmentBytes + 4 * tableBytes;
+  }
+
+  /** Returns the free bytes, or null if the file system does not tell them. */
+  public @Nullable Long measure() {
+    try {
+      long free = localLog.usableBytes();
+      hasFailed = false;
+      return free;
+    } catch (StorageException e) {
+      if (!hasFailed) {
+        LOG.warn("cannot measure the free space for streams reason={}", e.getMessage());
+      }
+      hasFailed = true;
+      return null;
+    }
+  }
+
+  /** Adds the limits to a measurement. A larger log grows faster, so its warning comes earlier. */
+  public Disk describe(String node, long freeBytes, long segmentBytes) {
+    long reserve = reserveBytes(segmentBytes, localLog.streams().memoryBytes());
+    return new Disk(node, freeBytes, reserve, 2 * reserve + segmentBytesAfter(0) / 10);
+  }
+
+  /** Returns the size of the newest segment, and of all others with entries after a sequence. */
+  public long segmentBytesAfter(long sequence) {
+    LogView view = localLog.log().view();
+    return view.end()
+        + view.sealed().stream()
+            .filter(segment -> segment.last() > sequence)
+            .mapToLong(SealedSegment::end)
+            .sum();
+  }
+
+  /** Sets what the secondaries have reported to this node as the active master. */
+  public void report(List<Disk> ofSecondaries) {
+    secondaries = ofSecondaries;
+  }
+
+  /** Returns the disks as of the last heartbeat. */
+  public List<Disk> disks() {
+    return Stream.concat(Stream.ofNullable(own), secondaries.stream()).toList();
+  }
+
+  /** Returns whether a file that the node can do without stays well clear of the reserve. */
+  boolean hasRoomForCaches() {
+    Disk disk = own;
+    return disk == null || disk.freeBytes() >= 2 * disk.reserveBytes();
+  }
+
+  /** Called at every heartbeat. */
+  void tick() {
+    Long free = localLog.streams().isEmpty() ? null : measure();
+    own =
+        free == null
+            ? null
+            : describe(localLog.state().node(), free, localLog.log().segmentBytes());
+  }
+}

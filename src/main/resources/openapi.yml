@@ -497,19 +497,23 @@ paths:
           in: query
           description: The last value of Stream-Cursor, which makes each URL of a live read a new one
           schema: {type: string}
-        - name: If-None-Match
+        - &ifNoneMatch {name: If-None-Match, in: header, description: The ETag of an earlier response, schema: {type: string}}
+        - name: Last-Event-ID
           in: header
+          description: With live=sse, the id of the last event received. Takes precedence over offset and last
           schema: {type: string}
       responses:
         "200":
           description: >-
-            The appends after the offset, in the stream's content type: at most 4,000 and 1 MiB, but
-            at least one if there is any. JSON messages form one array.
+            The appends after the offset, in the stream's content type. JSON messages form one array.
+            A read that is not live has all of them up to 8 MiB, with gzip on request. Any other response
+            has at most 4,000 appends and 1 MiB, but at least one append if there is any.
           headers: &position
             Stream-Next-Offset: {description: Where to continue, schema: {type: string}}
             Stream-Up-To-Date: {description: The stream has no more data now, schema: {type: string, enum: ["true"]}}
             Stream-Closed: {description: The stream will never have more data, schema: {type: string, enum: ["true"]}}
             Stream-Cursor: {description: For the parameter cursor of the next live read, schema: {type: string}}
+            Replog-Skipped: {description: "From the offset -1, the number of earlier appends that are gone", schema: {type: integer, format: int64}}
           content:
             "*/*":
               schema: {type: string, format: binary}
@@ -519,11 +523,13 @@ paths:
               example: |
                 event: data
                 data:[{"text":"Hi"}]
+                id: 0000000000000001-27e6437b
 
                 event: control
                 data:{"streamNextOffset":"0000000000000001-27e6437b","streamCursor":"3504000","upToDate":true}
+                id: 0000000000000001-27e6437b
         "204":
-          description: A long poll has ended without data, or the stream is closed
+          description: A long poll has ended without data, or a long poll or Last-Event-ID is at the end of a closed stream
           headers: *position
         "304":
           description: The page has the ETag of If-None-Match
@@ -537,14 +543,17 @@ paths:
       summary: The content type, end, expiry and closure of a stream
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
+        - *ifNoneMatch
       responses:
         "200":
           description: The stream exists. This request does not restart its TTL
           headers:
+            ETag: {description: That of a read of the whole stream, schema: {type: string}}
             Stream-Next-Offset: {description: The end of the stream, schema: {type: string}}
             Stream-Closed: {schema: {type: string, enum: ["true"]}}
             Stream-TTL: {description: Seconds for which the stream may be idle, schema: {type: integer, format: int64}}
             Stream-Expires-At: {schema: {type: string, format: date-time}}
+        "304": {description: The stream has the ETag of If-None-Match}
         "400": {description: The name is not valid}
         "404": {description: There is no such stream}
         "410": {description: "The stream is deleted, and has forks"}
@@ -659,6 +668,52 @@ paths:
         "503": {$ref: "#/components/responses/NotNow"}
         "504": {$ref: "#/components/responses/UnknownOutcome"}
         "507": {$ref: "#/components/responses/DiskFull"}
+  /v1/poll:
+    post:
+      tags: [streams]
+      operationId: pollStreams
+      summary: Wait for news in up to 100 streams
+      description: >-
+        On every node. Answers as soon as a stream has data, is closed or has an error, and omits the others.
+        Store each next, remove closed and failed streams, and ask again. The offset now gives an empty page
+        with the end at once. A node that cannot confirm that it is current sends only data, or else 503.
+      parameters:
+        - name: wait
+          in: query
+          description: Milliseconds. The node waits at most 45 s, and not beyond the expiry of a signed token
+          schema: {type: integer, minimum: 0, maximum: 60000, default: 30000}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [streams]
+              properties:
+                streams:
+                  type: object
+                  description: The offset of each stream, by its name in plain text
+                  minProperties: 1
+                  maxProperties: 100
+                  additionalProperties: {type: string}
+              additionalProperties: false
+            example: {streams: {chats/42: "-1", users/ann/inbox: now}}
+      responses:
+        "200":
+          description: The pages, in any order; none after the wait. The node adds pages until their data has 1 MiB
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [pages]
+                properties:
+                  pages: {type: array, items: {$ref: "#/components/schemas/StreamPage"}}
+              example:
+                pages: [{name: chats/42, from: "-1", status: 200, next: 0000000000000001-27e6437b, upToDate: true, closed: false, messages: [{text: Hi}]}]
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "503": {$ref: "#/components/responses/NotNow"}
   /v1/readers/{reader}/{name}:
     get:
       tags: [streams]
@@ -1261,7 +1316,7 @@ components:
       example: chat
   responses:
     Gone:
-      description: The stream is deleted and has forks, or it does not have the data at this offset
+      description: The stream is deleted and has forks, or it does not have the data at this offset. If later appends can follow, resumeOffset leads to them
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -1596,6 +1651,21 @@ components:
         copies: {type: array, items: {$ref: "#/components/schemas/Copy"}}
         messages: {type: array, items: {type: string}}
       additionalProperties: false
+    StreamPage:
+      type: object
+      required: [name, from, status]
+      properties:
+        name: {type: string}
+        from: {type: string, description: The offset at which the page begins}
+        status: {type: integer, enum: [200, 403, 404, 410, 500], description: "What a GET would answer. Unless it is 200, only detail follows"}
+        detail: {type: string, description: The cause of the error}
+        next: {type: string, description: Where to continue}
+        upToDate: {type: boolean, description: The stream has no more data now}
+        closed: {type: boolean, description: The stream will never have more data}
+        skipped: {type: integer, format: int64, description: "From the offset -1, the number of earlier appends that are gone"}
+        messages: {type: array, items: {}, description: The data of a JSON stream}
+        base64: {type: string, description: The data of any other stream}
+        contentType: {type: string, description: The type of the data in base64}
     StreamList:
       type: object
       required: [streams, next]
@@ -1615,6 +1685,8 @@ components:
               ttlSeconds: {type: integer, format: int64}
               expiresAt: {type: string}
               retention: {type: string, enum: [log]}
+              skipped: {type: integer, format: int64, description: "The appends that retention has taken, if the node finds that out within 2 s"}
+              remainingBytes: {type: integer, format: int64, description: The length of the other appends}
               readers:
                 type: array
                 items:
@@ -1624,6 +1696,7 @@ components:
                     name: {type: string}
                     offset: {type: string}
                     lag: {type: integer, format: int64, description: The appends after the offset}
+                    behindRetention: {type: boolean, description: "Retention has passed the offset, so a read there gets 410"}
         next: {type: [string, "null"], description: For the parameter after; null on the last page}
     Page:
       type: object

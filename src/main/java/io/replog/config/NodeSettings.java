@@ -131,7 +131,7 @@ public record NodeSettings(
                   + " that adds a stream, a producer or a reader (507). Must fit the smallest node."
                   + " Default: a third of the heap.")
           @Nullable Long memory,
-      @Setting(name = "streams.long-poll", byDefault = "30s", min = "50ms", max = "1h")
+      @Setting(name = "streams.long-poll", byDefault = "20s", min = "50ms", max = "1h")
           @Doc("How long a long poll of a named stream waits for new data.")
           Duration longPoll) {
     /** Returns {@link #memory} or its default. */

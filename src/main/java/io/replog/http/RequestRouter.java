@@ -17,10 +17,13 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.BodyCollector;
 import io.replog.http.request.RequestBody;
+import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.AllowedHosts;
+import io.replog.http.stream.PollBody;
 import io.replog.trust.Caller;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks and authenticates each request of one connection, and passes it to {@link AppendEndpoint}
@@ -79,18 +82,27 @@ final class RequestRouter implements Exchange.Router {
     try {
       return isAppend
           ? appends.begin(request, caller, connection)
-          : new FrameworkExchange(
-              request,
-              connection,
-              needsBody(request, caller)
-                  ? bodies.collector(request, BodyCollector.MAX_BYTES, false)
-                  : null);
+          : new FrameworkExchange(request, connection, collector(request, caller));
     } catch (ProblemException rejection) {
       return Exchange.answered(request, rejection.problem().response());
     }
   }
 
-  /** Beside appends, only the requests of operators and nodes have bodies. Others get no memory. */
+  private @Nullable BodyCollector collector(HttpRequest request, Caller caller) {
+    if (request.method().equals(HttpMethod.POST)
+        && StreamPath.isPoll(request.uri())
+        && authenticator.mayReadStreams(caller)) {
+      return bodies.collector(request, PollBody.MAX_BYTES, false);
+    }
+    return needsBody(request, caller)
+        ? bodies.collector(request, BodyCollector.MAX_BYTES, false)
+        : null;
+  }
+
+  /**
+   * Beside appends and polls, only the requests of operators and nodes have bodies. Others get no
+   * memory.
+   */
   private boolean needsBody(HttpRequest request, Caller caller) {
     return (request.method().equals(HttpMethod.POST) || request.method().equals(HttpMethod.PUT))
         && (authenticator.allows(caller, Permission.OPERATE)

@@ -68,7 +68,8 @@ class PrefixTokenTest {
   @Test
   void everyRouteRefusesItButThoseOfItsOwnStreams() {
     for (AccessTable.Rule rule : AccessTable.RULES) {
-      if (rule.permission() != Permission.OPEN && !rule.path().equals("/v1/streams")) {
+      if (rule.permission() != Permission.OPEN
+          && !List.of("/v1/streams", "/v1/poll").contains(rule.path())) {
         Answer other = send(api, rule.method(), rule.path().replaceAll("\\{[^}]*}", "1"));
         assertThat(other.status()).as(rule.name()).isEqualTo(403);
         assertThat(other.body()).contains("names begin with café+/");

@@ -144,7 +144,8 @@ class StreamReadTest {
       var received = new ByteArrayOutputStream();
       data(events).forEach(text -> received.writeBytes(Base64.getDecoder().decode(text)));
       assertThat(received.toByteArray()).isEqualTo(data);
-      assertThat(events).endsWith("\"streamClosed\":true,\"upToDate\":true}\n\n");
+      assertThat(events)
+          .containsPattern("\"streamClosed\":true,\"upToDate\":true}\nid: \\S+\n\n\\z");
     }
     await().until(() -> memory.usedBytes() == 0);
   }
@@ -176,7 +177,10 @@ class StreamReadTest {
 
       assertThat(poll.join().status()).isEqualTo(204);
       assertThat(poll.join().header(NEXT)).isEqualTo(end);
-      assertThat(slow.readAllBytes()).asString().contains("x\n\nevent: control").endsWith("}\n\n");
+      assertThat(slow.readAllBytes())
+          .asString()
+          .contains("x\nid: " + end + "\n\nevent: control")
+          .endsWith("}\nid: " + end + "\n\n");
     }
   }
 
@@ -202,10 +206,11 @@ class StreamReadTest {
     api.node.requireArchive(null);
     assertThat(api.get(PATH).problem()).isEqualTo("archive-unavailable");
     api.node.requireArchive(archive);
-    Answer first = api.get(PATH);
+    Answer first = api.get(PATH + "?offset=-1&live=long-poll");
     assertThat(first.header("Stream-Up-To-Date")).isNull();
     assertThat(first.body() + api.get(PATH + "?offset=" + first.header(NEXT)).body())
-        .isEqualTo("a".repeat(40 * 20_000) + "b");
+        .isEqualTo("a".repeat(40 * 20_000) + "b")
+        .isEqualTo(api.get(PATH).body());
   }
 
   @Test
@@ -281,6 +286,7 @@ class StreamReadTest {
             event
                 .lines()
                 .skip(1)
+                .filter(line -> !line.startsWith("id: "))
                 .map(line -> line.replaceFirst("^data: ?", ""))
                 .collect(Collectors.joining("\n")));
       }

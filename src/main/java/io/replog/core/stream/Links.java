@@ -26,10 +26,12 @@ public final class Links<E extends Exception> {
   /** A page may have this many appends however far apart they lie. */
   private static final int FAR_APPENDS = 32;
 
+  private static final String GONE = "the log no longer has this part of the stream";
+
   /** The committed log. */
   @FunctionalInterface
   public interface Lookup<E extends Exception> {
-    /** Returns the payload of an entry, or null if the log begins after it. */
+    /** Returns the payload of an entry, or null if it is trimmed or lost for good. */
     byte @Nullable [] payloadAt(long sequence) throws E;
 
     /** Returns the last entry that is cheap to look up after this one, which has been read. */
@@ -43,8 +45,9 @@ public final class Links<E extends Exception> {
    *
    * @param appends the data of each; {@link StreamBody#join} makes a response of them
    * @param next the offset after the last one, which is the row's end if no more follow
+   * @param bytesUpToNext the length of all appends of the stream before that offset
    */
-  public record Page(List<byte[]> appends, Offset next) {}
+  public record Page(List<byte[]> appends, Offset next, long bytesUpToNext) {}
 
   /**
    * What a fork takes from its source.
@@ -63,6 +66,9 @@ public final class Links<E extends Exception> {
   private final Lookup<E> log;
   private final Map<Long, Header> headers = new HashMap<>();
 
+  /** The number of the append that was looked up last. */
+  private long lastTried;
+
   private Links(StreamRow row, Lookup<E> log) {
     this.row = row;
     this.log = log;
@@ -76,7 +82,11 @@ public final class Links<E extends Exception> {
       StreamRow row, Offset from, int maxAppends, long maxBytes, Lookup<E> log)
       throws UnreadableStreamException, E {
     Links<E> links = new Links<>(row, log);
-    return links.page(links.after(from), maxAppends, maxBytes);
+    try {
+      return links.page(links.after(from), maxAppends, maxBytes);
+    } catch (UnreadableStreamException e) {
+      throw e.reason() == Reason.TRIMMED ? links.goneBefore(links.oldestFrom(from.n() + 1)) : e;
+    }
   }
 
   /**
@@ -87,8 +97,13 @@ public final class Links<E extends Exception> {
       StreamRow row, long last, int maxAppends, long maxBytes, Lookup<E> log)
       throws UnreadableStreamException, E {
     Links<E> links = new Links<>(row, log);
-    return links.page(
-        links.oldestFrom(Math.max(0, row.end().n() - last) + 1), maxAppends, maxBytes);
+    long n = Math.max(0, row.end().n() - last) + 1;
+    Loaded first = links.oldestFrom(n);
+    long found = first == null ? row.end().n() + 1 : first.append().end().n();
+    if (found > n && !row.settings().trimmedWithLog()) {
+      throw links.goneBefore(first);
+    }
+    return links.page(first, maxAppends, maxBytes);
   }
 
   /**
@@ -102,11 +117,32 @@ public final class Links<E extends Exception> {
     return new Links<>(source, log).forkPoint(at, subOffset);
   }
 
+  /** A page ends before an append that is gone. */
   private Page page(@Nullable Loaded first, int maxAppends, long maxBytes)
       throws UnreadableStreamException, E {
     if (first == null) {
-      return new Page(List.of(), row.end());
+      return new Page(List.of(), row.end(), row.tail().bytes());
     }
+    int count = maxAppends;
+    while (true) {
+      try {
+        return wholePage(first, count, maxBytes);
+      } catch (UnreadableStreamException e) {
+        if (e.reason() != Reason.TRIMMED || count <= 1) {
+          throw e;
+        }
+        count = Math.clamp(firstBehind(lastTried) - first.append().end().n(), 1, count - 1);
+      }
+    }
+  }
+
+  /** Returns the oldest append to which every way leads through append {@code n}. */
+  private static long firstBehind(long n) {
+    return (n & (n - 1)) + 1;
+  }
+
+  private Page wholePage(Loaded first, int maxAppends, long maxBytes)
+      throws UnreadableStreamException, E {
     long before = first.append().end().n() - 1;
     long limit = maxBytes + first.append().bytes() - first.body().length();
     long count = nearAppends(before, Math.min(maxAppends, row.end().n() - before));
@@ -114,16 +150,16 @@ public final class Links<E extends Exception> {
       count /= 2;
     }
     List<byte[]> appends = new ArrayList<>();
-    Offset next = first.append().end();
+    Append last = first.append();
     long sequence = count == 1 ? 0 : find(before + count);
     for (long n = before + count; n > before + 1; n--) {
       Loaded loaded = load(sequence, n);
-      next = appends.isEmpty() ? loaded.append().end() : next;
+      last = appends.isEmpty() ? loaded.append() : last;
       appends.add(loaded.body().data());
       sequence = loaded.append().links().getFirst();
     }
     appends.add(first.body().data());
-    return new Page(appends.reversed(), next);
+    return new Page(appends.reversed(), last.end(), last.bytes());
   }
 
   /** Returns how many appends after {@code before} are cheap to read. Searches from near to far. */
@@ -176,23 +212,30 @@ public final class Links<E extends Exception> {
     return next;
   }
 
-  /** Returns append {@code n}, or searches the oldest later one that retention has left. */
+  /**
+   * Returns append {@code n}, or the oldest later one that the links still reach. If the way to an
+   * append breaks at a later one, it does so for all between them.
+   */
   private @Nullable Loaded oldestFrom(long n) throws UnreadableStreamException, E {
-    Loaded oldest = null;
-    long low = n;
-    long high = row.end().n();
-    for (long tried = n; low <= high; tried = (low + high) / 2) {
+    for (long tried = n; tried <= row.end().n(); tried = lastTried + 1) {
       try {
-        oldest = load(find(tried), tried);
-        high = tried - 1;
+        return load(find(tried), tried);
       } catch (UnreadableStreamException e) {
-        if (e.reason() != Reason.TRIMMED || !row.settings().trimmedWithLog()) {
+        if (e.reason() != Reason.TRIMMED) {
           throw e;
         }
-        low = tried + 1;
       }
     }
-    return oldest;
+    return null;
+  }
+
+  /** Reports a loss that ends before an append, or at the row's end if there is none. */
+  private UnreadableStreamException goneBefore(@Nullable Loaded next) {
+    Offset end = next == null ? row.end() : next.append().end();
+    return new UnreadableStreamException(
+        Reason.TRIMMED,
+        GONE,
+        next == null ? end : new Offset(end.n() - 1, next.body().sumBefore(end.sum())));
   }
 
   private long bytesUpTo(long n) throws UnreadableStreamException, E {
@@ -243,6 +286,7 @@ public final class Links<E extends Exception> {
   }
 
   private Append append(long sequence, long n) throws UnreadableStreamException, E {
+    lastTried = n;
     StreamEntry entry = entry(sequence);
     StreamEntry original = entry instanceof StreamEntry.Copy copy ? copy.append() : entry;
     if (original instanceof Append append && append.end().n() == n) {
@@ -254,8 +298,7 @@ public final class Links<E extends Exception> {
   private @Nullable StreamEntry entry(long sequence) throws UnreadableStreamException, E {
     byte[] payload = sequence < 1 ? null : log.payloadAt(sequence);
     if (payload == null) {
-      throw new UnreadableStreamException(
-          Reason.TRIMMED, "the log no longer has this part of the stream");
+      throw new UnreadableStreamException(Reason.TRIMMED, GONE);
     }
     return StreamEntry.decode(sequence, payload);
   }

@@ -20,6 +20,8 @@ public final class StreamBody {
   /** The body of a request without data. */
   public static final StreamBody EMPTY = new StreamBody(List.of(), false);
 
+  private static final int CRC32C_POLYNOMIAL = 0x82f63b78;
+
   private final List<ByteBuffer> parts;
   private final boolean base64;
 
@@ -137,6 +139,25 @@ public final class StreamBody {
       }
     }
     return bytes;
+  }
+
+  /** Inverts {@link #sumAfter} by running the CRC backwards, for the offset after a lost append. */
+  int sumBefore(int sum) {
+    int crc = ~sum;
+    for (ByteBuffer part : parts.reversed()) {
+      for (int i = part.limit() - 1; i >= part.position(); i--) {
+        crc = unshift(crc, Byte.SIZE) ^ Byte.toUnsignedInt(part.get(i));
+      }
+    }
+    return Integer.reverseBytes(~unshift(crc, Integer.SIZE));
+  }
+
+  private static int unshift(int crc, int bits) {
+    int before = crc;
+    for (int i = 0; i < bits; i++) {
+      before = before < 0 ? ((before ^ CRC32C_POLYNOMIAL) << 1) | 1 : before << 1;
+    }
+    return before;
   }
 
   List<ByteBuffer> parts() {

@@ -1,5 +1,7 @@
 package io.replog.core.stream;
 
+import org.jspecify.annotations.Nullable;
+
 /** {@link Links} cannot read a stream at an offset. The message is for the client. */
 public final class UnreadableStreamException extends Exception {
   private static final long serialVersionUID = 1;
@@ -17,10 +19,21 @@ public final class UnreadableStreamException extends Exception {
   }
 
   private final Reason reason;
+  private final transient @Nullable Offset resumeOffset;
 
   UnreadableStreamException(Reason reason, String message) {
+    this(reason, message, null);
+  }
+
+  UnreadableStreamException(Reason reason, String message, @Nullable Offset resumeOffset) {
     super(message, null, false, false);
     this.reason = reason;
+    this.resumeOffset = resumeOffset;
+  }
+
+  /** Returns the next offset that a reader can use, if the append at its own is gone. */
+  public @Nullable Offset resumeOffset() {
+    return resumeOffset;
   }
 
   public Reason reason() {

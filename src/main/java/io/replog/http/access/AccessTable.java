@@ -68,6 +68,7 @@ public final class AccessTable {
           rule("GET", "/messages/{sequence}/receipt", Permission.READ),
           rule("GET", "/hash/{sequence}", Permission.READ),
           rule("GET", "/v1/stream/{name}", Permission.READ),
+          rule("POST", "/v1/poll", Permission.READ),
           rule("GET", "/v1/streams", Permission.READ),
           rule("GET", "/v1/readers/{reader}/{name}", Permission.READ),
           rule("GET", "/cluster", Permission.READ),

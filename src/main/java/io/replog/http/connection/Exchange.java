@@ -36,6 +36,12 @@ import org.slf4j.LoggerFactory;
  * loop.
  */
 public abstract class Exchange {
+  /**
+   * A {@code Content-Length} that the client does not get. The framework would close the connection
+   * after a response to {@code HEAD} without that header.
+   */
+  public static final String NO_LENGTH = "-1";
+
   private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
   private static final int MS_PER_SECOND = 1000;
   private static volatile AsciiString date = AsciiString.EMPTY_STRING;
@@ -219,6 +225,9 @@ public abstract class Exchange {
     }
     if (isOfStream) {
       Cors.confine(head.headers());
+      if (head.headers().contains(HttpHeaderNames.CONTENT_LENGTH, NO_LENGTH, false)) {
+        head.headers().remove(HttpHeaderNames.CONTENT_LENGTH);
+      }
     }
     return staysOpen;
   }

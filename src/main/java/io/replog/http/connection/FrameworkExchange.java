@@ -11,6 +11,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.request.BodyCollector;
+import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -68,7 +69,7 @@ public final class FrameworkExchange extends Exchange {
 
   @Override
   protected boolean mayRead() {
-    return body == null;
+    return body == null || StreamPath.isPoll(head.uri());
   }
 
   @Override

@@ -6,10 +6,13 @@ import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MediaType;
+import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.ResponseFilter;
 import io.micronaut.http.annotation.ServerFilter;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns a 503 into an empty event stream for an {@code EventSource}, which gives up for good after
@@ -17,7 +20,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * Cache-Control: no-cache}. Other clients keep the 503, which tells them the cause.
  */
 @ServerFilter({"/messages", "/cluster/events"})
-final class EventSourceRetry {
+public final class EventSourceRetry {
   /** The pause is random, so that rejected clients do not come back together. */
   private static final int MIN_RETRY_MILLIS = 1000;
 
@@ -25,9 +28,15 @@ final class EventSourceRetry {
 
   @ResponseFilter
   HttpResponse<?> filter(HttpRequest<?> request, HttpResponse<?> response) {
-    if (response.code() != HttpStatus.SERVICE_UNAVAILABLE.getCode() || !isEventSource(request)) {
-      return response;
-    }
+    return response.code() == HttpStatus.SERVICE_UNAVAILABLE.getCode()
+            && request.getMethod() == HttpMethod.GET
+            && isEventSource(request.getHeaders()::get)
+        ? response()
+        : response;
+  }
+
+  /** Returns the response in place of a 503. */
+  public static MutableHttpResponse<?> response() {
     int millis = ThreadLocalRandom.current().nextInt(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS);
     return HttpResponse.ok(
             (": unavailable\nretry: " + millis + "\n\n").getBytes(StandardCharsets.UTF_8))
@@ -35,10 +44,8 @@ final class EventSourceRetry {
         .header(HttpHeaders.CACHE_CONTROL, "no-store");
   }
 
-  private static boolean isEventSource(HttpRequest<?> request) {
-    HttpHeaders headers = request.getHeaders();
-    return request.getMethod() == HttpMethod.GET
-        && MediaType.TEXT_EVENT_STREAM.equalsIgnoreCase(headers.get(HttpHeaders.ACCEPT))
-        && "no-cache".equalsIgnoreCase(headers.get(HttpHeaders.CACHE_CONTROL));
+  public static boolean isEventSource(Function<String, @Nullable String> headers) {
+    return MediaType.TEXT_EVENT_STREAM.equalsIgnoreCase(headers.apply(HttpHeaders.ACCEPT))
+        && "no-cache".equalsIgnoreCase(headers.apply(HttpHeaders.CACHE_CONTROL));
   }
 }

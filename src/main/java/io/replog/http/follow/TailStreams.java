@@ -19,6 +19,7 @@ import io.replog.http.response.ReaderThreads;
 import io.replog.http.response.ServerSentEvents;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
+import io.replog.node.api.Node.Cancellable;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
@@ -99,19 +100,28 @@ public final class TailStreams {
   }
 
   /**
+   * Counts an event stream or a poll until the result is closed, once.
+   *
+   * @throws ProblemException 503, if the maximum number is open
+   */
+  public Cancellable admit() {
+    if (!openStreams.tryAcquire()) {
+      throw new ProblemException(openStreams.exceeded("open event streams and polls"));
+    }
+    return openStreams::release;
+  }
+
+  /**
    * Opens a stream of any events, with heartbeats so that both sides detect a broken connection.
    *
    * @throws ProblemException 503, if the maximum number of streams is open
    */
   public MutableHttpResponse<?> events(ChunkSource events, ClientConnection connection) {
-    if (!openStreams.tryAcquire()) {
-      throw new ProblemException(openStreams.exceeded("open live streams"));
-    }
-
+    Cancellable place = admit();
     ChunkPublisher stream =
         new ChunkPublisher(
             null,
-            new ServerSentEvents(events, connection, openResponses, () -> openStreams.release()),
+            new ServerSentEvents(events, connection, openResponses, place::close),
             connection,
             readers,
             longReaders);

@@ -14,14 +14,18 @@ import jakarta.inject.Singleton;
  */
 @Singleton
 @Produces("application/problem+json")
-final class DamagedLogHandler implements ExceptionHandler<DamagedLogException, HttpResponse<?>> {
+public final class DamagedLogHandler
+    implements ExceptionHandler<DamagedLogException, HttpResponse<?>> {
   @Override
   @SuppressWarnings("rawtypes")
   public HttpResponse<?> handle(HttpRequest request, DamagedLogException damage) {
+    return problem(damage).response();
+  }
+
+  public static Problem problem(DamagedLogException damage) {
     return new Problem(Problem.Kind.LOG_DAMAGED, String.valueOf(damage.getMessage()))
         .with("file", damage.file())
         .with("offset", damage.offset())
-        .with("sequence", damage.sequence())
-        .response();
+        .with("sequence", damage.sequence());
   }
 }

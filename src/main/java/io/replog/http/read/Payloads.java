@@ -1,5 +1,6 @@
 package io.replog.http.read;
 
+import io.replog.archive.EntriesLostException;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.EntryCursor;
 import io.replog.core.stream.Links;
@@ -85,7 +86,11 @@ public final class Payloads implements Links.Lookup<RuntimeException> {
       if (reach != Reach.ARCHIVE) {
         throw new OutOfReach(Reach.ARCHIVE);
       }
-      result = whole.readArchive(sequence, null, Long.MAX_VALUE);
+      try {
+        result = whole.readArchive(sequence, null, Long.MAX_VALUE);
+      } catch (EntriesLostException acceptedGap) {
+        return null; // as final as a trim
+      }
     }
     return switch (result) {
       case LogRead.Frames frames -> frames;

@@ -166,7 +166,7 @@ public final class ReadableLog {
   }
 
   /** Returns the first sequence that this node serves. */
-  CompletableFuture<Long> firstSequence(ClientConnection client) {
+  public CompletableFuture<Long> firstSequence(ClientConnection client) {
     long local = node.log().firstSequence();
     return local == 1
         ? completedFuture(local)

@@ -1,5 +1,6 @@
 package io.replog.http.request;
 
+import io.netty.handler.codec.http.QueryStringDecoder;
 import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRequest.StoreReader;
 import io.replog.http.problem.ProblemException;
@@ -8,6 +9,7 @@ import io.replog.http.problem.ProblemException;
 public final class StreamPath {
   public static final String PREFIX = "/v1/stream/";
   public static final String READERS = "/v1/readers/";
+  public static final String POLL = "/v1/poll";
 
   /** The stored position of a reader in the stream {@code name}. */
   public record Position(String reader, String name) {
@@ -47,6 +49,12 @@ public final class StreamPath {
     } catch (IllegalArgumentException e) {
       throw ProblemException.invalid(String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Returns whether the target of a request line may lead to the poll. */
+  public static boolean isPoll(String target) {
+    String path = new QueryStringDecoder(target).rawPath();
+    return path.endsWith(POLL) || path.endsWith(POLL + "/");
   }
 
   /** Returns the percent-encoded path of a stream. */

@@ -189,6 +189,11 @@ public final class StrictJsonReader {
     return parser.nextToken();
   }
 
+  /** Returns the name of the current member of a nested object. */
+  public String name() throws IOException {
+    return parser.currentName();
+  }
+
   public String text() throws IOException {
     expect(JsonToken.VALUE_STRING, "a string");
     String text;

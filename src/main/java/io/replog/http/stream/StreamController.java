@@ -1,31 +1,43 @@
 package io.replog.http.stream;
 
 import io.micronaut.http.HttpRequest;
-import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
+import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
-import io.replog.http.settings.HttpSettings;
-import java.time.Duration;
+import io.micronaut.http.netty.NettyHttpHeaders;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpVersion;
+import io.replog.http.connection.Exchange;
+import io.replog.http.response.ClientConnection;
+import java.net.URI;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves {@code GET} and {@code HEAD} of named streams. Writes take the path of appends. */
 @Controller
 final class StreamController {
   private final StreamReads reads;
-  private final HttpSettings settings;
 
-  StreamController(StreamReads reads, HttpSettings settings) {
+  StreamController(StreamReads reads) {
     this.reads = reads;
-    this.settings = settings;
   }
 
   @Get("/v1/stream/{name:.*}")
   @Produces(MediaType.ALL)
-  CompletableFuture<HttpResponse<?>> read(HttpRequest<?> request) {
-    StreamQuery query = StreamQuery.of(request);
-    Duration patience = query.isLive() ? settings.streams().longPoll() : settings.proxy().hold();
-    return new StreamRead(reads, query, request).start(patience);
+  CompletableFuture<MutableHttpResponse<?>> read(HttpRequest<?> request) {
+    URI uri = request.getUri(); // the path whose name AccessFilter has checked
+    var head =
+        new DefaultHttpRequest(
+            HttpVersion.HTTP_1_1,
+            HttpMethod.valueOf(request.getMethodName()),
+            uri.getRawPath() + "?" + Objects.toString(uri.getRawQuery(), ""),
+            ((NettyHttpHeaders) request.getHeaders()).getNettyHeaders());
+    var response = reads.serve(head, ClientConnection.of(request));
+    return head.method().equals(HttpMethod.HEAD)
+        ? response.thenApply(given -> given.body(null).header("Content-Length", Exchange.NO_LENGTH))
+        : response;
   }
 }

@@ -1,24 +1,22 @@
 package io.replog.http.stream;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
-import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryBudget;
-import io.replog.http.response.MemoryBudget.Share;
-import io.replog.http.stream.StreamPages.Page;
-import io.replog.http.stream.StreamWaiters.Waiter;
+import io.replog.http.stream.ReadResult.Data;
+import io.replog.http.stream.ReadSession.Goal;
 import io.replog.node.api.Node.Cancellable;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +25,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends a stream to one client as server-sent events: for each page a {@code data} event, and then
- * a {@code control} event with the next offset. It reads a page only when the client has taken the
- * last one. The response ends if anything goes wrong; the client then reconnects, and gets the
- * reason as a status. Runs on the client's event loop.
+ * a {@code control} event with the next offset. Both have that offset as their id. It asks its
+ * {@link ReadSession} for a page only when the client has taken the last one. The response ends if
+ * anything goes wrong; the client then reconnects, and gets the reason as a status. Runs on the
+ * client's event loop.
  */
 final class StreamEvents implements ChunkSource {
   private static final Logger LOG = LoggerFactory.getLogger(StreamEvents.class);
@@ -37,59 +36,47 @@ final class StreamEvents implements ChunkSource {
   /** A client that reconnects gets a new confirmation, so a node that is cut off loses it. */
   private static final Duration LIFETIME = Duration.ofSeconds(60);
 
-  private static final Duration PAUSE_FOR_MEMORY = Duration.ofMillis(500);
-
   /** Bytes of a page that become base64 at a time. Only a multiple of 3 needs no padding. */
   private static final int BASE64_BYTES = 6 << 10;
 
   private static final byte[] NEXT_LINE = "\ndata:".getBytes(US_ASCII);
 
-  private final StreamReads reads;
+  private final ReadSession session;
+  private final PageLoader loader;
   private final StreamQuery query;
-  private final StreamRow first;
-  private final boolean isConfirmed;
   private final ClientConnection client;
   private final Executor fanOut;
-  private final Share memory;
-  private @Nullable ChunkPublisher publisher;
-  private @Nullable Waiter waiter;
-  private @Nullable Cancellable timer;
 
-  /** The page to send next; null while the client has everything. */
-  private @Nullable CompletableFuture<Page> page;
+  /** Without confirmation, the response ends after the data that this node has. */
+  private final Duration patience;
+
+  private Runnable wake = () -> {};
+  private Cancellable timer = () -> {};
+
+  /** The page to send next; null until the client has taken the last one. */
+  private volatile @Nullable CompletableFuture<List<ReadResult>> pending;
 
   /** Bytes of the page that were sent already. */
   private int sentBytes;
 
-  /** Whether the page has its memory. The first one has it from the start. */
-  private boolean isReserved = true;
-
-  /** The offset after the last page that was sent, or after the first one. */
-  private Offset offset;
-
+  private boolean isFirst = true;
   private boolean isLast;
 
-  /**
-   * @param isConfirmed false to send only the data of this row, and never to call it the end
-   * @throws ProblemException 503, if slow clients leave no memory for the first page
-   */
+  /** Takes the session and its loader over. */
   StreamEvents(
-      StreamReads reads,
+      ReadSession session,
+      PageLoader loader,
       StreamQuery query,
-      StreamRow row,
-      Page firstPage,
-      boolean isConfirmed,
-      ClientConnection client) {
-    this.reads = reads;
+      Data first,
+      ClientConnection client,
+      Executor fanOut) {
+    this.session = session;
+    this.loader = loader;
     this.query = query;
-    this.first = row;
-    this.offset = firstPage.next();
-    this.page = CompletableFuture.completedFuture(firstPage);
-    this.isConfirmed = isConfirmed;
     this.client = client;
-    this.fanOut = reads.tails().fanOut(client);
-    this.memory = reads.buffered().memory().newShare();
-    memory.require(firstPage.body().length);
+    this.fanOut = fanOut;
+    this.patience = first.isConfirmed() ? LIFETIME : Duration.ZERO;
+    this.pending = completedFuture(List.of(first));
   }
 
   /** Returns whether the events carry the data as base64. */
@@ -98,16 +85,18 @@ final class StreamEvents implements ChunkSource {
         && !StreamSettings.mediaType(row.settings().contentType()).startsWith("text/");
   }
 
+  /** A page that has just arrived has had its turn in the session. */
   @Override
   public Executor executor() {
-    return fanOut;
+    CompletableFuture<?> page = pending;
+    return page != null && page.isDone() && sentBytes == 0 ? client::execute : fanOut;
   }
 
   @Override
-  public void opened(ChunkPublisher stream) {
-    publisher = stream;
-    waiter = reads.waiters().add(first, client, stream::wake);
-    timer = client.schedule(LIFETIME, stream::end);
+  public void opened(ChunkPublisher publisher) {
+    wake = publisher::wake;
+    session.follow(patience);
+    timer = client.schedule(client.caller().untilExpiry(LIFETIME), publisher::end);
   }
 
   /** A client could take a part of a data event for all of it. */
@@ -118,69 +107,57 @@ final class StreamEvents implements ChunkSource {
 
   @Override
   public byte @Nullable [] next() {
-    Waiter stream = requireNonNull(waiter);
-    boolean isOver = stream.isOver() || !isConfirmed; // read before the row, which is then the last
     if (isLast) {
       return null;
     }
+    CompletableFuture<List<ReadResult>> page = pending;
     if (page == null) {
-      StreamRow row = stream.row();
-      if (offset.n() >= row.end().n()) {
-        return isConfirmed && row.closed()
-            ? withControl(new ByteArrayOutputStream(), row)
-            : isOver ? null : NOTHING_YET;
+      page = session.next(Goal.NEWS);
+      pending = page;
+      if (!page.isDone()) {
+        var _ = page.whenComplete((_, _) -> wake.run());
       }
-      await(reads.pages().readShared(row, offset));
     }
-    CompletableFuture<Page> next = requireNonNull(page);
-    return switch (next.state()) {
+    return switch (page.state()) {
       case RUNNING -> NOTHING_YET;
-      case SUCCESS -> send(next.resultNow(), stream.row());
+      case SUCCESS ->
+          page.resultNow().getFirst() instanceof Data data && (isFirst || data.isNews())
+              ? send(data)
+              : null;
       case FAILED, CANCELLED -> {
-        LOG.debug("an event stream ends at offset={}", offset, next.exceptionNow());
+        LOG.debug("an event stream ends early", page.exceptionNow());
         yield null;
       }
     };
   }
 
-  private void await(CompletableFuture<Page> next) {
-    page = next;
-    if (!next.isDone()) {
-      var _ = next.whenComplete((_, _) -> requireNonNull(publisher).wake());
-    }
-  }
-
   /** Returns the next chunk of a page's events. */
-  private byte[] send(Page next, StreamRow row) {
-    byte[] body = next.body();
-    isReserved =
-        isReserved || body.length <= MemoryBudget.MIN_CHUNK_BYTES || memory.tryReserve(body.length);
-    if (!isReserved) {
-      CompletableFuture<Offset> pause = new CompletableFuture<>();
-      var _ = client.schedule(PAUSE_FOR_MEMORY, () -> pause.complete(offset));
-      await(pause.thenCompose(from -> reads.pages().readShared(row, from)));
-      return NOTHING_YET;
-    }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    if (!next.isEmpty()) {
+  private byte[] send(Data data) {
+    byte[] body = data.page().body();
+    String offset = data.page().next().toString();
+    // the id comes last, because some clients store it before its event is complete
+    String endOfEvent = "\nid: " + offset + "\n\n";
+    ByteArrayOutputStream out = new ByteArrayOutputStream(512);
+    if (!data.page().isEmpty()) {
       if (sentBytes == 0) {
         out.writeBytes("event: data".getBytes(US_ASCII));
       }
-      boolean isBinary = isBinary(row);
+      boolean isBinary = isBinary(data.row());
       while (sentBytes < body.length && out.size() < MemoryBudget.MIN_CHUNK_BYTES) {
         sentBytes = isBinary ? base64(out, body, sentBytes) : text(out, body, sentBytes);
       }
       if (sentBytes < body.length) {
         return out.toByteArray();
       }
-      out.writeBytes("\n\n".getBytes(US_ASCII));
+      out.writeBytes(endOfEvent.getBytes(US_ASCII));
     }
-    page = null;
+    out.writeBytes((control(data, offset) + endOfEvent).getBytes(US_ASCII));
+    pending = null;
     sentBytes = 0;
-    offset = next.next();
-    isReserved = false;
-    memory.setUsed(0);
-    return withControl(out, row);
+    isFirst = false;
+    isLast = data.isClosed();
+    loader.release();
+    return out.toByteArray();
   }
 
   /** Continues the event's only line. Returns the index of the first byte that is left. */
@@ -221,26 +198,19 @@ final class StreamEvents implements ChunkSource {
     return character == '\n' || character == '\r';
   }
 
-  private byte[] withControl(ByteArrayOutputStream out, StreamRow row) {
-    boolean isUpToDate = isConfirmed && offset.equals(row.end());
-    isLast = isUpToDate && row.closed();
-    String event =
-        "event: control\ndata:{\"streamNextOffset\":\""
-            + offset
-            + (isLast
-                ? "\",\"streamClosed\":true"
-                : "\",\"streamCursor\":\"" + query.cursor() + '"')
-            + (isUpToDate ? ",\"upToDate\":true}\n\n" : "}\n\n");
-    out.writeBytes(event.getBytes(US_ASCII));
-    return out.toByteArray();
+  private String control(Data data, String offset) {
+    return "event: control\ndata:{\"streamNextOffset\":\""
+        + offset
+        + (data.isClosed()
+            ? "\",\"streamClosed\":true"
+            : "\",\"streamCursor\":\"" + query.cursor() + '"')
+        + (data.isUpToDate() ? ",\"upToDate\":true}" : "}");
   }
 
   @Override
   public void closed() {
-    memory.close();
-    if (waiter != null) {
-      waiter.close();
-      requireNonNull(timer).close();
-    }
+    timer.close();
+    session.close();
+    loader.close();
   }
 }

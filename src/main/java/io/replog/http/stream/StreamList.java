@@ -1,6 +1,5 @@
 package io.replog.http.stream;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -10,6 +9,7 @@ import io.replog.core.stream.StreamSettings;
 import io.replog.http.problem.Json;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class StreamList {
   private static final int MAX_BYTES = 1 << 20;
 
+  /**
+   * @param row without its producers, which can be large
+   */
+  private record Listed(StreamRow row, List<StreamRow.Reader> readers, int jsonBytes) {}
+
   private final int limit;
-  private final TreeMap<String, byte[]> kept = new TreeMap<>();
+  private final TreeMap<String, Listed> kept = new TreeMap<>();
   private long keptBytes;
 
   /** The lowest name that belongs to a later page. */
@@ -37,23 +42,35 @@ final class StreamList {
     if (firstOmitted != null && row.name().compareTo(firstOmitted) > 0) {
       return;
     }
-    byte[] object = Json.bytes(json -> write(json, row));
-    kept.put(row.name(), object);
-    keptBytes += object.length;
+    int bytes = Json.bytes(json -> write(json, row, row.readers(), null)).length;
+    kept.put(row.name(), new Listed(row.forReads(), row.readers(), bytes));
+    keptBytes += bytes;
     while (kept.size() > limit || (keptBytes > MAX_BYTES && kept.size() > 1)) {
-      Map.Entry<String, byte[]> last = kept.pollLastEntry();
-      keptBytes -= last.getValue().length;
+      Map.Entry<String, Listed> last = kept.pollLastEntry();
+      keptBytes -= last.getValue().jsonBytes();
       firstOmitted = last.getKey();
     }
   }
 
-  byte[] json() {
+  long jsonBytes() {
+    return keptBytes;
+  }
+
+  /** Returns the listed streams whose appends retention may have taken. */
+  List<StreamRow> aging() {
+    return kept.values().stream()
+        .map(Listed::row)
+        .filter(row -> row.settings().trimmedWithLog() && row.end().n() > 0)
+        .toList();
+  }
+
+  byte[] json(Map<String, Remainder> remainders) {
     return Json.bytes(
         json -> {
           json.writeStartObject();
           json.writeArrayFieldStart("streams");
-          for (byte[] object : kept.values()) {
-            json.writeRawValue(new String(object, UTF_8));
+          for (Listed stream : kept.values()) {
+            write(json, stream.row(), stream.readers(), remainders.get(stream.row().name()));
           }
           json.writeEndArray();
           json.writeStringField("next", firstOmitted == null ? null : kept.lastKey());
@@ -61,7 +78,9 @@ final class StreamList {
         });
   }
 
-  private static void write(JsonGenerator json, StreamRow row) throws IOException {
+  private static void write(
+      JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, @Nullable Remainder left)
+      throws IOException {
     StreamSettings settings = row.settings();
     json.writeStartObject();
     json.writeStringField("name", row.name());
@@ -80,13 +99,20 @@ final class StreamList {
     if (settings.trimmedWithLog()) {
       json.writeStringField("retention", "log");
     }
+    if (left != null && left.skipped() > 0) {
+      json.writeNumberField("skipped", left.skipped());
+      json.writeNumberField("remainingBytes", left.bytes());
+    }
     json.writeArrayFieldStart("readers");
-    for (StreamRow.Reader reader : row.readers()) {
+    for (StreamRow.Reader reader : readers) {
       Offset offset = requireNonNull(reader.offset());
       json.writeStartObject();
       json.writeStringField("name", reader.name());
       json.writeStringField("offset", offset.toString());
       json.writeNumberField("lag", row.end().n() - offset.n());
+      if (left != null && offset.n() < left.skipped() && !offset.equals(Offset.BEGINNING)) {
+        json.writeBooleanField("behindRetention", true);
+      }
       json.writeEndObject();
     }
     json.writeEndArray();

@@ -12,11 +12,13 @@ import io.replog.core.stream.StreamTable;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.Doubts;
 import io.replog.http.read.ListResponses;
+import io.replog.http.read.ReadableLog;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.MemoryBudget.Share;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.read.Doubt;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Serves what the table of streams knows: the list of streams, and the positions of readers. */
@@ -40,16 +43,19 @@ final class StreamListController {
   private static final int MAX_LIMIT = 1000;
 
   private final ReadIndex readIndex;
+  private final ReadableLog log;
   private final BufferedResponses buffered;
   private final Duration hold;
   private final Executor longReaders;
 
   StreamListController(
       ReadIndex readIndex,
+      ReadableLog log,
       BufferedResponses buffered,
       HttpSettings settings,
       @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
     this.readIndex = readIndex;
+    this.log = log;
     this.buffered = buffered;
     this.hold = settings.proxy().hold();
     this.longReaders = longReaders;
@@ -64,28 +70,18 @@ final class StreamListController {
     String after = name(request, query, "after");
     ClientConnection client = ClientConnection.of(request);
     Caller caller = client.caller();
+    Predicate<String> isWanted =
+        name -> caller.reaches(name) && name.startsWith(prefix) && name.compareTo(after) > 0;
     return confirmed(
         client,
         view ->
             () ->
-                client.supply(
-                    longReaders,
-                    () -> {
-                      StreamTable.Snapshot table = snapshot(view);
-                      StreamList list = new StreamList(limit);
-                      table
-                          .rows()
-                          .filter(row -> !row.gone() && caller.reaches(row.name()))
-                          .filter(
-                              row ->
-                                  row.name().startsWith(prefix) && row.name().compareTo(after) > 0)
-                          .forEach(list::add);
-                      var head = HttpResponse.ok().contentType(MediaType.APPLICATION_JSON);
-                      return buffered.of(ListResponses.uncached(head), list.json(), client);
-                    }));
+                client
+                    .supply(longReaders, () -> scan(view, isWanted, limit))
+                    .thenCompose(list -> respond(list, client)));
   }
 
-  @Get("/readers/{reader}/{name:.*}")
+  @Get("/readers/{reader:.*}/{name:.*}")
   @Produces(MediaType.ALL)
   CompletableFuture<HttpResponse<?>> position(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
@@ -98,6 +94,27 @@ final class StreamListController {
               CompletableFuture.completedFuture(
                   position(Doubts.existing(row, path.name()), path.reader()));
         });
+  }
+
+  private StreamList scan(View view, Predicate<String> isWanted, int limit) {
+    StreamList list = new StreamList(limit);
+    snapshot(view)
+        .rows()
+        .filter(row -> !row.gone() && isWanted.test(row.name()))
+        .forEach(list::add);
+    return list;
+  }
+
+  private CompletableFuture<HttpResponse<?>> respond(StreamList list, ClientConnection client) {
+    var head = ListResponses.uncached(HttpResponse.ok().contentType(MediaType.APPLICATION_JSON));
+    Share waiting = buffered.memory().newShare();
+    waiting.require(list.jsonBytes());
+    return Remainder.search(list.aging(), log, client)
+        .thenApply(
+            remainders -> {
+              waiting.close();
+              return buffered.of(head, list.json(remainders), client);
+            });
   }
 
   private static HttpResponse<?> position(StreamRow row, String reader) {

@@ -5,8 +5,6 @@ import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.UnreadableStreamException;
-import io.replog.http.problem.Problem;
-import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.Payloads;
 import io.replog.http.read.ReadableLog;
@@ -18,8 +16,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads pages of streams from the log. A page fails with a 410 problem if the stream does not have
@@ -27,26 +23,17 @@ import org.slf4j.LoggerFactory;
  */
 @Singleton
 final class StreamPages {
-  private static final Logger LOG = LoggerFactory.getLogger(StreamPages.class);
-
   private static final long SHARED_BYTES = Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 64);
 
   /** The memory of a shared page beside its body, with the longest name. */
   private static final int OVERHEAD_BYTES = 1 << 10;
 
-  /**
-   * @param body the appends as a response has them; readers share the array
-   * @param next the offset after them
-   */
-  @SuppressWarnings("ArrayRecordComponent") // never compared or changed
-  record Page(byte[] body, boolean isEmpty, Offset next) {}
-
-  private record Start(String name, int id, Offset from) {}
+  private record Key(String name, int id, Offset from) {}
 
   private final ReadableLog log;
   private final MemoryBudget memory;
-  private final Map<Start, CompletableFuture<Page>> reading = new HashMap<>();
-  private final LinkedHashMap<Start, Page> shared = new LinkedHashMap<>();
+  private final Map<Key, CompletableFuture<Page>> reading = new HashMap<>();
+  private final LinkedHashMap<Key, Page> shared = new LinkedHashMap<>();
   private long sharedBytes;
 
   StreamPages(ReadableLog log, MemoryBudget memory) {
@@ -55,16 +42,16 @@ final class StreamPages {
   }
 
   /**
-   * Reads the first page of a request. Pages get shorter while slow clients use much memory.
+   * Reads a page that ends at or before the row's end. Only a page at that end is empty.
    *
-   * @param from null to begin with the {@code last} appends
    * @param isWanted false once the client has disconnected; the result then never completes
    */
   CompletableFuture<Page> read(
-      StreamRow row, @Nullable Offset from, long last, BooleanSupplier isWanted) {
-    int chunks = Links.PAGE_BYTES / MemoryBudget.MAX_CHUNK_BYTES;
-    return log.walk(
-        payloads -> page(row, from, last, chunks * memory.maxChunkBytes(), payloads), isWanted);
+      StreamRow row, Start start, int maxAppends, int maxBytes, BooleanSupplier isWanted) {
+    if (start.equals(Start.NOW) || start.equals(new Start.At(row.end()))) {
+      return CompletableFuture.completedFuture(Page.atEnd(row));
+    }
+    return log.walk(payloads -> page(row, start, maxAppends, maxBytes, payloads), isWanted);
   }
 
   /**
@@ -75,7 +62,7 @@ final class StreamPages {
    * @return a page that may end before or after the row's end
    */
   CompletableFuture<Page> readShared(StreamRow row, Offset from) {
-    Start start = new Start(row.name(), row.id(), from);
+    Key start = new Key(row.name(), row.id(), from);
     CompletableFuture<Page> result;
     synchronized (this) {
       Page known = shared.get(start);
@@ -84,14 +71,14 @@ final class StreamPages {
         return result;
       }
       result =
-          log.walk(payloads -> page(row, from, 0, memory.maxChunkBytes(), payloads), () -> true);
+          read(row, new Start.At(from), Links.PAGE_APPENDS, memory.maxChunkBytes(), () -> true);
       reading.put(start, result);
     }
     return result.whenComplete((page, _) -> share(start, page));
   }
 
   /** Keeps the newest pages. The page is null after a failed read. */
-  private synchronized void share(Start start, @Nullable Page page) {
+  private synchronized void share(Key start, @Nullable Page page) {
     reading.remove(start);
     if (page != null && page.body().length <= SHARED_BYTES / 2) {
       shared.put(start, page);
@@ -103,22 +90,22 @@ final class StreamPages {
   }
 
   private static Page page(
-      StreamRow row, @Nullable Offset from, long last, int maxBytes, Payloads payloads) {
+      StreamRow row, Start start, int maxAppends, int maxBytes, Payloads payloads) {
     try {
       Links.Page page =
-          from == null || from.equals(Offset.BEGINNING)
-              ? Links.lastPage(
-                  row, from == null ? last : Long.MAX_VALUE, Links.PAGE_APPENDS, maxBytes, payloads)
-              : Links.page(row, from, Links.PAGE_APPENDS, maxBytes, payloads);
+          switch (start) {
+            case Start.Last(long last) -> Links.lastPage(row, last, maxAppends, maxBytes, payloads);
+            case Start.At(Offset from) when from.equals(Offset.BEGINNING) ->
+                Links.lastPage(row, Long.MAX_VALUE, maxAppends, maxBytes, payloads);
+            case Start.At(Offset from) -> Links.page(row, from, maxAppends, maxBytes, payloads);
+          };
       return new Page(
-          StreamBody.join(page.appends(), row.isJson()), page.appends().isEmpty(), page.next());
+          StreamBody.join(page.appends(), row.isJson()),
+          page.appends().size(),
+          page.next(),
+          page.bytesUpToNext());
     } catch (UnreadableStreamException e) {
-      boolean isBroken = e.reason() == UnreadableStreamException.Reason.BROKEN_LINK;
-      if (isBroken) {
-        LOG.warn("a stream cannot be read: {}", e.getMessage());
-      }
-      throw new ProblemException(
-          new Problem(isBroken ? Kind.INTERNAL_ERROR : Kind.GONE, String.valueOf(e.getMessage())));
+      throw new ProblemException(ReadProblems.unreadable(row, e));
     }
   }
 }

@@ -1,11 +1,15 @@
 package io.replog.http.stream;
 
-import io.micronaut.http.HttpMethod;
-import io.micronaut.http.HttpRequest;
-import io.replog.core.stream.Offset;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.StreamPath;
+import io.replog.http.response.GzipChunks;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -15,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * A request to read a stream. The protocol lets clients add parameters, so unknown ones are
  * ignored.
  *
- * @param offset null to begin {@code last} appends before the end of the stream
- * @param last 0 for the offset {@code now}
  * @param minCursor a cursor above the client's, or 0 if the time alone gives one
  */
-record StreamQuery(String name, Mode mode, @Nullable Offset offset, long last, long minCursor) {
+record StreamQuery(String name, Mode mode, Start start, long minCursor, HttpHeaders headers) {
+  private static final String LAST_EVENT_ID = "Last-Event-ID";
+
   // The protocol's cursor counts these intervals.
   private static final long CURSOR_ORIGIN = Instant.parse("2024-10-09T00:00:00Z").getEpochSecond();
   private static final int CURSOR_SECONDS = 20;
@@ -32,35 +36,26 @@ record StreamQuery(String name, Mode mode, @Nullable Offset offset, long last, l
     EVENTS
   }
 
-  static StreamQuery of(HttpRequest<?> request) {
-    String name = StreamPath.name(request.getUri().getRawPath());
-    if (request.getMethod() == HttpMethod.HEAD) {
-      return new StreamQuery(name, Mode.METADATA, null, 0, 0);
+  static StreamQuery of(HttpRequest head) {
+    QueryStringDecoder target = new QueryStringDecoder(head.uri());
+    String name = StreamPath.name(target.rawPath());
+    if (head.method().equals(HttpMethod.HEAD)) {
+      return new StreamQuery(name, Mode.METADATA, Start.NOW, 0, head.headers());
     }
     Mode mode =
-        switch (parameter(request, "live")) {
+        switch (parameter(target, "live")) {
           case null -> Mode.PAGE;
           case "long-poll" -> Mode.LONG_POLL;
           case "sse" -> Mode.EVENTS;
           default -> throw ProblemException.invalid("parameter \"live\" must be long-poll or sse");
         };
-    String offset = parameter(request, "offset");
-    long minCursor = minCursor(parameter(request, "cursor"));
-    String last = parameter(request, "last");
-    // a client keeps the parameters of its URL, and adds -1 at first and then its position
-    if (last != null && (offset == null || offset.equals("-1"))) {
-      return new StreamQuery(
-          name,
-          mode,
-          null,
-          QueryParameters.parse("parameter \"last\"", last, 0, Long.MAX_VALUE),
-          minCursor);
-    }
-    if (offset == null && mode != Mode.PAGE) {
-      throw ProblemException.invalid(
-          "a live read needs the parameter \"offset\": -1, now or a value of Stream-Next-Offset");
-    }
-    return new StreamQuery(name, mode, offset(offset), 0, minCursor);
+    String lastEventId = mode == Mode.EVENTS ? head.headers().get(LAST_EVENT_ID, "") : "";
+    Start start =
+        lastEventId.isEmpty()
+            ? start(target, mode)
+            : Start.parse("header " + LAST_EVENT_ID, lastEventId);
+    return new StreamQuery(
+        name, mode, start, minCursor(parameter(target, "cursor")), head.headers());
   }
 
   boolean isLive() {
@@ -72,20 +67,52 @@ record StreamQuery(String name, Mode mode, @Nullable Offset offset, long last, l
     return Math.max(minCursor, interval());
   }
 
-  private static @Nullable String parameter(HttpRequest<?> request, String name) {
-    List<String> values = request.getParameters().getAll(name);
+  /** Returns whether the client continues an earlier event stream. */
+  boolean isReconnect() {
+    return !headers.get(LAST_EVENT_ID, "").isEmpty();
+  }
+
+  boolean isOfEventSource() {
+    return mode == Mode.EVENTS && EventSourceRetry.isEventSource(headers::get);
+  }
+
+  boolean acceptsGzip() {
+    return headers.contains(HttpHeaderNames.ACCEPT_ENCODING)
+        && GzipChunks.isAccepted(headers.getAll(HttpHeaderNames.ACCEPT_ENCODING));
+  }
+
+  /** Returns whether the client has the response with this {@code ETag}. */
+  boolean knows(String tag) {
+    return headers.contains(HttpHeaderNames.IF_NONE_MATCH)
+        && headers.getAll(HttpHeaderNames.IF_NONE_MATCH).stream()
+            .anyMatch(tags -> tags.contains(tag) || tags.equals("*"));
+  }
+
+  private static Start start(QueryStringDecoder target, Mode mode) {
+    String offset = parameter(target, "offset");
+    String last = parameter(target, "last");
+    // a client keeps the parameters of its URL, and adds -1 at first and then its position
+    if (last != null && (offset == null || offset.equals("-1"))) {
+      return new Start.Last(QueryParameters.parse("parameter \"last\"", last, 0, Long.MAX_VALUE));
+    }
+    if (offset == null && mode != Mode.PAGE) {
+      throw ProblemException.invalid(
+          "a live read needs the parameter \"offset\": -1, now or a value of Stream-Next-Offset");
+    }
+    return offset == null ? Start.BEGINNING : Start.parse("parameter \"offset\"", offset);
+  }
+
+  private static @Nullable String parameter(QueryStringDecoder target, String name) {
+    List<String> values;
+    try {
+      values = target.parameters().getOrDefault(name, List.of());
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.invalid("the query is not valid: % needs two hexadecimal digits");
+    }
     if (values.size() > 1) {
       throw ProblemException.invalid("parameter \"" + name + "\" must not be repeated");
     }
     return values.isEmpty() ? null : values.getFirst();
-  }
-
-  private static @Nullable Offset offset(@Nullable String text) {
-    try {
-      return text == null ? Offset.BEGINNING : text.equals("now") ? null : Offset.parse(text);
-    } catch (IllegalArgumentException e) {
-      throw ProblemException.invalid("parameter \"offset\" is not valid: " + e.getMessage());
-    }
   }
 
   /** A cursor only tells URLs apart, so one that no server has made is no error. */

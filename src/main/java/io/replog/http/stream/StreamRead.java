@@ -1,188 +1,79 @@
 package io.replog.http.stream;
 
 import io.micronaut.http.HttpHeaders;
-import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
+import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
+import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.problem.Problem;
-import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
-import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.stream.Confirmation.View;
-import io.replog.http.stream.StreamPages.Page;
+import io.replog.http.settings.HttpSettings;
+import io.replog.http.stream.ReadResult.Data;
+import io.replog.http.stream.ReadResult.Refused;
+import io.replog.http.stream.ReadSession.Goal;
 import io.replog.http.stream.StreamQuery.Mode;
-import io.replog.http.stream.StreamWaiters.Waiter;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * One read of a stream, on its client's event loop. It confirms the stream's row, reads a page and
- * responds; a long poll waits for an append in between.
- *
- * <p>Clients take "not found", "gone", "up to date" and "closed" as final. So a read without {@link
- * Confirmation} only sends data. If it has none, it tries again while it may wait, and then fails.
+ * One {@code GET} or {@code HEAD} of a stream. It asks a {@link ReadSession}, and puts the result
+ * into the status and the headers of the protocol. On the client's event loop only.
  */
 final class StreamRead {
-  /** Each attempt takes time on the node's thread, and an outage hits all readers at once. */
-  private static final int MAX_PAUSES = 5;
-
   private final StreamReads reads;
   private final StreamQuery query;
-  private final List<String> knownTags;
   private final ClientConnection client;
-  private final AsyncResponse pending;
+  private final PageLoader loader;
+  private final ReadSession session;
 
-  /** Null if the query counts from the end, until a long poll begins to wait. */
-  private @Nullable Offset from;
-
-  private boolean mayWait;
-
-  /** The length of the next pause, in {@link Confirmation#RETRY_PAUSE}s. */
-  private int pauses = 1;
-
-  /** Set while a long poll waits for an append. */
-  private @Nullable Waiter waiter;
-
-  StreamRead(StreamReads reads, StreamQuery query, HttpRequest<?> request) {
+  StreamRead(StreamReads reads, StreamQuery query, ClientConnection client) {
     this.reads = reads;
     this.query = query;
-    this.knownTags = request.getHeaders().getAll(HttpHeaders.IF_NONE_MATCH);
-    this.client = ClientConnection.of(request);
-    this.pending = new AsyncResponse(client);
-    this.from = query.offset();
+    this.client = client;
+    this.loader = reads.loader(client);
+    HttpSettings settings = reads.settings();
+    Duration patience = query.isLive() ? settings.streams().longPoll() : settings.proxy().hold();
+    this.session =
+        new ReadSession(reads, client, loader, Map.of(query.name(), query.start()), patience);
   }
 
-  /**
-   * @param patience how long the read may wait for a master, and a long poll for an append
-   */
-  CompletableFuture<HttpResponse<?>> start(Duration patience) {
-    mayWait = patience.isPositive();
-    if (mayWait) {
-      pending.closeWhenDone(client.after(patience, this::endWait));
-      pending.closeWhenDone(reads.openResponses().add(() -> client.execute(this::endWait)));
-    }
-    lookUp();
-    return pending.response();
+  CompletableFuture<MutableHttpResponse<?>> start() {
+    CompletableFuture<MutableHttpResponse<?>> response =
+        switch (query.mode()) {
+          case METADATA -> first(Goal.METADATA).thenApply(data -> metadata(data.row()));
+          case PAGE -> first(Goal.PAGES).thenCompose(this::plain);
+          case LONG_POLL -> first(Goal.NEWS).thenApply(this::longPoll);
+          case EVENTS -> first(Goal.PAGES).thenApply(this::events);
+        };
+    return StreamReads.finish(response.exceptionally(this::failed), session, loader, client);
   }
 
-  private void lookUp() {
-    then(
-        reads.confirmation().lookUp(query.name(), pending, client, StreamRow::forReads),
-        null,
-        this::read);
+  private CompletableFuture<Data> first(Goal goal) {
+    return session
+        .next(goal)
+        .thenApply(
+            results -> {
+              if (query.mode() != Mode.EVENTS) {
+                session.close();
+              }
+              return switch (results.getFirst()) {
+                case Data data -> data;
+                case Refused refused -> throw new ProblemException(refused.problem());
+              };
+            });
   }
 
-  private void read(View view) {
-    StreamRow known = view.row();
-    Problem doubt = view.doubt();
-    if (doubt != null && (known == null || known.gone() || from == null)) {
-      retry(doubt);
-      return;
-    }
-    StreamRow row = view.existing(query.name());
-    if (query.mode() == Mode.METADATA) {
-      pending.answer(() -> metadata(row));
-    } else {
-      reads.renewals().renew(row);
-      then(
-          reads.pages().read(row, from, query.last(), () -> !pending.isAnswered()),
-          doubt,
-          page -> respond(row, page, doubt));
-    }
-  }
-
-  private void retry(Problem doubt) {
-    if (mayWait) {
-      pending.schedule(Confirmation.RETRY_PAUSE.multipliedBy(pauses), this::lookUp);
-      pauses = Math.min(pauses + 1, MAX_PAUSES);
-    } else {
-      pending.answer(doubt::response);
-    }
-  }
-
-  private void respond(StreamRow row, Page page, @Nullable Problem doubt) {
-    boolean isConfirmed = doubt == null;
-    if (doubt != null && page.isEmpty()) {
-      retry(doubt);
-    } else if (query.mode() == Mode.EVENTS) {
-      pending.answer(() -> events(row, page, isConfirmed));
-    } else if (query.mode() == Mode.LONG_POLL && page.isEmpty()) {
-      Executor fanOut = reads.tails().fanOut(client);
-      waiter = reads.waiters().add(row, client, () -> fanOut.execute(() -> poll(page.next())));
-      pending.closeWhenDone(waiter);
-      from = page.next();
-      poll(page.next());
-    } else {
-      pending.answer(() -> data(row, page, isConfirmed));
-    }
-  }
-
-  private void endWait() {
-    mayWait = false;
-    if (from != null) {
-      poll(from);
-    }
-  }
-
-  /** Ends the wait of a long poll, if there is a reason. */
-  private void poll(Offset start) {
-    Waiter stream = waiter;
-    if (stream == null) {
-      return;
-    }
-    boolean isOver = stream.isOver(); // read before the row, which is then the last
-    StreamRow row = stream.row();
-    if (row.end().n() > start.n()) {
-      then(
-          reads.pages().readShared(row, start),
-          null,
-          page -> pending.answer(() -> data(stream.row(), page, true)));
-    } else if (isOver && !row.closed()) {
-      stream.close();
-      lookUp();
-    } else if (row.closed() || !mayWait) {
-      pending.answer(() -> position(HttpResponse.noContent(), row, start, true, "no-store"));
-    } else {
-      return;
-    }
-    waiter = null;
-  }
-
-  /**
-   * Continues on the event loop.
-   *
-   * @param doubt the response in place of a 410; null if the row is confirmed
-   */
-  private <T> void then(CompletableFuture<T> step, @Nullable Problem doubt, Consumer<T> next) {
-    var _ =
-        step.thenAcceptAsync(next, client::execute)
-            .whenComplete(
-                (_, failure) -> {
-                  if (failure != null && doubt != null && isGone(failure)) {
-                    client.execute(() -> retry(doubt));
-                  } else if (failure != null) {
-                    pending.answerAsync(() -> CompletableFuture.failedFuture(failure));
-                  }
-                });
-  }
-
-  private static boolean isGone(Throwable failure) {
-    return failure.getCause() instanceof ProblemException cause
-        && cause.problem().kind() == Kind.GONE;
-  }
-
-  private HttpResponse<?> metadata(StreamRow row) {
+  /** Has the tag of a read of the whole stream. */
+  private MutableHttpResponse<?> metadata(StreamRow row) {
+    long commas = row.isJson() ? Math.max(1, row.end().n()) + 1 : 0;
     MutableHttpResponse<?> response =
-        HttpResponse.ok()
+        tagged(row, row.tail().bytes() + commas, row.end(), true)
             .header(HttpHeaders.CONTENT_TYPE, row.settings().contentType())
             .header(HttpHeaders.CACHE_CONTROL, "no-store")
             .header("Stream-Next-Offset", row.end().toString());
@@ -197,49 +88,83 @@ final class StreamRead {
     return row.closed() ? response.header("Stream-Closed", "true") : response;
   }
 
-  /** Names can be reused, so a cache must ask again each time. */
-  private HttpResponse<?> data(StreamRow row, Page page, boolean isConfirmed) {
-    boolean isAtEnd = isConfirmed && page.next().equals(row.end());
-    boolean isNow = query.offset() == null;
-    // a cache keeps the headers that a 304 omits, so the tag covers them
-    String tag =
-        "\"%x:%d:%s%s\""
-            .formatted(
-                row.id(),
-                page.body().length,
-                page.next(),
-                !isAtEnd ? "" : row.closed() ? ":c" : ":u");
-    boolean isKnown =
-        !isNow && knownTags.stream().anyMatch(tags -> tags.contains(tag) || tags.equals("*"));
-    MutableHttpResponse<?> response =
-        position(
-            isKnown ? HttpResponse.notModified() : HttpResponse.ok(),
-            row,
-            page.next(),
-            isAtEnd,
-            isNow ? "no-store" : "private, no-cache");
-    if (!isNow) {
-      response.header(HttpHeaders.ETAG, tag);
+  private CompletableFuture<MutableHttpResponse<?>> plain(Data first) {
+    return WholeRead.extend(first, reads.node().log().firstSequence(), loader, client::execute)
+        .thenApply(read -> data(first, read));
+  }
+
+  private MutableHttpResponse<?> longPoll(Data data) {
+    return data.page().isEmpty() ? noContent(data) : data(data, WholeRead.only(data));
+  }
+
+  /** Only a 204 keeps an {@code EventSource} from reconnecting to a closed stream for ever. */
+  private MutableHttpResponse<?> events(Data first) {
+    if (query.isReconnect() && first.isClosed() && first.page().isEmpty()) {
+      return noContent(first);
     }
-    return isKnown
+    var events =
+        new StreamEvents(session, loader, query, first, client, reads.tails().fanOut(client));
+    MutableHttpResponse<?> response = skipped(reads.tails().events(events, client), first);
+    // the protocol's clients compare the type exactly, and look for no-cache
+    response.getHeaders().set(HttpHeaders.CONTENT_TYPE, MediaType.TEXT_EVENT_STREAM);
+    response.getHeaders().set(HttpHeaders.CACHE_CONTROL, "no-cache, no-store");
+    return StreamEvents.isBinary(first.row())
+        ? response.header("Stream-SSE-Data-Encoding", "base64")
+        : response;
+  }
+
+  private MutableHttpResponse<?> failed(Throwable failure) {
+    Problem problem = ReadProblems.of(failure);
+    return query.isOfEventSource() && ReadProblems.isTemporary(problem)
+        ? EventSourceRetry.response()
+        : problem.response();
+  }
+
+  private MutableHttpResponse<?> noContent(Data data) {
+    var response = HttpResponse.noContent().header(HttpHeaders.CACHE_CONTROL, "no-store");
+    return position(response, data.row(), data.page().next(), true);
+  }
+
+  /** Names can be reused, so a cache must ask again each time. */
+  private MutableHttpResponse<?> data(Data first, WholeRead read) {
+    StreamRow row = read.row();
+    boolean isAtEnd = first.isConfirmed() && read.next().equals(row.end());
+    MutableHttpResponse<?> response =
+        switch (query.start()) {
+          case Start.Last _ -> HttpResponse.ok().header(HttpHeaders.CACHE_CONTROL, "no-store");
+          case Start.At _ ->
+              tagged(row, read.length(), read.next(), isAtEnd)
+                  .header(HttpHeaders.CACHE_CONTROL, "private, no-cache");
+        };
+    position(skipped(response, first), row, read.next(), isAtEnd);
+    if (response.status() == HttpStatus.NOT_MODIFIED) {
+      return response;
+    }
+    PageBody body = reads.body(loader, client);
+    body.addJoined(row, read.pages(), read.upToEnd());
+    // live readers share their pages, and each would compress them again
+    return body.sendWith(
+        response.header(HttpHeaders.CONTENT_TYPE, row.settings().contentType()),
+        !query.isLive() && query.acceptsGzip());
+  }
+
+  /** Returns 200 or 304. A cache keeps the headers that a 304 omits, so the tag covers them. */
+  private MutableHttpResponse<?> tagged(StreamRow row, long length, Offset next, boolean isAtEnd) {
+    String end = !isAtEnd ? "" : row.closed() ? ":c" : ":u";
+    String tag = '"' + Integer.toHexString(row.id()) + ':' + length + ':' + next + end + '"';
+    return HttpResponse.status(query.knows(tag) ? HttpStatus.NOT_MODIFIED : HttpStatus.OK)
+        .header(HttpHeaders.ETAG, tag);
+  }
+
+  private static MutableHttpResponse<?> skipped(MutableHttpResponse<?> response, Data first) {
+    return first.skipped() == 0
         ? response
-        : reads
-            .buffered()
-            .of(
-                response.header(HttpHeaders.CONTENT_TYPE, row.settings().contentType()),
-                page.body(),
-                client);
+        : response.header("Replog-Skipped", Long.toString(first.skipped()));
   }
 
   private MutableHttpResponse<?> position(
-      MutableHttpResponse<?> response,
-      StreamRow row,
-      Offset next,
-      boolean isAtEnd,
-      String caching) {
-    response
-        .header(HttpHeaders.CACHE_CONTROL, caching)
-        .header("Stream-Next-Offset", next.toString());
+      MutableHttpResponse<?> response, StreamRow row, Offset next, boolean isAtEnd) {
+    response.header("Stream-Next-Offset", next.toString());
     if (isAtEnd) {
       response.header("Stream-Up-To-Date", "true");
     }
@@ -249,22 +174,5 @@ final class StreamRead {
       response.header("Stream-Cursor", Long.toString(query.cursor()));
     }
     return response;
-  }
-
-  private HttpResponse<?> events(StreamRow row, Page page, boolean isConfirmed) {
-    var events = new StreamEvents(reads, query, row, page, isConfirmed, client);
-    MutableHttpResponse<?> response;
-    try {
-      response = reads.tails().events(events, client);
-    } catch (ProblemException tooMany) {
-      events.closed();
-      throw tooMany;
-    }
-    // the protocol's clients compare the type exactly, and look for no-cache
-    response.getHeaders().set(HttpHeaders.CONTENT_TYPE, MediaType.TEXT_EVENT_STREAM);
-    response.getHeaders().set(HttpHeaders.CACHE_CONTROL, "no-cache, no-store");
-    return StreamEvents.isBinary(row)
-        ? response.header("Stream-SSE-Data-Encoding", "base64")
-        : response;
   }
 }

@@ -1,17 +1,79 @@
 package io.replog.http.stream;
 
-import io.replog.http.follow.TailStreams;
-import io.replog.http.response.BufferedResponses;
-import io.replog.http.response.OpenResponses;
-import jakarta.inject.Singleton;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
-/** What all reads of streams on a node share. */
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MutableHttpResponse;
+import io.netty.handler.codec.http.HttpRequest;
+import io.replog.http.follow.TailStreams;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.response.ClientConnection;
+import io.replog.http.response.MemoryBudget;
+import io.replog.http.response.OpenResponses;
+import io.replog.http.response.ReaderThreads;
+import io.replog.http.settings.HttpSettings;
+import io.replog.node.api.Node;
+import io.replog.node.api.Node.Cancellable;
+import io.replog.node.read.ReadIndex;
+import io.replog.replication.http.StreamBody;
+import jakarta.inject.Named;
+import jakarta.inject.Singleton;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** Begins the reads of streams on a node, and has what they share. */
 @Singleton
-record StreamReads(
-    Confirmation confirmation,
+public record StreamReads(
+    Node node,
+    HttpSettings settings,
+    ReadIndex index,
     StreamPages pages,
     StreamWaiters waiters,
-    Renewals renewals,
     TailStreams tails,
-    BufferedResponses buffered,
-    OpenResponses openResponses) {}
+    MemoryBudget memory,
+    OpenResponses openResponses,
+    @Named(ReaderThreads.READERS) Executor readers) {
+
+  /**
+   * Answers a {@code GET} or {@code HEAD} whose caller may read the stream. On the event loop only.
+   *
+   * @return never fails. The body is a byte array, a {@link StreamBody} or null
+   */
+  public CompletableFuture<MutableHttpResponse<?>> serve(
+      HttpRequest head, ClientConnection client) {
+    try {
+      return new StreamRead(this, StreamQuery.of(head), client).start();
+    } catch (ProblemException invalid) {
+      return completedFuture(invalid.problem().response());
+    }
+  }
+
+  PageLoader loader(ClientConnection client) {
+    return new PageLoader(pages, memory.newShare(), client);
+  }
+
+  PageBody body(PageLoader loader, ClientConnection client) {
+    return new PageBody(loader, memory.newShare(), client, readers);
+  }
+
+  /**
+   * Closes a read with its response, unless a streamed body takes it over. Also responds to a
+   * client that has left, because the framework releases a request only then.
+   */
+  static CompletableFuture<MutableHttpResponse<?>> finish(
+      CompletableFuture<MutableHttpResponse<?>> response,
+      ReadSession session,
+      PageLoader loader,
+      ClientConnection client) {
+    Runnable abandon = () -> response.complete(HttpResponse.status(499, "Client Closed Request"));
+    Cancellable listener = client.onClose(() -> client.execute(abandon));
+    return response.whenComplete(
+        (given, _) -> {
+          listener.close();
+          if (given == null || !(given.body() instanceof StreamBody)) {
+            session.close();
+            loader.close();
+          }
+        });
+  }
+}

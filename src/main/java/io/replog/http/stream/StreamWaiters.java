@@ -2,11 +2,11 @@ package io.replog.http.stream;
 
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
-import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
+import io.replog.node.read.Renewals;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.Map;
@@ -45,7 +45,7 @@ public final class StreamWaiters implements StreamApi.Listener {
    * @param row what the reader knows
    * @param wake called after an append, the closure or the end of the stream; must not block
    */
-  Waiter add(StreamRow row, ClientConnection connection, Runnable wake) {
+  Waiter add(StreamRow row, Runnable wake) {
     Key key = new Key(row.name(), row.id());
     Watched stream =
         watched.compute(
@@ -59,7 +59,7 @@ public final class StreamWaiters implements StreamApi.Listener {
     if (!stream.isChecked.getAndSet(true)) { // the table may have changed since the reader's lookup
       var _ = streams.lookUp(row.name(), 0, found -> stream.update(found.row()));
     }
-    return new Waiter(key, stream, wake, renewals.keepAlive(row, connection));
+    return new Waiter(key, stream, wake, renewals.keepAlive(row));
   }
 
   /** Returns the number of live readers. */

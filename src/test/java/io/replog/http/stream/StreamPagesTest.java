@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
 import io.replog.core.HashChain;
+import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.RowChange;
 import io.replog.core.stream.StreamBody;
@@ -15,7 +16,6 @@ import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.response.MemoryBudget;
-import io.replog.http.stream.StreamPages.Page;
 import io.replog.node.api.Node;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.FileDisk;
@@ -65,7 +65,10 @@ class StreamPagesTest {
 
       StringBuilder read = new StringBuilder();
       for (Offset from = Offset.BEGINNING; !from.equals(row.end()); ) {
-        Page page = pages.read(row, from, 0, () -> true).join();
+        Page page =
+            pages
+                .read(row, new Start.At(from), Links.PAGE_APPENDS, Links.PAGE_BYTES, () -> true)
+                .join();
         assertThat(longReads.get() == 0 || from.n() >= 4000).isTrue();
         read.append(new String(page.body(), UTF_8));
         from = page.next();

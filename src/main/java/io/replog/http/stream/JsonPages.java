@@ -1,0 +1,95 @@
+package io.replog.http.stream;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MediaType;
+import io.micronaut.http.MutableHttpResponse;
+import io.replog.core.stream.Offset;
+import io.replog.http.problem.Json;
+import io.replog.http.problem.Problem;
+import io.replog.http.read.ListResponses;
+import io.replog.http.stream.ReadResult.Data;
+import io.replog.http.stream.ReadResult.Refused;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+
+/** Makes the responses of polls and claims, in which a page is a JSON object. */
+final class JsonPages {
+  private JsonPages() {}
+
+  /** Returns one page with further members. */
+  static MutableHttpResponse<?> one(ReadResult result, Map<String, Integer> more, PageBody body) {
+    add(result, more, body);
+    return body.sendWith(head(), false);
+  }
+
+  /** Returns an object with the array {@code pages}. */
+  static MutableHttpResponse<?> all(List<ReadResult> results, PageBody body, boolean mayCompress) {
+    body.add("{\"pages\":[");
+    for (int i = 0; i < results.size(); i++) {
+      body.add(i == 0 ? "" : ",");
+      add(results.get(i), Map.of(), body);
+    }
+    body.add("]}");
+    return body.sendWith(head(), mayCompress);
+  }
+
+  private static MutableHttpResponse<?> head() {
+    return ListResponses.uncached(HttpResponse.ok().contentType(MediaType.APPLICATION_JSON));
+  }
+
+  /** The data comes last, and stays in its page until the client takes it. */
+  private static void add(ReadResult result, Map<String, Integer> more, PageBody body) {
+    byte[] object = Json.bytes(json -> describe(json, result, more));
+    body.add(ByteBuffer.wrap(object, 0, object.length - 1));
+    switch (result) {
+      case Data data when data.row().isJson() -> {
+        body.add(",\"messages\":");
+        body.add(ByteBuffer.wrap(data.page().body()));
+      }
+      case Data data -> {
+        body.add(",\"base64\":\"");
+        body.addBase64(data.page().body());
+        body.add("\"");
+      }
+      case Refused _ -> {}
+    }
+    body.add("}");
+  }
+
+  private static void describe(JsonGenerator json, ReadResult result, Map<String, Integer> more)
+      throws IOException {
+    json.writeStartObject();
+    json.writeStringField("name", result.name());
+    json.writeStringField(
+        "from",
+        switch (result.from()) {
+          case Start.At(Offset at) -> at.equals(Offset.BEGINNING) ? "-1" : at.toString();
+          case Start.Last _ -> "now";
+        });
+    switch (result) {
+      case Data data -> {
+        json.writeNumberField("status", 200);
+        json.writeStringField("next", data.page().next().toString());
+        json.writeBooleanField("upToDate", data.isUpToDate());
+        json.writeBooleanField("closed", data.isClosed());
+        if (!data.row().isJson()) {
+          json.writeStringField("contentType", data.row().settings().contentType());
+        }
+        if (data.skipped() > 0) {
+          json.writeNumberField("skipped", data.skipped());
+        }
+      }
+      case Refused(_, _, Problem problem) -> {
+        json.writeNumberField("status", problem.kind().status().getCode());
+        json.writeStringField("detail", problem.detail());
+      }
+    }
+    for (Map.Entry<String, Integer> member : more.entrySet()) {
+      json.writeNumberField(member.getKey(), member.getValue());
+    }
+    json.writeEndObject();
+  }
+}

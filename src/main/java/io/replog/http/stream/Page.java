@@ -1,0 +1,25 @@
+package io.replog.http.stream;
+
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamRow;
+import java.util.List;
+
+/**
+ * Consecutive appends of a stream.
+ *
+ * @param body the appends as a response has them; readers share the array
+ * @param next the offset after them
+ * @param bytesUpToNext the length of all appends of the stream before that offset
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared or changed
+record Page(byte[] body, int appends, Offset next, long bytesUpToNext) {
+  /** Returns the empty page at the end of a stream. */
+  static Page atEnd(StreamRow row) {
+    return new Page(StreamBody.join(List.of(), row.isJson()), 0, row.end(), row.tail().bytes());
+  }
+
+  boolean isEmpty() {
+    return appends == 0;
+  }
+}

@@ -1,0 +1,140 @@
+package io.replog.http.stream;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.replog.core.stream.Links;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamRow;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.Problem.Kind;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.response.ClientConnection;
+import io.replog.http.response.MemoryBudget;
+import io.replog.http.response.MemoryBudget.Share;
+import io.replog.http.stream.ReadResult.Data;
+import io.replog.http.stream.ReadResult.Refused;
+import io.replog.node.api.Node.Cancellable;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * Loads the pages of one response within the {@link MemoryBudget}. A page counts from the moment
+ * that it is read until {@link #release}. If it does not fit, the loader drops it, and reads it
+ * again once there is room. Any thread may call it, but for one page at a time.
+ */
+final class PageLoader implements Cancellable {
+  private static final Duration PAUSE = Duration.ofMillis(200);
+
+  /** 40 s, which is longer than a client that reads nothing keeps its memory by default. */
+  private static final int MAX_PAUSES = 200;
+
+  static final Problem NO_MEMORY =
+      new Problem(
+          Kind.OVERLOADED, "long bodies and responses use all memory for clients, try again");
+
+  private final StreamPages pages;
+  private final Share memory;
+  private final ClientConnection client;
+  private final AtomicLong heldBytes = new AtomicLong();
+  private volatile boolean isClosed;
+
+  PageLoader(StreamPages pages, Share memory, ClientConnection client) {
+    this.pages = pages;
+    this.memory = memory;
+    this.client = client;
+  }
+
+  /**
+   * Like {@link #load}, for a confirmed row. A final error is a result, and only a 503 a failure.
+   */
+  CompletableFuture<ReadResult> read(StreamRow row, Start from, int maxAppends) {
+    return load(row, from, maxAppends)
+        .handle(
+            (page, failure) -> {
+              if (failure == null) {
+                return new Data(row, from, page, true);
+              }
+              Problem problem = ReadProblems.of(failure);
+              if (ReadProblems.isTemporary(problem)) {
+                throw new ProblemException(problem);
+              }
+              return new Refused(row.name(), from, problem);
+            });
+  }
+
+  /** Completes on any thread; perhaps never, once the loader is closed. */
+  CompletableFuture<Page> load(StreamRow row, Start from, int maxAppends) {
+    return attempt(() -> pages.read(row, from, maxAppends, maxPageBytes(), () -> !isClosed), 0, 0);
+  }
+
+  /** See {@link StreamPages#readShared}. */
+  CompletableFuture<Page> loadShared(StreamRow row, Offset from) {
+    return attempt(() -> pages.readShared(row, from), 0, 0);
+  }
+
+  /** Returns the length of the pages since the last {@link #release}. */
+  long heldBytes() {
+    return heldBytes.get();
+  }
+
+  /** Returns whether memory is so ample that the response may read a further page ahead. */
+  boolean mayReadAhead() {
+    return memory.mayCache(heldBytes() + Links.PAGE_BYTES);
+  }
+
+  /** The response no longer needs the pages that it has got. */
+  void release() {
+    heldBytes.set(0);
+    memory.setUsed(0);
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    memory.close();
+  }
+
+  /** Pages shrink as the budget fills up, to a length that always fits. */
+  private int maxPageBytes() {
+    int chunk = memory.maxChunkBytes();
+    return chunk == MemoryBudget.MIN_CHUNK_BYTES
+        ? chunk
+        : chunk * (Links.PAGE_BYTES / MemoryBudget.MAX_CHUNK_BYTES);
+  }
+
+  private CompletableFuture<Page> attempt(
+      Supplier<CompletableFuture<Page>> read, int reservedBytes, int pauses) {
+    return read.get()
+        .thenCompose(
+            page -> {
+              int bytes = page.isEmpty() ? 0 : page.body().length;
+              if (bytes <= reservedBytes
+                  || heldBytes() + bytes <= 2 * MemoryBudget.MIN_CHUNK_BYTES
+                  || memory.tryReserve(bytes - reservedBytes)) {
+                memory.setUsed(heldBytes.addAndGet(bytes));
+                return completedFuture(page);
+              }
+              memory.setUsed(heldBytes());
+              return awaitRoom(read, page.appends() == 1 ? bytes : 0, pauses);
+            });
+  }
+
+  /**
+   * A response that holds pages does not wait, because two such responses could block each other.
+   *
+   * @param bytes 0 if the page can shrink instead
+   */
+  private CompletableFuture<Page> awaitRoom(
+      Supplier<CompletableFuture<Page>> read, int bytes, int pauses) {
+    if (isClosed || heldBytes() > 0 || pauses == MAX_PAUSES) {
+      return failedFuture(new ProblemException(NO_MEMORY));
+    }
+    CompletableFuture<Boolean> hasRoom = new CompletableFuture<>();
+    var _ = client.schedule(PAUSE, () -> hasRoom.complete(bytes == 0 || memory.tryReserve(bytes)));
+    return hasRoom.thenCompose(
+        fits -> fits ? attempt(read, bytes, pauses + 1) : awaitRoom(read, bytes, pauses + 1));
+  }
+}

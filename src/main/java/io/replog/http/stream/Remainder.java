@@ -1,0 +1,76 @@
+package io.replog.http.stream;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.replog.core.stream.Links;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.UnreadableStreamException;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.read.Payloads;
+import io.replog.http.read.ReadableLog;
+import io.replog.http.response.ClientConnection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What retention has left of a stream with {@code Replog-Retention: log}. The row does not tell, so
+ * a list searches the log for it.
+ *
+ * @param skipped the number of appends that are gone
+ * @param bytes the length of the others
+ */
+record Remainder(long skipped, long bytes) {
+  private static final Logger LOG = LoggerFactory.getLogger(Remainder.class);
+
+  private static final int MAX_SEARCH_SECONDS = 2;
+
+  /**
+   * Returns the remainders of the streams that have lost appends, by name. A list must not depend
+   * on the archive, so the result lacks those that a slow or failed search has not found.
+   */
+  static CompletableFuture<Map<String, Remainder>> search(
+      List<StreamRow> rows, ReadableLog log, ClientConnection client) {
+    Map<String, Remainder> found = new ConcurrentHashMap<>();
+    if (rows.isEmpty()) {
+      return completedFuture(found);
+    }
+    CompletableFuture<Map<String, Remainder>> result = new CompletableFuture<>();
+    CompletableFuture<Long> first = log.firstSequence(client);
+    CompletableFuture<?> search = first;
+    for (StreamRow row : rows) {
+      search =
+          search.thenCompose(
+              _ ->
+                  row.tail().first() >= first.resultNow()
+                      ? completedFuture(null)
+                      : log.walk(payloads -> of(row, payloads), () -> !result.isDone())
+                          .thenAccept(remainder -> found.put(row.name(), remainder)));
+    }
+    var _ =
+        search.whenComplete(
+            (_, failure) -> {
+              if (failure != null) {
+                LOG.debug("a list does not show what retention has left of its streams", failure);
+              }
+              result.complete(found);
+            });
+    return result.completeOnTimeout(found, MAX_SEARCH_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private static Remainder of(StreamRow row, Payloads payloads) {
+    try {
+      Links.Page oldest = Links.lastPage(row, Long.MAX_VALUE, 1, 0, payloads);
+      long ownBytes = oldest.appends().isEmpty() ? 0 : oldest.appends().getFirst().length;
+      return new Remainder(
+          oldest.next().n() - oldest.appends().size(),
+          row.tail().bytes() - oldest.bytesUpToNext() + ownBytes);
+    } catch (UnreadableStreamException e) {
+      throw new ProblemException(ReadProblems.unreadable(row, e));
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.replog.http.stream;
+
+import io.replog.core.stream.Offset;
+import io.replog.http.problem.ProblemException;
+
+/** Where a read of a stream begins. */
+sealed interface Start {
+  Start BEGINNING = new At(Offset.BEGINNING);
+  Start NOW = new Last(0);
+
+  /** At an offset. */
+  record At(Offset offset) implements Start {}
+
+  /** So many appends before the end, which only a confirmed row tells. */
+  record Last(long appends) implements Start {}
+
+  /**
+   * Parses an offset, {@code -1} or {@code now}.
+   *
+   * @param subject name of the value for the error message
+   * @throws ProblemException 400, for any other text
+   */
+  static Start parse(String subject, String text) {
+    try {
+      return text.equals("now") ? NOW : new At(Offset.parse(text));
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.invalid(subject + " is not valid: " + e.getMessage());
+    }
+  }
+}

@@ -32,10 +32,10 @@ public final class NamedStream {
   private static final byte[] NO_BODY = {};
 
   /** Longer than a long poll by default, and than a node waits for its archive or a majority. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(50);
+  static final Duration TIMEOUT = Duration.ofSeconds(50);
 
   /** A page has at least one append. */
-  private static final int MAX_PAGE_BYTES = 16 << 20;
+  static final int MAX_PAGE_BYTES = 16 << 20;
 
   private final Retries retries;
   private final String name;

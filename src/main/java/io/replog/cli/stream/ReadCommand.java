@@ -121,7 +121,7 @@ abstract class ReadCommand extends OneStreamCommand {
             switch (e.problem().status()) {
               case 410 -> StreamCommand.Reset.advice(name(), readerName);
               case 412 ->
-                  "another process has moved this reader, and may have printed the last page too";
+                  "another process has moved this reader, and may have printed the last page too; 'replog stream work' shares streams among workers";
               default -> throw e;
             };
         throw new CommandFailedException(Failure.text(e) + "\n  " + advice);

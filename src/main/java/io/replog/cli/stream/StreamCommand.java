@@ -23,6 +23,7 @@ import picocli.CommandLine.Option;
       AppendCommand.class,
       ReadCommand.Once.class,
       ReadCommand.Follow.class,
+      WorkCommand.class,
       StreamCommand.Reset.class,
       StreamCommand.Close.class,
       StreamCommand.Delete.class
@@ -44,7 +45,7 @@ public final class StreamCommand extends ReplogCommand {
 
   @Override
   public Integer call() {
-    throw usageError("say what to do: create, list, append, read, follow, reset, close or delete");
+    throw usageError("say what to do: create, list, append, read, follow, work, reset, close or delete");
   }
 
   @Command(name = "create", description = "Creates a stream, unless it exists like this already.")

@@ -12,6 +12,8 @@ public final class HoleCheck {
   private @Nullable Appended committed;
   private long checkedEpoch;
 
+  private static final class Hole extends Exception {}
+
   public HoleCheck(ReplogClient client, Failover failover) {
     this(new Retries(client, failover));
   }
@@ -31,12 +33,17 @@ public final class HoleCheck {
           ("the log has lost confirmed messages, up to the one that had the sequence %d, as after a"
                   + " restore; the entries %d to %d were appended after this hole")
               .formatted(committed.lastSequence(), next.firstSequence(), next.lastSequence()),
-          null);
+          new Hole());
     }
     if (next.committed()) {
       committed = next;
     }
     checkedEpoch = next.epoch();
+  }
+
+  /** Returns whether a failure, also a producer's, reports a hole. No repetition can fill it. */
+  public static boolean isHole(ClientException failure) {
+    return failure.getCause() instanceof Hole;
   }
 
   private boolean isLost(Appended earlier, Appended next) throws LostAnswerException {
@@ -46,7 +53,7 @@ public final class HoleCheck {
     if (next.epoch() == checkedEpoch) {
       return false;
     }
-    String path = new Read(earlier.lastSequence(), 1L, "linearizable").pathAndQuery(null);
+    String path = "/messages?from=%1$s&atLeast=%1$s&limit=1&concern=majority".formatted(earlier.lastSequence());
     try {
       return retries.send(
           Retries.Kind.READ,

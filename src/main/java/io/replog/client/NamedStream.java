@@ -187,7 +187,7 @@ public final class NamedStream {
 
   /**
    * Appends as a producer, and returns the offset after the data. Returns null if the stream has
-   * forgotten the producer, and certainly lacks the data.
+   * forgotten the producer or its last appends, and certainly lacks the data.
    */
   @Nullable String produce(String contentType, byte[] data, String id, long seq)
       throws ClientException {
@@ -200,7 +200,7 @@ public final class NamedStream {
           Kind.REPEATABLE_WRITE,
           node -> {
             HttpResponse<InputStream> head = request(node, "POST", path, data, headers);
-            isForgotten[0] = seq > 0 && header(head, "Producer-Expected-Seq").equals("0");
+            isForgotten[0] = seq > 0 && !header(head, "Producer-Expected-Seq").isEmpty();
             return answer(node, head).page.nextOffset();
           });
     } catch (ProblemException e) {

@@ -188,12 +188,15 @@ class ProducerTest {
         .isEqualTo("PUT /v1/readers/r%2F1/a%20b/c 1 2");
   }
 
-  @Test
-  void aProducerDoesNotWritePastAppendsThatItsStreamHasLost() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"0", "1"})
+  void aProducerDoesNotWritePastAppendsThatItsStreamHasLost(String expected) throws Exception {
+    node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "6"));
     node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "7"));
-    node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0"))
+    node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", expected))
         .answers(410, PROBLEM, "{}");
     var producer = client.stream("s").producer("a/b");
+    producer.send(new byte[1]).get();
     producer.send(new byte[1]).get();
     var _ = producer.send(new byte[1]);
 
@@ -215,7 +218,7 @@ class ProducerTest {
     producer.send("b").get();
     var _ = producer.send("c");
 
-    assertThatThrownBy(producer::close).hasMessageContaining("lost confirmed messages");
+    assertThatThrownBy(producer::close).hasMessageContaining("lost confirmed messages").matches(e -> HoleCheck.isHole((ClientException) e));
   }
 
   @Test

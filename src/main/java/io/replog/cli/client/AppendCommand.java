@@ -1,5 +1,6 @@
 package io.replog.cli.client;
 
+import io.replog.cli.terminal.Failure;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.cli.access.ConnectionOptions;
@@ -151,6 +152,9 @@ public final class AppendCommand extends ReplogCommand {
         }
       }
     } catch (ClientException e) {
+      if (HoleCheck.isHole(e)) { // a repetition with a key could skip the lost lines
+        throw new CommandFailedException(Failure.message(e));
+      }
       err().println("replog: stopped at line " + (confirmed + 1));
       throw e;
     }

@@ -19,7 +19,8 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
    * @param limit the most appends in a page, from 1 to 4000
    */
   public record Options(Duration lease, int limit, Failover failover) {
-    public static final Options DEFAULT = new Options(Duration.ofSeconds(30), 100, Failover.DEFAULT);
+    public static final Options DEFAULT =
+        new Options(Duration.ofSeconds(30), 100, Failover.DEFAULT);
 
     public Options withLease(Duration other) {
       return new Options(other, limit, failover);
@@ -51,8 +52,8 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
 
     /**
      * Learns that a stream cannot be read at the reader's position, for example with 410 after
-     * retention has passed it. The stream returns after each lease, until somebody moves the reader.
-     * By default this ends the work.
+     * retention has passed it. The stream returns after each lease, until somebody moves the
+     * reader. By default this ends the work.
      */
     default void onUnreadable(String stream, ProblemException cause) throws ClientException {
       throw cause;

@@ -53,7 +53,9 @@ public final class HoleCheck {
     if (next.epoch() == checkedEpoch) {
       return false;
     }
-    String path = "/messages?from=%1$s&atLeast=%1$s&limit=1&concern=majority".formatted(earlier.lastSequence());
+    String path =
+        "/messages?from=%1$s&atLeast=%1$s&limit=1&concern=majority"
+            .formatted(earlier.lastSequence());
     try {
       return retries.send(
           Retries.Kind.READ,

@@ -168,12 +168,13 @@ public final class ReplogClient implements AutoCloseable {
   /**
    * Shares the streams whose names begin with a prefix, also future ones, with all other workers of
    * this reader. The handler gets one page at a time, in order within each stream. After an expired
-   * lease or a takeover, a page in progress can run again, even at the same time. The call ends when
-   * the handler says so or throws, and fails after an interrupt or {@link #close}.
+   * lease or a takeover, a page in progress can run again, even at the same time. The call ends
+   * when the handler says so or throws, and fails after an interrupt or {@link #close}.
    *
    * @throws ProblemException with status 409 or 507 if the master has no room for a position
    */
-  public void work(String reader, String prefix, Claim.Options options, Claim.Handler handler) throws ClientException {
+  public void work(String reader, String prefix, Claim.Options options, Claim.Handler handler)
+      throws ClientException {
     new Worker(patient(options.failover()), reader, prefix, options, handler).run();
   }
 

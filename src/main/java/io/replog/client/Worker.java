@@ -9,11 +9,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.Map;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** One call of {@link ReplogClient#work}: claims a page, has it handled, and stores the position. */
+/**
+ * One call of {@link ReplogClient#work}: claims a page, has it handled, and stores the position.
+ */
 final class Worker {
   private static final String JSON = "application/json";
 
@@ -33,13 +34,19 @@ final class Worker {
 
   private record Unreadable(String stream, Problem problem) implements Answer {}
 
-  Worker(Retries retries, String reader, String prefix, Claim.Options options, Claim.Handler handler) {
+  Worker(
+      Retries retries, String reader, String prefix, Claim.Options options, Claim.Handler handler) {
     this.retries = retries;
     this.reader = reader;
     this.handler = handler;
     this.path =
         "/v1/claims/%s?prefix=%s&lease=%s&limit=%s&wait=%s"
-            .formatted(NamedStream.encode(reader), NamedStream.encode(prefix), options.lease().toMillis(), options.limit(), WAIT.toMillis());
+            .formatted(
+                NamedStream.encode(reader),
+                NamedStream.encode(prefix),
+                options.lease().toMillis(),
+                options.limit(),
+                WAIT.toMillis());
   }
 
   void run() throws ClientException {
@@ -56,10 +63,12 @@ final class Worker {
   }
 
   private Claim.Result handle(Claim claim) throws ClientException {
-    Claim.Result result = claim.page().isEmpty() ? Claim.Result.DONE : requireNonNull(handler.handle(claim));
+    Claim.Result result =
+        claim.page().isEmpty() ? Claim.Result.DONE : requireNonNull(handler.handle(claim));
     if (result != Claim.Result.FAILED) {
       try {
-        new NamedStream(retries, claim.stream()).move(reader, claim.from(), claim.page().nextOffset());
+        new NamedStream(retries, claim.stream())
+            .move(reader, claim.from(), claim.page().nextOffset());
       } catch (ProblemException e) {
         if (!NamedStream.isConflict(e)) {
           throw e;
@@ -72,7 +81,9 @@ final class Worker {
 
   private Answer claim(Transport node) throws ClientException {
     HttpResponse<InputStream> response =
-        node.send(node.request(path, JSON).POST(HttpRequest.BodyPublishers.noBody()), NamedStream.TIMEOUT);
+        node.send(
+            node.request(path, JSON).POST(HttpRequest.BodyPublishers.noBody()),
+            NamedStream.TIMEOUT);
     if (response.statusCode() != 200 && response.statusCode() != 204) {
       throw node.errorFrom(response);
     }
@@ -107,7 +118,14 @@ final class Worker {
     }
     if (status != 200) {
       String title = "The stream " + name + " cannot be read at " + from;
-      return new Unreadable(name, new Problem(status.intValue(), "", title, json.text("detail"), Map.of()));
+      return new Unreadable(
+          name,
+          new Problem(
+              status.intValue(),
+              "",
+              title,
+              json.text("detail"),
+              json.membersExcept("name", "from", "status", "detail")));
     }
     String next = json.text("next");
     String data = messages == null ? json.text("base64") : messages;
@@ -117,11 +135,14 @@ final class Worker {
     StreamPage page =
         new StreamPage(
             messages == null ? Base64.getDecoder().decode(data) : data.getBytes(UTF_8),
-            messages == null ? requireNonNullElse(json.text("contentType"), "application/octet-stream") : JSON,
+            messages == null
+                ? requireNonNullElse(json.text("contentType"), "application/octet-stream")
+                : JSON,
             next,
             Boolean.TRUE.equals(json.bool("upToDate")),
             Boolean.TRUE.equals(json.bool("closed")));
     long attempt = requireNonNullElse(json.number("attempt"), 1L);
-    return new Leased(new Claim(name, from, page, attempt, requireNonNullElse(json.number("skipped"), 0L)));
+    return new Leased(
+        new Claim(name, from, page, attempt, requireNonNullElse(json.number("skipped"), 0L)));
   }
 }

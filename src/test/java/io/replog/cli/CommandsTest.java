@@ -245,7 +245,9 @@ public class CommandsTest {
   void aCommandWarnsIfItsTokenCanCrossTheNetworkInClearText(
       String option, String fallback, boolean warns) {
     node.answers(200, JSON, "{\"status\":\"UP\"}");
-    replog("read %s --url %s,%s".formatted(option, node.url(), fallback).split(" "));
+    node.answers(200, "application/x-ndjson", ""); // or the command would try the fallback
+    assertThat(replog("read %s --url %s,%s".formatted(option, node.url(), fallback).split(" ")))
+        .isZero();
 
     assertThat(err.toString().contains("can read the token")).as("%s", err).isEqualTo(warns);
   }
@@ -538,8 +540,8 @@ public class CommandsTest {
     assertThat(asking("stream", "list")).isZero();
     assertThat(out.toString()).containsPattern(" 2 +12 +open +w 10 \\(behind retention\\)");
 
-    node.answers(200, "text/plain", "1").answers(410, PROBLEM, "{}");
+    node.answers(200, "text/plain", "1").answers(410, PROBLEM, "{\"resumeOffset\":\"9-0a\"}");
     assertThat(asking("stream", "follow", "a b", "--reader", "w")).isEqualTo(1);
-    assertThat(err.toString()).contains("replog stream reset --reader=w 'a b'");
+    assertThat(err.toString()).contains("replog stream reset --reader=w --offset=9-0a 'a b'");
   }
 }

@@ -218,7 +218,9 @@ class ProducerTest {
     producer.send("b").get();
     var _ = producer.send("c");
 
-    assertThatThrownBy(producer::close).hasMessageContaining("lost confirmed messages").matches(e -> HoleCheck.isHole((ClientException) e));
+    assertThatThrownBy(producer::close)
+        .hasMessageContaining("lost confirmed messages")
+        .matches(e -> HoleCheck.isHole((ClientException) e));
   }
 
   @Test

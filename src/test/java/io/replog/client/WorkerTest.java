@@ -19,7 +19,11 @@ class WorkerTest {
   @AutoClose private final ReplogClient client = new ReplogClient(node.url());
 
   private StubNode leases(int status, String data) {
-    return node.answers(200, JSON, "{\"name\":\"o/a b\",\"from\":\"1\",\"next\":\"2\",\"status\":%d,%s}".formatted(status, data));
+    return node.answers(
+        200,
+        JSON,
+        "{\"name\":\"o/a b\",\"from\":\"1\",\"next\":\"2\",\"status\":%d,%s}"
+            .formatted(status, data));
   }
 
   private void work(Claim.Handler handler) throws ClientException {
@@ -32,13 +36,15 @@ class WorkerTest {
     node.answers(204, JSON, "").answers(504, PROBLEM, "{}");
     leases(200, "\"messages\":" + values);
     leases(200, "\"messages\":[]").answers(204, JSON, "");
-    leases(200, "\"contentType\":\"text/plain; charset=latin1\",\"base64\":\"/A==\"").answers(204, JSON, "");
+    leases(200, "\"contentType\":\"text/plain; charset=latin1\",\"base64\":\"/A==\"")
+        .answers(204, JSON, "");
     List<String> pages = new ArrayList<>();
 
-    work(claim -> {
-      pages.add(claim.page().text());
-      return pages.size() == 1 ? Result.FAILED : Result.DONE_AND_STOP;
-    });
+    work(
+        claim -> {
+          pages.add(claim.page().text());
+          return pages.size() == 1 ? Result.FAILED : Result.DONE_AND_STOP;
+        });
 
     assertThat(pages).containsExactly(values, "ü");
     assertThat(node.requests())
@@ -55,17 +61,18 @@ class WorkerTest {
     leases(200, "\"messages\":[1]").answers(504, PROBLEM, "{}").answers(404, PROBLEM, "{}");
     leases(200, "\"messages\":[1]").answers(507, PROBLEM, "{\"title\":\"No room\"}");
     List<Integer> conflicts = new ArrayList<>();
-    var handler = new Claim.Handler() {
-      @Override
-      public Result handle(Claim claim) {
-        return Result.DONE;
-      }
+    var handler =
+        new Claim.Handler() {
+          @Override
+          public Result handle(Claim claim) {
+            return Result.DONE;
+          }
 
-      @Override
-      public void onConflict(Claim claim, ProblemException cause) {
-        conflicts.add(cause.problem().status());
-      }
-    };
+          @Override
+          public void onConflict(Claim claim, ProblemException cause) {
+            conflicts.add(cause.problem().status());
+          }
+        };
 
     assertThatThrownBy(() -> work(handler)).hasMessage("No room");
     assertThat(conflicts).containsExactly(412, 400, 410, 404);
@@ -76,7 +83,8 @@ class WorkerTest {
     leases(404, "\"detail\":\"deleted\"");
     leases(410, "\"detail\":\"trimmed\"");
 
-    assertThatThrownBy(() -> work(_ -> Result.DONE)).hasMessage("The stream o/a b cannot be read at 1");
+    assertThatThrownBy(() -> work(_ -> Result.DONE))
+        .hasMessage("The stream o/a b cannot be read at 1");
     assertThat(node.requests()).hasSize(2);
   }
 }

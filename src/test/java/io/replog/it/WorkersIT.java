@@ -65,7 +65,9 @@ class WorkersIT {
     TestCluster cluster = TestCluster.with(PROCESSES).masters(2).secondaries(1).make().start();
     master = cluster.awaitActive();
     standby = cluster.otherMaster(master);
-    client = new ReplogClient(master.url(), Limits.DEFAULT, Credentials.NONE, Failover.to(standby.url()));
+    client =
+        new ReplogClient(
+            master.url(), Limits.DEFAULT, Credentials.NONE, Failover.to(standby.url()));
   }
 
   @Test
@@ -93,7 +95,8 @@ class WorkersIT {
   @Order(2)
   void threeWorkersHandleEachEventOnceAndAfterKillsRepeatOnlyPagesInProgress() throws Exception {
     String urls = master.url() + "," + standby.url();
-    List<ReplogProcess> workers = Stream.generate(() -> worker("orders/", "10m", urls, RECORD)).limit(3).toList();
+    List<ReplogProcess> workers =
+        Stream.generate(() -> worker("orders/", "10m", urls, RECORD)).limit(3).toList();
     appendToEach(0, 5);
     appendToEach(5, 10);
     eventually(() -> isDrained("orders/"));
@@ -119,10 +122,12 @@ class WorkersIT {
   }
 
   private ReplogProcess worker(String prefix, String lease, String urls, String script) {
-    String line = "stream work %s --reader pool --lease %s --url %s -- sh -c".formatted(prefix, lease, urls);
+    String line =
+        "stream work %s --reader pool --lease %s --url %s -- sh -c".formatted(prefix, lease, urls);
     List<String> arguments = new ArrayList<>(List.of(line.split(" ", -1)));
     arguments.addAll(List.of(script, directory.toString()));
-    ReplogProcess worker = PROCESSES.add("worker", ReplogProcess.SMALL, arguments, Map.of("LC_ALL", "C.UTF-8"));
+    ReplogProcess worker =
+        PROCESSES.add("worker", ReplogProcess.SMALL, arguments, Map.of("LC_ALL", "C.UTF-8"));
     worker.start();
     return worker;
   }
@@ -131,12 +136,13 @@ class WorkersIT {
     List<Callable<String>> appends = new ArrayList<>();
     for (int i = 0; i < STREAMS; i++) {
       NamedStream stream = client.stream("orders/" + i);
-      appends.add(() -> {
-        if (from == 0) {
-          stream.create(JSON);
-        }
-        return stream.append(JSON, events(from, to).toString().getBytes(UTF_8));
-      });
+      appends.add(
+          () -> {
+            if (from == 0) {
+              stream.create(JSON);
+            }
+            return stream.append(JSON, events(from, to).toString().getBytes(UTF_8));
+          });
     }
     try (var writers = Executors.newFixedThreadPool(16)) {
       for (var append : writers.invokeAll(appends)) {
@@ -152,14 +158,19 @@ class WorkersIT {
   private static boolean isDrained(String prefix) throws ClientException {
     List<ListedStream> streams = new ArrayList<>();
     client.streams(prefix, streams::add);
-    return streams.stream().allMatch(one -> one.readers().stream().anyMatch(reader -> reader.lag() == 0));
+    return streams.stream()
+        .allMatch(one -> one.readers().stream().anyMatch(reader -> reader.lag() == 0));
   }
 
   private List<Page> pages() throws IOException {
     String text = Files.readString(directory.resolve("done"));
-    return text.substring(0, text.lastIndexOf('\n') + 1).lines()
+    return text.substring(0, text.lastIndexOf('\n') + 1)
+        .lines()
         .map(line -> line.split(" ", -1))
-        .map(words -> new Page(words[0], words[1], Stream.of(words).skip(2).map(Integer::valueOf).toList()))
+        .map(
+            words ->
+                new Page(
+                    words[0], words[1], Stream.of(words).skip(2).map(Integer::valueOf).toList()))
         .toList();
   }
 

@@ -1,11 +1,11 @@
 package io.replog.cli.client;
 
-import io.replog.cli.terminal.Failure;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
+import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.InputLines;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;

@@ -119,9 +119,10 @@ abstract class ReadCommand extends OneStreamCommand {
       } catch (ProblemException e) {
         String advice =
             switch (e.problem().status()) {
-              case 410 -> StreamCommand.Reset.advice(name(), readerName);
+              case 410 -> StreamCommand.Reset.advice(name(), readerName, e.problem());
               case 412 ->
-                  "another process has moved this reader, and may have printed the last page too; 'replog stream work' shares streams among workers";
+                  "another process has moved this reader, and may have printed the last page too;"
+                      + " 'replog stream work' shares streams among workers";
               default -> throw e;
             };
         throw new CommandFailedException(Failure.text(e) + "\n  " + advice);

@@ -3,6 +3,7 @@ package io.replog.cli.stream;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.ClientException;
 import io.replog.client.NamedStream;
+import io.replog.client.Problem;
 import io.replog.config.SettingType;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -45,7 +46,8 @@ public final class StreamCommand extends ReplogCommand {
 
   @Override
   public Integer call() {
-    throw usageError("say what to do: create, list, append, read, follow, work, reset, close or delete");
+    throw usageError(
+        "say what to do: create, list, append, read, follow, work, reset, close or delete");
   }
 
   @Command(name = "create", description = "Creates a stream, unless it exists like this already.")
@@ -101,9 +103,14 @@ public final class StreamCommand extends ReplogCommand {
     private @Nullable String offset;
 
     /** Returns the way out for a reader whose position gets 410. */
-    static String advice(String name, String reader) {
-      return "to skip what is lost, run: replog stream reset --reader=%s %s%s"
-          .formatted(shellWord(reader), name.startsWith("-") ? "-- " : "", shellWord(name));
+    static String advice(String name, String reader, Problem gone) {
+      String resume = gone.facts().get("resumeOffset");
+      return "to skip what is lost, run: replog stream reset --reader=%s %s%s%s"
+          .formatted(
+              shellWord(reader),
+              resume == null ? "" : "--offset=" + shellWord(resume) + " ",
+              name.startsWith("-") ? "-- " : "",
+              shellWord(name));
     }
 
     private static String shellWord(String text) {

@@ -31,7 +31,8 @@ import picocli.CommandLine.Parameters;
     sortOptions = false,
     description = {
       "Shares the streams under a prefix with other workers, and pipes each page to a command.",
-      "If the command exits with 0, the reader's position is stored. Otherwise the page returns after its lease."
+      "If the command exits with 0, the reader's position is stored. Otherwise the page returns"
+          + " after its lease."
     },
     footer = {
       "",
@@ -42,7 +43,8 @@ import picocli.CommandLine.Parameters;
       "  REPLOG_STREAM_ATTEMPT   1, or more for a page that has returned"
     })
 final class WorkCommand extends ReplogCommand implements Claim.Handler {
-  private static final SettingType<Duration> LEASE = SettingType.duration(Duration.ofSeconds(1), Duration.ofHours(1));
+  private static final SettingType<Duration> LEASE =
+      SettingType.duration(Duration.ofSeconds(1), Duration.ofHours(1));
   private static final int MAX_LIMIT = 4000;
 
   @Parameters(index = "0", paramLabel = "PREFIX", description = "Such as orders/.")
@@ -55,13 +57,24 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
       description = "A program and its arguments, after --. It runs without a shell.")
   private List<String> command = new ArrayList<>();
 
-  @Option(names = "--reader", required = true, paramLabel = "NAME", description = "Workers with the same name share the work.")
+  @Option(
+      names = "--reader",
+      required = true,
+      paramLabel = "NAME",
+      description = "Workers with the same name share the work.")
   private String reader = "";
 
-  @Option(names = "--lease", paramLabel = "TIME", description = "How long the command may take, before another worker gets its page too. Default: 30s.")
+  @Option(
+      names = "--lease",
+      paramLabel = "TIME",
+      description =
+          "How long the command may take, before another worker gets its page too. Default: 30s.")
   private String lease = "30s";
 
-  @Option(names = "--limit", paramLabel = "N", description = "The most appends in a page. Default: 100.")
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "The most appends in a page. Default: 100.")
   private int limit = Claim.Options.DEFAULT.limit();
 
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
@@ -96,7 +109,10 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
       throw new CommandFailedException("stopped; the page returns after its lease");
     }
     if (exitCode != 0) {
-      warn(claim, "attempt %d exited with %d; the page returns after its lease".formatted(claim.attempt(), exitCode));
+      warn(
+          claim,
+          "attempt %d exited with %d; the page returns after its lease"
+              .formatted(claim.attempt(), exitCode));
     }
     return exitCode == 0 ? Claim.Result.DONE : Claim.Result.FAILED;
   }
@@ -106,7 +122,9 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
   public void onUnreadable(String stream, ProblemException cause) {
     escapingErr().println("replog: " + Failure.text(cause));
     if (cause.problem().status() == 410) {
-      escapingErr().println("  " + escapeLineFeeds(StreamCommand.Reset.advice(stream, reader)));
+      escapingErr()
+          .println(
+              "  " + escapeLineFeeds(StreamCommand.Reset.advice(stream, reader, cause.problem())));
     }
   }
 
@@ -139,7 +157,8 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
     if (isStopping) {
       throw new CommandFailedException("stopped");
     }
-    var builder = new ProcessBuilder(command).inheritIO().redirectInput(ProcessBuilder.Redirect.PIPE);
+    var builder =
+        new ProcessBuilder(command).inheritIO().redirectInput(ProcessBuilder.Redirect.PIPE);
     Map<String, String> variables = builder.environment();
     variables.put("REPLOG_STREAM", claim.stream());
     variables.put("REPLOG_STREAM_FROM", claim.from());
@@ -149,7 +168,8 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
       running = builder.start();
       return running;
     } catch (IOException e) {
-      throw new CommandFailedException(e.getMessage() + "; for a line of the shell, give: -- sh -c 'LINE'");
+      throw new CommandFailedException(
+          e.getMessage() + "; for a line of the shell, give: -- sh -c 'LINE'");
     }
   }
 

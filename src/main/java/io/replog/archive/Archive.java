@@ -1,5 +1,7 @@
 package io.replog.archive;
 
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptLog;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.Era;
@@ -114,7 +116,12 @@ public final class Archive {
   }
 
   Archive(Options options, SegmentedLog local, Supplier<NodeState> state, Duration deadline) {
-    this.readers = Deadline.forEachTask(deadline, threads(4, "archive-reader-"));
+    this(options, local, state, Deadline.forEachTask(deadline, threads(4, "archive-reader-")));
+  }
+
+  /** Creates an archive with other {@link #readers}, such as the simulator's. */
+  public Archive(Options options, SegmentedLog local, Supplier<NodeState> state, Executor readers) {
+    this.readers = readers;
     this.readStore = new Deadline.Store(options.store, threads(8, "archive-request-"));
     this.options = options;
     this.local = local;
@@ -128,8 +135,15 @@ public final class Archive {
   }
 
   /** Returns the archiver for the master of an epoch. */
-  public Archiver lead(long epoch, ArchiveNote note) {
-    return new Archiver(this, options, directory(options.store, epoch), local, note);
+  public Archiver lead(long epoch, ArchiveNote note, KeptDirectory kept) {
+    EraDirectory directory = new EraDirectory(options.store, requireNonNull(state.get().clusterId()), Era.of(epoch),
+       () -> state.get().usesKeptFiles() ? Envelope.WITH_KEPT_FILES : Envelope.PLAIN);
+    return new Archiver(this, options, directory, local, note, kept);
+  }
+
+  /** Returns a reader of the archive's kept files, with a cache of its own. */
+  public KeptLog.Remote keptFiles() {
+    return new KeptObjects(this::directoryForReads);
   }
 
   /** Waits for the uploads that have been started, before the process ends. */
@@ -241,8 +255,7 @@ public final class Archive {
   }
 
   private ArchivedLog log() {
-    EraDirectory directory =
-        directory(readStore, Math.max(state.get().logEpoch(), local.lastEpoch()));
+    EraDirectory directory = directoryForReads();
     ArchivedLog log = open(directory);
     if (System.nanoTime() - floorExpiresNanos >= 0) {
       if (log.hasNewOrigin()) {
@@ -259,8 +272,9 @@ public final class Archive {
     return logs.get(new Opening(directory, newOrigins.get()), () -> new ArchivedLog(directory));
   }
 
-  private EraDirectory directory(ObjectStore store, long epoch) {
-    return new EraDirectory(store, requireNonNull(state.get().clusterId()), Era.of(epoch));
+  private EraDirectory directoryForReads() {
+    long epoch = Math.max(state.get().logEpoch(), local.lastEpoch());
+    return new EraDirectory(readStore, requireNonNull(state.get().clusterId()), Era.of(epoch));
   }
 
   private static ThreadPoolExecutor threads(int count, String name) {

@@ -1,5 +1,6 @@
 package io.replog.archive;
 
+import java.util.ArrayList;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -153,7 +154,7 @@ public final class ArchivedCluster {
 
   /**
    * Deletes the objects whose entries are trimmed in every log that has them. Keeps the entry just
-   * before a log's first one, for its hash, and the eras below {@link #firstPrunedEra}.
+   * before a log's first one, for its hash, and the eras below {@link #firstPrunedEra}. Also deletes the kept files that no restore needs any more.
    *
    * @param onDeleted receives each key
    */
@@ -161,30 +162,52 @@ public final class ArchivedCluster {
     var _ = era(highestEra()); // fails unless it is readable
     List<ArchivedEra> readable = eras().stream().filter(ArchivedEra::isReadable).toList();
     Map<EraDirectory, Long> keepFrom = new LinkedHashMap<>();
+    KeptPruning kept = new KeptPruning();
     for (ArchivedEra era : readable) {
       boolean hasChild =
           readable.stream().anyMatch(other -> Objects.equals(other.parent(), era.number()));
       if (!hasChild || !isReplaced(era)) {
+        long first = isReplaced(era) ? era.log().first() : kept.addCurrent(era);
         for (ArchivedLog.Part part : era.log().parts()) {
           keepFrom.merge(
-              part.directory(), Math.min(era.log().first() - 2, part.last()) + 1, Math::min);
+              part.directory(), Math.min(first - 2, part.last()) + 1, Math::min);
         }
+      }
+    }
+    for (ArchivedEra era : readable) {
+      if (isReplaced(era)) {
+        kept.addFrom(firstLeft(era.log(), keepFrom), era);
       }
     }
     long firstPruned = firstPrunedEra();
     keepFrom.keySet().removeIf(era -> era.era() < firstPruned);
+    Map<EraDirectory, List<String>> unneeded = new LinkedHashMap<>();
     keepFrom.forEach(
-        (era, keep) ->
-            Stream.concat(
-                    era.objects(0).filter(name -> name.last() < keep).map(ObjectName::key),
-                    StreamMarkers.superseded(era, keep))
-                .forEach(
-                    key -> {
-                      if (!dryRun) {
-                        era.store().delete(key);
-                      }
-                      onDeleted.accept(key);
-                    }));
+        (era, keep) -> {
+          List<String> keys = new ArrayList<>(readable.stream().anyMatch(one -> one.number() == era.era()) ? kept.unneeded(era) : List.of());
+          era.objects(0).filter(name -> name.last() < keep).map(ObjectName::key).forEach(keys::add);
+          StreamMarkers.superseded(era, keep).forEach(keys::add);
+          unneeded.put(era, keys);
+        });
+    if (!dryRun && !unneeded.values().stream().allMatch(List::isEmpty)) {
+      kept.verify(keepFrom.keySet().stream().flatMap(era -> era.objects(EraDirectory.PACK, 0).limit(1)).mapToLong(ObjectName::first).min().orElse(0));
+    }
+    unneeded.forEach(
+        (era, keys) -> {
+          for (String key : keys) {
+            if (!dryRun) {
+              era.store().delete(key);
+            }
+            onDeleted.accept(key);
+          }
+        });
+  }
+
+  /** Returns the sequence from which a replaced log still has its packs after a pruning. */
+  private static long firstLeft(ArchivedLog log, Map<EraDirectory, Long> keepFrom) {
+    return log.parts().stream()
+        .mapToLong(part -> Math.min(keepFrom.getOrDefault(part.directory(), 1L) - 1, part.last()) + 1)
+        .reduce(log.first(), Math::max);
   }
 
   /**

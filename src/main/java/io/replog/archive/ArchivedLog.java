@@ -72,7 +72,7 @@ public final class ArchivedLog {
       parts.addFirst(new Part(era, its.ownFirst(), last, ConcurrentHashMap.newKeySet()));
     }
     if (its.parent() != Origin.NO_PARENT) {
-      EraDirectory parent = new EraDirectory(era.store(), era.cluster(), its.parent());
+      EraDirectory parent = new EraDirectory(era.store(), era.cluster(), its.parent(), era.version());
       long end = Math.min(last, its.ownFirst() - 1);
       try {
         addParts(parent, parent.origin(), end);
@@ -123,6 +123,14 @@ public final class ArchivedLog {
   /** Records that an operator has given up the entries of one of the {@link #gaps}. */
   public void accept(Gap gap) {
     partOf(gap.first()).directory.accept(gap);
+  }
+
+  EraDirectory directory() {
+    return directory;
+  }
+
+  KeptObjects keptObjects() {
+    return new KeptObjects(() -> directory);
   }
 
   Origin origin() {

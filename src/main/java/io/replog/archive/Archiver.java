@@ -1,5 +1,9 @@
 package io.replog.archive;
 
+import java.util.stream.Stream;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.Catalog;
+import io.replog.core.stream.CatalogEntry;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.DamagedFrameException;
@@ -16,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs an {@link Uploader} while a master leads, and measures the lag. The node's thread calls the
+ * Runs an {@link Uploader} and a {@link KeptUploader} while a master leads, and measures the lag. The node's thread calls the
  * public methods, none of which waits for the store.
  */
 public final class Archiver {
@@ -37,6 +41,7 @@ public final class Archiver {
   private final EraDirectory directory;
   private final SegmentedLog log;
   private final ArchiveNote note;
+  private final KeptUploader kept;
   private final Deque<Sample> unarchived = new ArrayDeque<>();
   private long idleSinceNanos;
   private boolean isNoted;
@@ -50,8 +55,9 @@ public final class Archiver {
   private volatile @Nullable Long originFirst;
   private volatile boolean isBusy;
   private volatile boolean isConfirming;
+  private volatile boolean isConfirmingFiles;
   private volatile boolean hasEnded;
-  private volatile Progress progress = new Progress(null, null, null, List.of());
+  private volatile Progress progress = new Progress(null, null, null, List.of(), List.of());
 
   /** On the upload thread only. */
   private @Nullable Uploader uploader;
@@ -63,8 +69,17 @@ public final class Archiver {
   private record Sample(long sequence, long nanos) {}
 
   private record Progress(
-      @Nullable Long first, @Nullable Long archived, @Nullable String error, List<Gap> gaps) {
+      @Nullable Long first, @Nullable Long archived, @Nullable String error, List<Gap> gaps, List<Catalog.File> missingFiles) {
+    List<Gap> gapsWithFiles() {
+      return Stream.concat(gaps.stream(), missingFiles.stream().map(file -> new Gap(file.first(), file.last(), false))).toList();
+    }
+
     @Nullable String problem() {
+      if (error == null && gaps.isEmpty() && !missingFiles.isEmpty()) {
+        Catalog.File file = missingFiles.getFirst();
+        return "the archive lacks an intact object %s, and no node has this kept file; put it back, or run 'replog give-up-file %s'"
+            .formatted(KeptObjects.nameOf(file), file.name());
+      }
       if (gaps.isEmpty()) {
         return error;
       }
@@ -85,7 +100,8 @@ public final class Archiver {
       Archive.Options options,
       EraDirectory directory,
       SegmentedLog log,
-      ArchiveNote note) {
+      ArchiveNote note, KeptDirectory keptFiles) {
+    this.kept = new KeptUploader(directory, keptFiles, log);
     this.note = note;
     this.archive = archive;
     this.options = options;
@@ -101,6 +117,16 @@ public final class Archiver {
   /** Tells how far back the streams reach; see {@link StreamMarkers#update}. */
   public void markStreams(long at, long from) {
     marker = new StreamMarkers.Marker(at, from);
+  }
+
+  /** Takes a committed offer or keep, whose catalogs and files the next rounds upload. */
+  public void follow(CatalogEntry entry) {
+    kept.follow(entry);
+  }
+
+  /** Returns whether the store has the files that an offer proposes, and their catalog. */
+  public boolean hasKeptFiles(CatalogEntry offer) {
+    return kept.has(offer);
   }
 
   /** Starts a round of uploads unless one runs. Called at every heartbeat. */
@@ -125,28 +151,19 @@ public final class Archiver {
     }
     archive.publish(
         new Archive.Status(
-            options.url(), now.first, now.archived, lagNanos / 1_000_000, now.problem(), now.gaps));
+            options.url(), now.first, now.archived, lagNanos / 1_000_000, now.problem(), now.gapsWithFiles()));
     if (isBusy) {
       idleSinceNanos = nanos;
     } else if (now.error == null || nanos - idleSinceNanos >= RETRY_PAUSE.toNanos()) {
       idleSinceNanos = nanos;
       isBusy = true;
-      long due = lagNanos >= options.interval().toNanos() ? unarchived.getFirst().sequence : 0;
+      boolean isDue = !unarchived.isEmpty() && lagNanos >= options.interval().toNanos();
+      long due = isDue ? unarchived.getFirst().sequence : 0;
       options
           .uploadThread()
           .execute(
               () -> {
-                var _ =
-                    attempt(
-                        to -> {
-                          // what an earlier master has left, or the store has lost, is overdue
-                          long last = committed;
-                          to.upload(last, uploader == null ? last : due);
-                          to.deleteTails();
-                          if (uploader == null || isSurveyDue(to.inspector())) {
-                            survey(to);
-                          }
-                        });
+var _ = attempt(to -> round(to, due));
                 isBusy = false;
               });
     }
@@ -185,6 +202,30 @@ public final class Archiver {
   }
 
   /**
+   * Like {@link #confirm}, for the local kept files that end before a sequence. Many files take
+   * several calls.
+   */
+  public void confirmKeptFiles(Catalog catalog, long before, Runnable onConfirmed) {
+    if (isConfirmingFiles || !isNoted || progress.problem() != null) {
+      return;
+    }
+    isConfirmingFiles = true;
+    Step check =
+        to -> {
+          to.inspector().checkOrigin();
+          if (kept.confirm(catalog, before)) {
+            onConfirmed.run();
+          }
+        };
+    options.uploadThread().execute(() -> {
+      if (uploader != null) {
+        var _ = attempt(check);
+      }
+      isConfirmingFiles = false;
+    });
+  }
+
+  /**
    * Gives up the archived entries below a sequence. Calls one of the consumers on another thread.
    *
    * @param onDone receives the archive's first sequence
@@ -202,7 +243,7 @@ public final class Archiver {
               Progress after =
                   attempt(
                       to -> {
-                        to.raiseFloor(before);
+                        to.raiseFloor(kept.limitFloor(before, to));
                         archive.onFloorRaised();
                         if (uploader == null || !to.inspector().gaps().isEmpty()) {
                           survey(to);
@@ -226,10 +267,27 @@ public final class Archiver {
         .execute(
             () -> {
               if (uploader != null) {
-                var _ = attempt(to -> to.upload(committedNow, committedNow));
+                var _ = attempt(to -> upload(to, committedNow, committedNow));
                 uploader = null;
               }
             });
+  }
+
+  private void round(Uploader to, long due) throws DamagedFrameException {
+    // what an earlier master has left, or the store has lost, is overdue
+    long last = committed;
+    upload(to, last, uploader == null ? last : due);
+    to.deleteTails();
+    if (uploader == null || isSurveyDue(to.inspector())) {
+      survey(to);
+    }
+  }
+
+  /** Kept files go first, because nobody could restore the entries without them. */
+  private void upload(Uploader to, long last, long due) throws DamagedFrameException {
+    if (kept.upload(to.inspector())) {
+      to.upload(last, due);
+    }
   }
 
   private long lagNanos(long nanos) {
@@ -244,7 +302,7 @@ public final class Archiver {
   }
 
   private boolean isSurveyDue(Inspector inspector) {
-    Duration limit = inspector.gaps().isEmpty() ? MAX_SURVEY_PAUSE : SURVEY_PAUSE_WITH_GAP;
+    Duration limit = inspector.gaps().isEmpty() && kept.missing().isEmpty() ? MAX_SURVEY_PAUSE : SURVEY_PAUSE_WITH_GAP;
     return hasPaused(surveyedNanos, limit, inspector);
   }
 
@@ -259,9 +317,13 @@ public final class Archiver {
     if (downloadedNanos == null || hasPaused(downloadedNanos, MAX_SURVEY_PAUSE, to.inspector())) {
       downloadedNanos = now;
       to.inspector().survey(to.archived());
+      kept.checkSample(to.inspector());
+      kept.forgetStore();
     } else {
       to.inspector().findGaps(to.archived());
+      kept.listAgain();
     }
+    var _ = kept.upload(to.inspector());
     to.markers().refresh(); // the store may have lost them
     surveyedNanos = nowNanos;
   }
@@ -294,6 +356,7 @@ public final class Archiver {
     } catch (DamagedFrameException | RuntimeException e) {
       error = e instanceof ArchiveException ? String.valueOf(e.getMessage()) : e.toString();
       archive.countFailure();
+      kept.forgetStore();
       if (before.error == null) {
         LOG.warn(
             "archiving failed retry={} why={}",
@@ -304,12 +367,12 @@ public final class Archiver {
     uploader = error == null ? current : null;
     Progress after =
         current == null
-            ? new Progress(before.first, before.archived, error, before.gaps)
+            ? new Progress(before.first, before.archived, error, before.gaps, before.missingFiles)
             : new Progress(
                 current.inspector().first(),
                 current.archived(),
                 error,
-                error == null ? current.inspector().gaps() : before.gaps);
+                error == null ? current.inspector().gaps() : before.gaps, kept.missing());
     if (!after.gaps.isEmpty() && !after.gaps.equals(before.gaps)) {
       LOG.warn("the archive has a gap that the local log cannot fill gaps={}", after.gaps);
     }

@@ -12,13 +12,20 @@ final class Envelope {
   static final int MAX_BYTES = 4096;
   static final int OVERHEAD = 4 * Integer.BYTES;
   private static final int MAGIC = 0x52504c41;
-  private static final int VERSION = 1;
+  static final int PLAIN = 1;
+
+  /** The same content. It stops earlier releases, which would restore a log without its files. */
+  static final int WITH_KEPT_FILES = 2;
 
   private Envelope() {}
 
   static ByteBuffer wrap(int length, Consumer<ByteBuffer> content) {
+    return wrap(PLAIN, length, content);
+  }
+
+  static ByteBuffer wrap(int version, int length, Consumer<ByteBuffer> content) {
     ByteBuffer out = ByteBuffer.allocate(OVERHEAD + length);
-    content.accept(out.putInt(MAGIC).putInt(VERSION).putInt(length));
+    content.accept(out.putInt(MAGIC).putInt(version).putInt(length));
     return out.putInt(Checksum.of(out.array(), 0, out.position())).flip();
   }
 
@@ -36,10 +43,10 @@ final class Envelope {
         || in.getInt(end) != Checksum.of(bytes, 0, end)) {
       throw new ArchiveException.Damaged(key, "the checksum of its header is wrong");
     }
-    if (version != VERSION) {
+    if (version < PLAIN || version > WITH_KEPT_FILES) {
       throw new ArchiveException(
-          "the archive's object %s has format version %d; this release reads version %d"
-              .formatted(key, version, VERSION));
+          "the archive's object %s has format version %d; this release reads versions 1 to %d"
+              .formatted(key, version, WITH_KEPT_FILES));
     }
     return in.limit(end).slice();
   }

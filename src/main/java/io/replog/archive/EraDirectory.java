@@ -1,5 +1,6 @@
 package io.replog.archive;
 
+import java.util.function.IntSupplier;
 import io.replog.core.DamagedFrameException;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -8,8 +9,11 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** The objects of one era of one cluster. Asks the store at each call. */
-record EraDirectory(ObjectStore store, UUID cluster, long era) {
+/** The objects of one era of one cluster. Asks the store at each call.
+ *
+ * @param version returns the {@link Envelope}'s version for a new pack, tail or mark
+ */
+record EraDirectory(ObjectStore store, UUID cluster, long era, IntSupplier version) {
   static final String PACK = "pack/";
   static final String TAIL = "tail/";
   static final int PAGE = 1000;
@@ -17,6 +21,13 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
   private static final String GAP = "gap/";
   private static final String DAMAGED = "damaged/";
   private static final String ORIGIN = "origin";
+
+  @SuppressWarnings("UnnecessaryLambda") // one instance, so that equal directories are equal
+  private static final IntSupplier PLAIN = () -> Envelope.PLAIN;
+
+  EraDirectory(ObjectStore store, UUID cluster, long era) {
+    this(store, cluster, era, PLAIN);
+  }
 
   /** Returns the eras of a cluster, the oldest first. */
   static List<EraDirectory> all(ObjectStore store, UUID cluster) {
@@ -62,7 +73,12 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
   }
 
   void raiseFloor(long sequence) {
-    var _ = store.create(key(FLOOR + ObjectName.number(sequence)), Envelope.wrap(0, _ -> {}));
+    mark(key(FLOOR + ObjectName.number(sequence)));
+  }
+
+  /** Stores an object without content, unless it exists. */
+  void mark(String key) {
+    var _ = store.create(key, Envelope.wrap(version.getAsInt(), 0, _ -> {}));
   }
 
   /** Stores a pack or tail. Replaces an object of its name that has other bytes. */
@@ -70,7 +86,7 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
     ObjectName name =
         new ObjectName(
             key(kind), frames.start().sequence(), frames.end().before(), frames.end().hashBefore());
-    ByteBuffer index = ObjectIndex.encode(frames);
+    ByteBuffer index = ObjectIndex.encode(frames, version.getAsInt());
     if (!store.create(name.key(), index, frames.bytes())
         && StoredObject.fetch(store, name, frames.size()).filter(StoredObject::isWhole).isEmpty()) {
       store.delete(name.key());
@@ -89,7 +105,7 @@ record EraDirectory(ObjectStore store, UUID cluster, long era) {
 
   void accept(Gap gap) {
     String range = ObjectName.number(gap.last()) + "-" + ObjectName.number(gap.first());
-    var _ = store.create(key(GAP + range), Envelope.wrap(0, _ -> {}));
+    mark(key(GAP + range));
   }
 
   /** Returns the ranges that operators have given up. They may overlap, or be filled by now. */

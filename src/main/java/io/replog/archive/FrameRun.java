@@ -1,5 +1,6 @@
 package io.replog.archive;
 
+import io.replog.core.Frame;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.EntryCursor;
 import io.replog.core.FrameCodec;
@@ -111,6 +112,15 @@ record FrameRun(LogStart start, LogStart end, ByteBuffer bytes) {
       throw new IllegalStateException("checked frames have changed", e);
     }
     throw new IllegalArgumentException("entry " + sequence + " is not in this run");
+  }
+
+  /** Decodes the frames that belong to streams or name a catalog. */
+  List<Frame> streamFrames() {
+    try {
+      return FrameCodec.decodeWithEmptyKey(bytes.slice());
+    } catch (DamagedFrameException e) {
+      throw new IllegalStateException("checked frames have changed", e);
+    }
   }
 
   int size() {

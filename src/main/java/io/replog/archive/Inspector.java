@@ -276,7 +276,7 @@ final class Inspector {
     }
   }
 
-  private static String md5(ByteBuffer... content) {
+  static String md5(ByteBuffer... content) {
     try {
       MessageDigest md5 = MessageDigest.getInstance("MD5");
       Stream.of(content).forEach(part -> md5.update(part.slice()));

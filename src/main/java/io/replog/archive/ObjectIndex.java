@@ -22,9 +22,9 @@ record ObjectIndex(List<Block> blocks) {
   /** A range of an object's bytes, and the places in the log before and after its frames. */
   record Block(String key, int position, int length, LogStart start, LogStart end) {}
 
-  static ByteBuffer encode(FrameRun frames) throws DamagedFrameException {
+  static ByteBuffer encode(FrameRun frames, int version) throws DamagedFrameException {
     List<FrameRun> blocks = FrameRun.split(frames.start(), frames.bytes(), BLOCK_BYTES);
-    return Envelope.wrap(
+    return Envelope.wrap(version,
         START_BYTES + blocks.size() * ROW_BYTES,
         out -> {
           write(frames.start(), out);

@@ -1,5 +1,11 @@
 package io.replog.archive;
 
+import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.Objects;
+import java.util.Optional;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.core.stream.CatalogEntry;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Era;
 import io.replog.core.ForcedConfiguration;
@@ -32,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  * LogFiles#RESTORING} and no state until it is complete, so no node starts on a part of the log.
  *
  * @param expectedHash hash that the last restored entry must have; null for any
+ * @param onBadFile receives the description of a missing or damaged kept file. The restore goes on without that file unless this throws
  */
-public record Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash) {
+public record Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash, Consumer<String> onBadFile) {
   private static final List<String> HARMLESS = List.of("lost+found", LogFiles.LOCK);
   private static final List<String> LEFT_BY_A_RESTORE =
       List.of(
@@ -41,10 +48,20 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
           LogFiles.LOG,
           LogFiles.MARK,
           LogFiles.STATE_TEMPORARY,
-          ArchiveNote.FILE);
+          ArchiveNote.FILE, KeptDirectory.NAME);
 
   /** The disk writes this much while the download goes on. */
   private static final int SYNC_BYTES = 32 << 20;
+
+  /** The end of the entries, and their last offer or keep. */
+  private record Scanned(LogStart end, @Nullable CatalogEntry newest) {}
+
+  /** Creates a restore that needs every kept file. */
+  public Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash) {
+    this(source, from, last, expectedHash, why -> {
+      throw new ArchiveException(why);
+    });
+  }
 
   /** Fails unless a directory is missing, empty, or the result of an interrupted restore. */
   public static void requireEmpty(Disk disk) throws IOException {
@@ -73,6 +90,17 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
     return source.verify(last, last, _ -> {});
   }
 
+  /**
+   * Downloads and checks the entries and all kept files, and returns the place after the entries.
+   *
+   * @param progress receives the last checked sequence
+   */
+  public LogStart verify(LongConsumer progress) {
+    Scanned scanned = scan(run -> progress.accept(run.end().before()));
+    catalogOf(scanned).ifPresent(catalog -> catalog.verify(0, onBadFile));
+    return scanned.end();
+  }
+
   /** Returns the state of a master that leads alone, in an era above all archived ones. */
   public NodeState masterState(String node, long highestEra, RandomGenerator random) {
     UUID store = new UUID(random.nextLong(), random.nextLong());
@@ -98,14 +126,12 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
       requireEmpty(disk);
       format(disk);
       SegmentedLog log = LogRecovery.scan(disk).apply(options, HashChain.origin(source.cluster()));
+      Scanned scanned;
       try (Closeable _ = log.durableMark()::close;
           Closeable _ = log::close;
           var syncThread = Executors.newSingleThreadExecutor()) {
         AtomicLong unsynced = new AtomicLong();
-        LogStart end =
-            source.scan(
-                from,
-                last,
+        scanned = scan(
                 run -> {
                   append(run, log);
                   if (unsynced.addAndGet(run.size()) >= SYNC_BYTES) {
@@ -115,18 +141,48 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
                   }
                   progress.accept(log.lastSequence());
                 });
-        requireHash(end, expectedHash);
+        LogStart end = scanned.end();
         var _ = log.sync();
         Hash hash = end.before() == 0 ? Mark.NO_HASH : end.hashBefore();
         log.durableMark()
             .write(log.mark().endingAt(end.before(), hash).withCommitted(end.before(), hash));
       }
+      CatalogEntry newest = scanned.newest();
+      if (newest != null) {
+        KeptDirectory kept = new KeptDirectory(disk);
+        catalogOf(scanned).ifPresent(catalog -> catalog.copyTo(kept, onBadFile));
+        kept.saveCurrent(newest);
+      }
       ArchiveNote.write(disk, source.cluster(), url, source.first());
-      new StateFile(disk).write(state);
+      new StateFile(disk).write(newest == null ? state : state.withKeptFiles());
       disk.delete(LogFiles.RESTORING);
       disk.syncDirectory("");
       return log.mark();
     }
+  }
+
+  private Scanned scan(Consumer<FrameRun> consumer) {
+    AtomicReference<@Nullable CatalogEntry> newest = new AtomicReference<>();
+    LogStart end = source.scan(from, last, run -> {
+      run.streamFrames().stream().map(frame -> CatalogEntry.of(frame, source.cluster())).filter(Objects::nonNull).forEach(newest::set);
+      consumer.accept(run);
+    });
+    requireHash(end, expectedHash);
+    return new Scanned(end, newest.get());
+  }
+
+  /** The log decides about the catalog, because its newest keep may lack a marker. */
+  private Optional<ArchivedCatalog> catalogOf(Scanned scanned) {
+    CatalogEntry newest = scanned.newest();
+    if (newest == null || newest.catalog() == null) {
+      return Optional.empty();
+    }
+    ArchivedCatalog catalog = new ArchivedCatalog(source, newest);
+    if (catalog.boundary() < from) {
+      throw new ArchiveException(
+          "the kept files end before entry %d, so the log cannot begin with entry %d".formatted(catalog.boundary(), from));
+    }
+    return Optional.of(catalog);
   }
 
   private static void format(Disk disk) throws IOException {
@@ -135,8 +191,13 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
     }
     disk.syncDirectory("");
     disk.createDirectory(LogFiles.LOG);
-    for (String name : disk.list(LogFiles.LOG)) {
-      disk.delete(LogFiles.LOG + "/" + name);
+    for (String directory : List.of(LogFiles.LOG, KeptDirectory.NAME)) {
+      for (String name : disk.list(directory)) {
+        disk.delete(directory + "/" + name);
+      }
+    }
+    if (disk.exists(KeptDirectory.NAME)) {
+      disk.syncDirectory(KeptDirectory.NAME);
     }
     disk.delete(LogFiles.MARK);
     MarkFile.create(disk).close();

@@ -88,7 +88,7 @@ public final class StreamMarkers {
       long first = log.firstSequence();
       marker = new Marker(log.lastSequence(), first);
     }
-    var _ = directory.store().create(directory.key(marker.name()), Envelope.wrap(0, _ -> {}));
+    directory.mark(directory.key(marker.name()));
     hasWritten = true;
   }
 

@@ -159,7 +159,7 @@ final class Uploader {
 
   private void putPack(FrameRun frames) throws DamagedFrameException {
     inspector.onPackWritten(
-        put(EraDirectory.PACK, frames), ObjectIndex.encode(frames), frames.bytes());
+        put(EraDirectory.PACK, frames), ObjectIndex.encode(frames, directory.version().getAsInt()), frames.bytes());
     packStart = frames.end();
     pack.clear();
   }

@@ -1,5 +1,7 @@
 package io.replog.archive;
 
+import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.Catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,6 +36,32 @@ abstract class ArchiveContract {
     store().delete("a/b");
     store().delete("a/b");
     assertThat(store().read("a/b", 0, 1)).isNull();
+  }
+
+  @Test
+  void restoresAndReadsKeptFilesAfterThePacksArePruned() throws IOException {
+    CompactedLog master = new CompactedLog(new SourceLog(store()));
+    master.fileBytes = KeptObjects.CHUNK_BYTES + 5;
+    master.addFile();
+    master.leaveFilesToArchive();
+    master.addFile();
+    String replaced = master.keyOfFile(1);
+    long last = master.replaceLastFile();
+    long boundary = master.catalog.boundary().sequence();
+
+    assertThat(master.trim(last + 1)).isEqualTo(boundary);
+    new ArchivedCluster(store(), null).prune(false, _ -> {});
+    assertThat(store().read(replaced, 0, 1)).isNull();
+    assertThat(newest().gaps(1, last)).isNotEmpty();
+
+    CompactedLog restored = new CompactedLog(CompactedLog.restore(store(), last));
+    assertThat(restored.catalog).isEqualTo(master.catalog);
+    assertThat(restored.source.log.start()).isEqualTo(master.catalog.boundary());
+    assertThat(restored.source.log.lastHash()).isEqualTo(master.source.log.lastHash());
+    Catalog.File remote = master.catalog.files().getFirst();
+    assertThat(restored.source.kept().has(remote.name())).isFalse();
+    KeptFile file = new KeptFile(remote.name(), remote.bytes(), restored.archive.keptFiles().source(remote));
+    assertThat(file.streamEntries().getFirst().payload()).hasSizeGreaterThan(master.fileBytes);
   }
 
   @Test

@@ -181,7 +181,7 @@ class InspectorTest {
   void packsWithoutTheirOriginAreNoEvidenceAlsoWhileTheLogIsIdle() {
     SourceLog source = new SourceLog(store).fill(20);
     Archiver archiver =
-        archive(source, Archive.DEADLINE).lead(1, new ArchiveNote(new SimDisk("n")));
+        archive(source, Archive.DEADLINE).lead(1, new ArchiveNote(new SimDisk("n")), source.kept());
     archiver.tick(40, 0, 0);
     archiver.tick(40, 0, 0);
     AtomicLong confirmed = new AtomicLong();
@@ -235,7 +235,7 @@ class InspectorTest {
     store.resetTo(shorter);
 
     Archive archive = archive(restored, Archive.DEADLINE);
-    Archiver archiver = archive.lead(restored.epoch, new ArchiveNote(disk));
+    Archiver archiver = archive.lead(restored.epoch, new ArchiveNote(disk), restored.kept());
     archiver.tick(40, 0, 0);
     archiver.tick(40, 0, 0);
 
@@ -365,7 +365,7 @@ class InspectorTest {
                     "memory", store, Duration.ofSeconds(10), 8 << 10, Runnable::run),
                 source.log,
                 () -> NodeState.formatted("m", SourceLog.CLUSTER).withCluster(SourceLog.CLUSTER))
-            .lead(1, new ArchiveNote(new SimDisk("note")));
+            .lead(1, new ArchiveNote(new SimDisk("note")), source.kept());
     int atStart = 0;
     for (int second = 0; second < 3600; second++) {
       for (int bytes = 0; bytes < rate; bytes += 250) {

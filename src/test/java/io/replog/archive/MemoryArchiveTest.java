@@ -152,9 +152,9 @@ class MemoryArchiveTest extends ArchiveContract {
 
     byte[] origin = store.objects.get(old.directory.key("origin"));
     ByteBuffer.wrap(origin)
-        .putInt(4, 2)
+        .putInt(4, 99)
         .putInt(origin.length - 4, Checksum.of(origin, 0, origin.length - 4));
     assertThatThrownBy(this::newest)
-        .hasMessageContaining("format version 2; this release reads version 1");
+        .hasMessageContaining("format version 99; this release reads versions 1 to 2");
   }
 }

@@ -54,6 +54,26 @@ class RestoreCommandsTest {
   }
 
   @Test
+  void aCompactedLogIsRestoredWithAllFilesOrOnlyOnRequest() throws IOException {
+    CompactedLog master = new CompactedLog(new SourceLog(store));
+    master.addFile();
+    master.addFile();
+    assertThat(replog(0, "archive verify URL")).contains("2 kept files", "1 to 10 are intact");
+    assertThat(replog(1, "restore URL DIR --from 10")).contains("entries 9 to 10", "no effect");
+
+    Path second = file(master.keyOfFile(1));
+    Files.delete(second);
+    assertThat(replog(1, "restore URL DIR")).contains("with entries 4 to 8", "--skip-lost-files");
+    Files.writeString(second, "damaged");
+    assertThat(replog(1, "archive verify URL")).contains("is damaged");
+    assertThat(replog(1, "restore URL DIR --accept-data-loss")).contains("is damaged");
+    assertThat(directory.resolve("data/state")).doesNotExist();
+
+    assertThat(replog(0, "restore URL DIR --accept-data-loss --skip-lost-files")).contains("Warning", "Restored entries 9 to 10");
+    assertThat(directory.resolve("data/kept/" + master.catalog.files().getFirst().name())).exists();
+  }
+
+  @Test
   void anAcceptedGapStaysVisibleAndStillStopsARestore() throws IOException {
     SourceLog source = new SourceLog(store).fill(20);
     assertThat(replog(0, "archive accept-gaps URL")).contains("no open gap");

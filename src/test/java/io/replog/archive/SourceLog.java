@@ -1,5 +1,6 @@
 package io.replog.archive;
 
+import io.replog.storage.kept.KeptDirectory;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.core.DamagedFrameException;
@@ -25,6 +26,7 @@ final class SourceLog {
   static final UUID CLUSTER = FrameSource.CLUSTER;
   static final LogOptions SMALL = new LogOptions(2048, 256, 512, 2);
 
+  final DataDirectory data;
   final SegmentedLog log;
   final EraDirectory directory;
   long epoch;
@@ -40,11 +42,15 @@ final class SourceLog {
   }
 
   SourceLog(ObjectStore store, Disk disk, LogOptions options) {
-    DataDirectory data = DataDirectory.open(disk, "master-0", UUID::randomUUID, options);
+    data = DataDirectory.open(disk, "master-0", UUID::randomUUID, options);
     data.saveState(data.state().withCluster(CLUSTER));
     log = data.log();
     epoch = data.state().logEpoch() + 1;
     directory = new EraDirectory(store, CLUSTER, Era.of(epoch));
+  }
+
+  KeptDirectory kept() {
+    return data.kept().directory();
   }
 
   SourceLog append(long timestamp, String... messages) {

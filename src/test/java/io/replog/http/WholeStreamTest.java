@@ -204,7 +204,7 @@ class WholeStreamTest {
     var state = NodeState.formatted("master-0", FakeNode.CLUSTER).withCluster(FakeNode.CLUSTER);
     var archiver =
         new Archive(options, api.node.log(), () -> state)
-            .lead(1, new ArchiveNote(new SimDisk("note")));
+            .lead(1, new ArchiveNote(new SimDisk("note")), api.node.kept().directory());
     streams.create("s", "text/plain");
     List<String> ends =
         Stream.of("a", "b", "c", "d", "e").map(x -> streams.append("s", x.repeat(70_000))).toList();

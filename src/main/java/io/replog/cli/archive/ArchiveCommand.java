@@ -41,22 +41,19 @@ public final class ArchiveCommand extends ReplogCommand {
 
     @Override
     public Integer call() {
-      Restore range = options.select(source.open(), this);
+      Restore range = options.select(source.open(), RangeOptions.Packs.ALL, this);
       ArchivedLog log = range.source();
       Progress progress = new Progress(err());
       LogStart end;
       try {
         end =
-            log.verify(
-                range.from(),
-                range.last(),
+            range.verify(
                 sequence ->
                     progress.show(
                         () -> "checked up to entry %d of %d".formatted(sequence, range.last())));
       } finally {
         progress.clear();
       }
-      Restore.requireHash(end, range.expectedHash());
       out()
           .printf(
               "Cluster %s, era %d: entries %d to %d are intact.%nThe last is of %s, hash %s%n",

@@ -1,5 +1,9 @@
 package io.replog.cli.archive;
 
+import java.util.function.Consumer;
+import java.util.HashSet;
+import java.util.Set;
+import io.replog.archive.ArchivedCatalog;
 import io.replog.archive.ArchiveException;
 import io.replog.archive.ArchivedCluster;
 import io.replog.archive.ArchivedEra;
@@ -68,8 +72,19 @@ final class RangeOptions {
       description = "Fail unless the last entry has this hash.")
   private @Nullable String expectedHash;
 
+  @Option(
+      names = "--skip-lost-files",
+      description = "Go on without the kept files of a compacted log that are missing or damaged.")
+  private boolean skipsLostFiles;
+
+  /** Whether a command reads the packs whose live entries are in kept files too. */
+  enum Packs {
+    ALL,
+    AFTER_KEPT_FILES
+  }
+
   /** Chooses the entries, and fails if the listing lacks some. Prints warnings. */
-  Restore select(ArchivedCluster cluster, ReplogCommand command) {
+  Restore select(ArchivedCluster cluster, Packs packs, ReplogCommand command) {
     if (toSequence != null && toTime != null) {
       throw command.usageError("give either --to-sequence or --to-time, not both");
     }
@@ -81,11 +96,21 @@ final class RangeOptions {
     ArchivedLog log = chosen.log();
     long last = last(cluster, chosen);
     List<Gap> gaps = log.gaps(log.first(), last);
-    long first = first(log, last, gaps);
+    Consumer<String> onBadFile = onBadFile(command);
+    ArchivedCatalog kept = ArchivedCatalog.at(log, last).orElse(null);
+    long first = kept == null ? first(log, last, gaps)
+        : packs == Packs.ALL ? Math.min(first(log, last, gaps), kept.boundary()) : kept.boundary();
     requireNone(gaps.stream().filter(gap -> gap.last() >= first).toList(), first, last);
     List<String> warnings = new ArrayList<>(cluster.warnings());
     if (!gaps.isEmpty()) {
       warnings.add("the archive lacks %s, so no node can serve them".formatted(text(gaps)));
+    }
+    if (kept != null) {
+      warnings.forEach(warning -> command.escapingErr().println("Warning: " + warning));
+      kept.unlisted().forEach(onBadFile);
+      command.err().printf("The log is compacted: %d kept files have the live entries before %d%s.%n", kept.files().size(), kept.boundary(),
+          packs == Packs.ALL || (from == null && newest == null) ? "" : ", so --from and --newest have no effect");
+      return new Restore(log, first, last, hash, onBadFile);
     }
     long needed = StreamMarkers.oldestNeeded(log, last).orElse(first);
     long earliest = gaps.isEmpty() ? log.first() : gaps.getLast().last() + 1;
@@ -102,7 +127,19 @@ final class RangeOptions {
           .err()
           .printf("Streams need the entries from %d on, not only from %d.%n", start, first);
     }
-    return new Restore(log, start, last, hash);
+    return new Restore(log, start, last, hash, onBadFile);
+  }
+
+  private Consumer<String> onBadFile(ReplogCommand command) {
+    Set<String> printed = new HashSet<>();
+    return why -> {
+      if (!skipsLostFiles) {
+        throw new CommandFailedException(why + ". Put the object back, or go on without it with --skip-lost-files");
+      }
+      if (printed.add(why)) {
+        command.escapingErr().println("Warning: " + why);
+      }
+    };
   }
 
   static String text(List<Gap> gaps) {

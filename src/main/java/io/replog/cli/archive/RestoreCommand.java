@@ -88,7 +88,7 @@ public final class RestoreCommand extends ReplogCommand {
     FileDisk disk = new FileDisk(data);
     Restore.requireEmpty(disk);
     ArchivedCluster cluster = source.open();
-    Restore restore = range.select(cluster, this);
+    Restore restore = range.select(cluster, RangeOptions.Packs.AFTER_KEPT_FILES, this);
     LogStart end = restore.end();
     Restore.requireHash(end, restore.expectedHash());
     out()

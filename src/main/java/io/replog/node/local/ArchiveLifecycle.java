@@ -1,5 +1,7 @@
 package io.replog.node.local;
 
+import io.replog.storage.kept.Catalog;
+import io.replog.core.stream.CatalogEntry;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.archive.Archive;
@@ -43,6 +45,7 @@ public final class ArchiveLifecycle {
   public void require(@Nullable Archive configured) {
     note.require();
     archive = configured;
+    localLog.kept().setRemote(configured == null ? null : configured.keptFiles());
   }
 
   @Nullable Archive archive() {
@@ -61,7 +64,7 @@ public final class ArchiveLifecycle {
       StreamHold.Limit oldest = localLog.streams().hold().beginnings();
       String stream = oldest.stream();
       note.decideEnd(
-          oldest.keepFrom() < Math.max(secondariesStart, localLog.log().firstSequence()),
+          oldest.keepFrom() < firstOnAllDisks(),
           stream == null ? null : StreamName.toPath(stream));
     }
   }
@@ -69,7 +72,7 @@ public final class ArchiveLifecycle {
   /** This node has become the active master. */
   public void lead(long epoch) {
     Archive configured = archive;
-    archiver = configured == null ? null : configured.lead(epoch, note);
+    archiver = configured == null ? null : configured.lead(epoch, note, localLog.kept().directory());
   }
 
   /**
@@ -122,6 +125,27 @@ public final class ArchiveLifecycle {
     requireNonNull(archiver).confirm(before, () -> loop.execute(onConfirmed));
   }
 
+  /** Called for each committed keep, also for the one that this master has inherited. */
+  public void onKept(CatalogEntry keep) {
+    if (archiver != null) {
+      archiver.follow(keep);
+    }
+  }
+
+  /**
+   * Has the files of a committed offer uploaded, and returns whether the archive has them all. Only
+   * while this node {@link #isUploading}.
+   */
+  public boolean hasKeptFiles(CatalogEntry offer) {
+    requireNonNull(archiver).follow(offer);
+    return archiver.hasKeptFiles(offer);
+  }
+
+  /** See {@link Archiver#confirmKeptFiles}. Only while this node {@link #isUploading}. */
+  public void confirmKeptFiles(Catalog catalog, long before, Runnable onConfirmed) {
+    requireNonNull(archiver).confirmKeptFiles(catalog, before, () -> loop.execute(onConfirmed));
+  }
+
   /**
    * Gives up the archived entries below a sequence. Only while this node {@link #isUploading}.
    *
@@ -151,6 +175,13 @@ public final class ArchiveLifecycle {
       archiver.end(localLog.committedSequence());
       archiver = null;
     }
+  }
+
+  /** Returns the sequence from which no node needs the archive for a live entry. */
+  private long firstOnAllDisks() {
+    long inLogs = Math.max(secondariesStart, localLog.log().firstSequence());
+    Catalog catalog = localLog.kept().published();
+    return catalog != null && inLogs <= catalog.boundary().sequence() ? catalog.localFrom() : inLogs;
   }
 
   /**

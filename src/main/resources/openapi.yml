@@ -866,6 +866,51 @@ paths:
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
         "503": {$ref: "#/components/responses/NotNow"}
+  /kept:
+    get:
+      tags: [operating]
+      operationId: kept
+      summary: Names the catalog of a compacted log, for an export
+      responses:
+        "200":
+          description: The catalog in force
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [catalog, lost, wholeFrom, committedSequence]
+                properties:
+                  catalog: {type: string, description: The SHA-256 of the catalog}
+                  lost: {type: array, items: {type: string}, description: The files that an operator has given up}
+                  wholeFrom: {type: integer, format: int64, description: The log has no hole from this entry on}
+                  committedSequence: {type: integer, format: int64}
+                additionalProperties: false
+              examples:
+                compacted:
+                  value:
+                    catalog: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+                    lost: []
+                    wholeFrom: 900
+                    committedSequence: 1200
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "503": {$ref: "#/components/responses/NotNow"}
+  /kept/{name}:
+    get:
+      tags: [operating]
+      operationId: keptFile
+      summary: A kept file or a catalog, as it lies on disk
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string, pattern: "^[0-9a-fA-F]{64}$"}}
+      responses:
+        "200":
+          description: The bytes, which the client checks against the name
+          content:
+            application/vnd.replog.kept:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "503": {$ref: "#/components/responses/NotNow"}
   /cluster:
     get:
       tags: [cluster]

@@ -1,13 +1,13 @@
 package io.replog.archive;
 
-import io.replog.storage.kept.KeptDirectory;
-import io.replog.storage.kept.KeptLog;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.Era;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import java.net.URI;
@@ -136,8 +136,12 @@ public final class Archive {
 
   /** Returns the archiver for the master of an epoch. */
   public Archiver lead(long epoch, ArchiveNote note, KeptDirectory kept) {
-    EraDirectory directory = new EraDirectory(options.store, requireNonNull(state.get().clusterId()), Era.of(epoch),
-       () -> state.get().usesKeptFiles() ? Envelope.WITH_KEPT_FILES : Envelope.PLAIN);
+    EraDirectory directory =
+        new EraDirectory(
+            options.store,
+            requireNonNull(state.get().clusterId()),
+            Era.of(epoch),
+            () -> state.get().usesKeptFiles() ? Envelope.WITH_KEPT_FILES : Envelope.PLAIN);
     return new Archiver(this, options, directory, local, note, kept);
   }
 

@@ -1,19 +1,21 @@
 package io.replog.archive;
 
 import static java.util.Objects.requireNonNull;
-import java.util.function.Consumer;
+
+import io.replog.core.Frame;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.KeptFileException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.ArrayList;
-import java.util.List;
-import java.io.IOException;
-import io.replog.storage.kept.KeptFileException;
-import io.replog.storage.kept.KeptDirectory;
-import io.replog.storage.kept.KeptFile;
-import io.replog.storage.kept.Catalog;
-import io.replog.core.stream.CatalogEntry;
-import io.replog.core.Frame;
+import java.util.function.Consumer;
+
 /** The catalog that is in force at one point of an archived log, for the commands. */
 public final class ArchivedCatalog {
   private final KeptObjects objects;
@@ -36,35 +38,41 @@ public final class ArchivedCatalog {
    */
   public static Optional<ArchivedCatalog> at(ArchivedLog log, long last) {
     List<CatalogMarker> markers = CatalogMarker.of(log);
-    Optional<CatalogMarker> newest = markers.reversed().stream().filter(marker -> marker.at() <= last).findFirst();
+    Optional<CatalogMarker> newest =
+        markers.reversed().stream().filter(marker -> marker.at() <= last).findFirst();
     if (markers.isEmpty()) {
       return Optional.empty();
     }
     if (newest.isEmpty()) {
-      if (log.first() > 1 && log.keptObjects().readCatalog(markers.getFirst().catalog()).start() < log.first()) {
+      if (log.first() > 1
+          && log.keptObjects().readCatalog(markers.getFirst().catalog()).start() < log.first()) {
         throw givenUp(log, markers, last);
       }
       return Optional.empty();
     }
     long boundary = log.keptObjects().readCatalog(newest.get().catalog()).boundary().sequence();
-    if (boundary < log.parts().getFirst().first() || !log.gaps(boundary, log.first() - 1).isEmpty()) {
+    if (boundary < log.parts().getFirst().first()
+        || !log.gaps(boundary, log.first() - 1).isEmpty()) {
       throw givenUp(log, markers, last);
     }
     List<Gap> gaps = log.gaps(boundary, last);
     if (!gaps.isEmpty()) {
       throw new ArchiveException(
-          ("the archive lacks %s, and the kept files end with entry %d. Put the objects back, or take"
-                  + " the part before them with --to-sequence %d")
+          ("the archive lacks %s, and the kept files end with entry %d. Put the objects back, or"
+               + " take the part before them with --to-sequence %d")
               .formatted(gaps.getFirst(), boundary - 1, gaps.getFirst().first() - 1));
     }
     return Optional.of(new ArchivedCatalog(log, entryOf(newest.get(), log)));
   }
 
   /** Returns the oldest marker whose boundary is not below a sequence. */
-  static Optional<CatalogMarker> oldestFrom(long first, List<CatalogMarker> markers, ArchivedLog log) {
+  static Optional<CatalogMarker> oldestFrom(
+      long first, List<CatalogMarker> markers, ArchivedLog log) {
     return markers.stream()
         .filter(marker -> marker.at() >= first)
-        .filter(marker -> log.keptObjects().readCatalog(marker.catalog()).boundary().sequence() >= first)
+        .filter(
+            marker ->
+                log.keptObjects().readCatalog(marker.catalog()).boundary().sequence() >= first)
         .findFirst();
   }
 
@@ -83,7 +91,10 @@ public final class ArchivedCatalog {
     Set<String> listed = objects.list().keySet();
     return files().stream()
         .filter(file -> !listed.contains(KeptObjects.nameOf(file)))
-        .map(file -> "the archive lacks the object %s, with %s".formatted(KeptObjects.nameOf(file), new Gap(file.first(), file.last(), false)))
+        .map(
+            file ->
+                "the archive lacks the object %s, with %s"
+                    .formatted(KeptObjects.nameOf(file), new Gap(file.first(), file.last(), false)))
         .toList();
   }
 
@@ -93,7 +104,9 @@ public final class ArchivedCatalog {
    * @param onBadFile receives the description of each missing or damaged file
    */
   void verify(long builtFrom, Consumer<String> onBadFile) {
-    files().stream().filter(file -> file.builtAt() >= builtFrom).forEach(file -> objects.damageOf(file).ifPresent(onBadFile));
+    files().stream()
+        .filter(file -> file.builtAt() >= builtFrom)
+        .forEach(file -> objects.damageOf(file).ifPresent(onBadFile));
   }
 
   /** Writes the catalog, and the files that every node has. */
@@ -122,7 +135,8 @@ public final class ArchivedCatalog {
   private static CatalogEntry entryOf(CatalogMarker marker, ArchivedLog log) {
     List<Frame> frames = new ArrayList<>();
     var _ = log.scan(marker.at(), marker.at(), run -> frames.addAll(run.streamFrames()));
-    CatalogEntry entry = frames.isEmpty() ? null : CatalogEntry.of(frames.getFirst(), log.cluster());
+    CatalogEntry entry =
+        frames.isEmpty() ? null : CatalogEntry.of(frames.getFirst(), log.cluster());
     if (entry == null || !Objects.equals(marker.catalog(), entry.catalog())) {
       throw new ArchiveException.Damaged(marker.key(), "that entry does not name this catalog");
     }
@@ -131,7 +145,10 @@ public final class ArchivedCatalog {
 
   private static ArchiveException givenUp(ArchivedLog log, List<CatalogMarker> markers, long last) {
     return new ArchiveException(
-        "the archive no longer has the kept files and the entries of a log that ends with entry " + last
-            + oldestFrom(log.first(), markers, log).map(marker -> "; a restore must reach at least entry " + marker.at()).orElse(""));
+        "the archive no longer has the kept files and the entries of a log that ends with entry "
+            + last
+            + oldestFrom(log.first(), markers, log)
+                .map(marker -> "; a restore must reach at least entry " + marker.at())
+                .orElse(""));
   }
 }

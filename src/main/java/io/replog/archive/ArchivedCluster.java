@@ -1,7 +1,7 @@
 package io.replog.archive;
 
-import java.util.ArrayList;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +10,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** All eras of one cluster in an archive, for the commands that work without a node. */
@@ -154,7 +153,8 @@ public final class ArchivedCluster {
 
   /**
    * Deletes the objects whose entries are trimmed in every log that has them. Keeps the entry just
-   * before a log's first one, for its hash, and the eras below {@link #firstPrunedEra}. Also deletes the kept files that no restore needs any more.
+   * before a log's first one, for its hash, and the eras below {@link #firstPrunedEra}. Also
+   * deletes the kept files that no restore needs any more.
    *
    * @param onDeleted receives each key
    */
@@ -169,8 +169,7 @@ public final class ArchivedCluster {
       if (!hasChild || !isReplaced(era)) {
         long first = isReplaced(era) ? era.log().first() : kept.addCurrent(era);
         for (ArchivedLog.Part part : era.log().parts()) {
-          keepFrom.merge(
-              part.directory(), Math.min(first - 2, part.last()) + 1, Math::min);
+          keepFrom.merge(part.directory(), Math.min(first - 2, part.last()) + 1, Math::min);
         }
       }
     }
@@ -184,13 +183,22 @@ public final class ArchivedCluster {
     Map<EraDirectory, List<String>> unneeded = new LinkedHashMap<>();
     keepFrom.forEach(
         (era, keep) -> {
-          List<String> keys = new ArrayList<>(readable.stream().anyMatch(one -> one.number() == era.era()) ? kept.unneeded(era) : List.of());
+          List<String> keys =
+              new ArrayList<>(
+                  readable.stream().anyMatch(one -> one.number() == era.era())
+                      ? kept.unneeded(era)
+                      : List.of());
           era.objects(0).filter(name -> name.last() < keep).map(ObjectName::key).forEach(keys::add);
           StreamMarkers.superseded(era, keep).forEach(keys::add);
           unneeded.put(era, keys);
         });
     if (!dryRun && !unneeded.values().stream().allMatch(List::isEmpty)) {
-      kept.verify(keepFrom.keySet().stream().flatMap(era -> era.objects(EraDirectory.PACK, 0).limit(1)).mapToLong(ObjectName::first).min().orElse(0));
+      kept.verify(
+          keepFrom.keySet().stream()
+              .flatMap(era -> era.objects(EraDirectory.PACK, 0).limit(1))
+              .mapToLong(ObjectName::first)
+              .min()
+              .orElse(0));
     }
     unneeded.forEach(
         (era, keys) -> {
@@ -206,7 +214,8 @@ public final class ArchivedCluster {
   /** Returns the sequence from which a replaced log still has its packs after a pruning. */
   private static long firstLeft(ArchivedLog log, Map<EraDirectory, Long> keepFrom) {
     return log.parts().stream()
-        .mapToLong(part -> Math.min(keepFrom.getOrDefault(part.directory(), 1L) - 1, part.last()) + 1)
+        .mapToLong(
+            part -> Math.min(keepFrom.getOrDefault(part.directory(), 1L) - 1, part.last()) + 1)
         .reduce(log.first(), Math::max);
   }
 

@@ -72,7 +72,8 @@ public final class ArchivedLog {
       parts.addFirst(new Part(era, its.ownFirst(), last, ConcurrentHashMap.newKeySet()));
     }
     if (its.parent() != Origin.NO_PARENT) {
-      EraDirectory parent = new EraDirectory(era.store(), era.cluster(), its.parent(), era.version());
+      EraDirectory parent =
+          new EraDirectory(era.store(), era.cluster(), its.parent(), era.version());
       long end = Math.min(last, its.ownFirst() - 1);
       try {
         addParts(parent, parent.origin(), end);

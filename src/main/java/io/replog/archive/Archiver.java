@@ -1,12 +1,11 @@
 package io.replog.archive;
 
-import java.util.stream.Stream;
-import io.replog.storage.kept.KeptDirectory;
-import io.replog.storage.kept.Catalog;
-import io.replog.core.stream.CatalogEntry;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.DamagedFrameException;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -15,13 +14,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs an {@link Uploader} and a {@link KeptUploader} while a master leads, and measures the lag. The node's thread calls the
- * public methods, none of which waits for the store.
+ * Runs an {@link Uploader} and a {@link KeptUploader} while a master leads, and measures the lag.
+ * The node's thread calls the public methods, none of which waits for the store.
  */
 public final class Archiver {
   private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
@@ -69,9 +69,16 @@ public final class Archiver {
   private record Sample(long sequence, long nanos) {}
 
   private record Progress(
-      @Nullable Long first, @Nullable Long archived, @Nullable String error, List<Gap> gaps, List<Catalog.File> missingFiles) {
+      @Nullable Long first,
+      @Nullable Long archived,
+      @Nullable String error,
+      List<Gap> gaps,
+      List<Catalog.File> missingFiles) {
     List<Gap> gapsWithFiles() {
-      return Stream.concat(gaps.stream(), missingFiles.stream().map(file -> new Gap(file.first(), file.last(), false))).toList();
+      return Stream.concat(
+              gaps.stream(),
+              missingFiles.stream().map(file -> new Gap(file.first(), file.last(), false)))
+          .toList();
     }
 
     @Nullable String problem() {
@@ -100,7 +107,8 @@ public final class Archiver {
       Archive.Options options,
       EraDirectory directory,
       SegmentedLog log,
-      ArchiveNote note, KeptDirectory keptFiles) {
+      ArchiveNote note,
+      KeptDirectory keptFiles) {
     this.kept = new KeptUploader(directory, keptFiles, log);
     this.note = note;
     this.archive = archive;
@@ -151,7 +159,12 @@ public final class Archiver {
     }
     archive.publish(
         new Archive.Status(
-            options.url(), now.first, now.archived, lagNanos / 1_000_000, now.problem(), now.gapsWithFiles()));
+            options.url(),
+            now.first,
+            now.archived,
+            lagNanos / 1_000_000,
+            now.problem(),
+            now.gapsWithFiles()));
     if (isBusy) {
       idleSinceNanos = nanos;
     } else if (now.error == null || nanos - idleSinceNanos >= RETRY_PAUSE.toNanos()) {
@@ -163,7 +176,7 @@ public final class Archiver {
           .uploadThread()
           .execute(
               () -> {
-var _ = attempt(to -> round(to, due));
+                var _ = attempt(to -> round(to, due));
                 isBusy = false;
               });
     }
@@ -217,12 +230,15 @@ var _ = attempt(to -> round(to, due));
             onConfirmed.run();
           }
         };
-    options.uploadThread().execute(() -> {
-      if (uploader != null) {
-        var _ = attempt(check);
-      }
-      isConfirmingFiles = false;
-    });
+    options
+        .uploadThread()
+        .execute(
+            () -> {
+              if (uploader != null) {
+                var _ = attempt(check);
+              }
+              isConfirmingFiles = false;
+            });
   }
 
   /**
@@ -302,7 +318,10 @@ var _ = attempt(to -> round(to, due));
   }
 
   private boolean isSurveyDue(Inspector inspector) {
-    Duration limit = inspector.gaps().isEmpty() && kept.missing().isEmpty() ? MAX_SURVEY_PAUSE : SURVEY_PAUSE_WITH_GAP;
+    Duration limit =
+        inspector.gaps().isEmpty() && kept.missing().isEmpty()
+            ? MAX_SURVEY_PAUSE
+            : SURVEY_PAUSE_WITH_GAP;
     return hasPaused(surveyedNanos, limit, inspector);
   }
 
@@ -372,7 +391,8 @@ var _ = attempt(to -> round(to, due));
                 current.inspector().first(),
                 current.archived(),
                 error,
-                error == null ? current.inspector().gaps() : before.gaps, kept.missing());
+                error == null ? current.inspector().gaps() : before.gaps,
+                kept.missing());
     if (!after.gaps.isEmpty() && !after.gaps.equals(before.gaps)) {
       LOG.warn("the archive has a gap that the local log cannot fill gaps={}", after.gaps);
     }

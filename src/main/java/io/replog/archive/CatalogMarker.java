@@ -1,8 +1,9 @@
 package io.replog.archive;
 
+import io.replog.core.Hash;
 import java.util.Comparator;
 import java.util.List;
-import io.replog.core.Hash;
+
 /**
  * The empty object {@code catalog/AT-SHA256}. It says that the entry AT is a {@code keep} of this
  * catalog. So a restore that ends there or later may begin its log at the catalog's boundary.

@@ -1,15 +1,16 @@
 package io.replog.archive;
 
-import java.util.function.IntSupplier;
 import io.replog.core.DamagedFrameException;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 
-/** The objects of one era of one cluster. Asks the store at each call.
+/**
+ * The objects of one era of one cluster. Asks the store at each call.
  *
  * @param version returns the {@link Envelope}'s version for a new pack, tail or mark
  */

@@ -1,8 +1,8 @@
 package io.replog.archive;
 
-import io.replog.core.Frame;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.EntryCursor;
+import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
 import io.replog.core.FrameHeader;
 import io.replog.core.Hash;

@@ -1,25 +1,26 @@
 package io.replog.archive;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Supplier;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Arrays;
-import java.util.List;
-import java.time.Duration;
-import java.nio.ByteBuffer;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
+import io.replog.core.Hash;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptFile;
 import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
-import io.replog.storage.kept.KeptFile;
-import io.replog.storage.kept.Catalog;
-import io.replog.core.Hash;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
 /**
- * The kept files and catalogs of one cluster in the store. Their names have their hashes, so a new era
- * uses the copies of earlier ones. All methods block. Thread-safe.
+ * The kept files and catalogs of one cluster in the store. Their names have their hashes, so a new
+ * era uses the copies of earlier ones. All methods block. Thread-safe.
  */
 final class KeptObjects implements KeptLog.Remote {
   static final String FILES = "kept/";
@@ -34,7 +35,8 @@ final class KeptObjects implements KeptLog.Remote {
   private static final Duration CHUNK_MAX_AGE = Duration.ofSeconds(10);
 
   private final Supplier<EraDirectory> own;
-  private final BoundedCache<Chunk, Optional<byte[]>> chunks = new BoundedCache<>(CACHED_CHUNKS, _ -> 1);
+  private final BoundedCache<Chunk, Optional<byte[]>> chunks =
+      new BoundedCache<>(CACHED_CHUNKS, _ -> 1);
   private final long createdNanos = System.nanoTime();
   private volatile @Nullable EraDirectory lastFound;
 
@@ -133,8 +135,12 @@ final class KeptObjects implements KeptLog.Remote {
   private Optional<byte[]> fetch(String name, int position) {
     EraDirectory likely = Objects.requireNonNullElseGet(lastFound, own);
     return fetch(likely, name, position)
-        .or(() -> eras().stream().filter(era -> era.era() != likely.era())
-            .flatMap(era -> fetch(era, name, position).stream()).findFirst());
+        .or(
+            () ->
+                eras().stream()
+                    .filter(era -> era.era() != likely.era())
+                    .flatMap(era -> fetch(era, name, position).stream())
+                    .findFirst());
   }
 
   private Optional<byte[]> fetch(EraDirectory era, String name, int position) {
@@ -145,7 +151,9 @@ final class KeptObjects implements KeptLog.Remote {
     return Optional.ofNullable(bytes);
   }
 
-  /** Returns the newest era first. Pruning keeps nothing for an era in the directory of a later one. */
+  /**
+   * Returns the newest era first. Pruning keeps nothing for an era in the directory of a later one.
+   */
   private List<EraDirectory> eras() {
     EraDirectory mine = own.get();
     return EraDirectory.all(mine.store(), mine.cluster()).reversed().stream()

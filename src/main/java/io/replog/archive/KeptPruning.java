@@ -1,11 +1,12 @@
 package io.replog.archive;
 
-import java.util.Optional;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.ArrayList;
-import java.util.List;
 import io.replog.storage.kept.Catalog;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
 /**
  * Decides which kept files, catalogs and markers {@link ArchivedCluster#prune} deletes. A log needs
  * the files of its oldest restorable keep, and all files that were built after that keep. No later
@@ -31,7 +32,8 @@ final class KeptPruning {
     ArchivedLog log = era.log();
     Optional<ArchivedCatalog> newest = ArchivedCatalog.at(log, era.last());
     if (newest.isEmpty()) {
-      if (KeptObjects.filesIn(log.directory()).stream().anyMatch(name -> KeptObjects.builtAt(name) < log.first())) {
+      if (KeptObjects.filesIn(log.directory()).stream()
+          .anyMatch(name -> KeptObjects.builtAt(name) < log.first())) {
         refuse("era " + era.number() + " has kept files, but no object in catalog/ names them");
       }
       needs.add(new Need(era.number(), 0, Set.of()));
@@ -54,7 +56,9 @@ final class KeptPruning {
       Catalog catalog = log.keptObjects().readCatalog(oldest.get().catalog());
       Set<String> names = new HashSet<>();
       catalog.files().forEach(file -> names.add(KeptObjects.nameOf(file)));
-      markers.stream().filter(marker -> marker.at() >= since).forEach(marker -> names.add(KeptObjects.CATALOGS + marker.catalog()));
+      markers.stream()
+          .filter(marker -> marker.at() >= since)
+          .forEach(marker -> names.add(KeptObjects.CATALOGS + marker.catalog()));
       // with all packs, a restore also reaches the earlier keeps that have no marker
       needs.add(new Need(era.number(), first <= catalog.start() ? 0 : since, names));
     }
@@ -62,28 +66,42 @@ final class KeptPruning {
 
   /** Returns the keys to delete in an era. Markers come first, so that none outlives its files. */
   List<String> unneeded(EraDirectory era) {
-    List<CatalogMarker> markers = CatalogMarker.in(era).stream()
-        .filter(marker -> !isNeeded(era, KeptObjects.CATALOGS + marker.catalog(), marker.at())).toList();
+    List<CatalogMarker> markers =
+        CatalogMarker.in(era).stream()
+            .filter(marker -> !isNeeded(era, KeptObjects.CATALOGS + marker.catalog(), marker.at()))
+            .toList();
     List<String> keys = new ArrayList<>(markers.stream().map(CatalogMarker::key).toList());
-    markers.stream().map(marker -> era.key(KeptObjects.CATALOGS + marker.catalog())).distinct().forEach(keys::add);
-    KeptObjects.filesIn(era).stream().filter(name -> !isNeeded(era, name, KeptObjects.builtAt(name))).map(era::key).forEach(keys::add);
+    markers.stream()
+        .map(marker -> era.key(KeptObjects.CATALOGS + marker.catalog()))
+        .distinct()
+        .forEach(keys::add);
+    KeptObjects.filesIn(era).stream()
+        .filter(name -> !isNeeded(era, name, KeptObjects.builtAt(name)))
+        .map(era::key)
+        .forEach(keys::add);
     return keys;
   }
 
-  /** Downloads and checks the files that become the archive's only copy of their entries.
+  /**
+   * Downloads and checks the files that become the archive's only copy of their entries.
    *
-   * @param oldestPacked the first entry of the oldest pack. An earlier pruning has checked the files that were built before it
+   * @param oldestPacked the first entry of the oldest pack. An earlier pruning has checked the
+   *     files that were built before it
    */
   void verify(long oldestPacked) {
     toVerify.forEach(catalog -> catalog.verify(oldestPacked, KeptPruning::refuse));
   }
 
   private boolean isNeeded(EraDirectory era, String name, long sequence) {
-    return needs.stream().anyMatch(need -> need.era >= era.era() && (sequence >= need.since || need.names.contains(name)));
+    return needs.stream()
+        .anyMatch(
+            need -> need.era >= era.era() && (sequence >= need.since || need.names.contains(name)));
   }
 
   private static void refuse(String why) {
     throw new ArchiveException(
-        why + "; nothing was deleted. Put the object back, or let the active master upload it again");
+        why
+            + "; nothing was deleted. Put the object back, or let the active master upload it"
+            + " again");
   }
 }

@@ -1,29 +1,31 @@
 package io.replog.archive;
 
-import io.replog.storage.disk.StorageException;
 import static java.util.Objects.requireNonNull;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.Queue;
-import java.util.Optional;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Arrays;
-import java.util.List;
-import java.nio.ByteBuffer;
-import java.io.IOException;
-import io.replog.storage.log.SegmentedLog;
-import io.replog.storage.kept.KeptFileException;
-import io.replog.storage.kept.KeptDirectory;
-import io.replog.storage.kept.KeptFile;
-import io.replog.storage.kept.Catalog;
-import io.replog.core.stream.CatalogEntry;
+
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Hash;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.log.SegmentedLog;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Copies the kept files, catalogs and {@link CatalogMarker}s of the active master to the store, for
  * an {@link Archiver}. It uploads again what the store has lost and the master still has, and
@@ -86,7 +88,6 @@ final class KeptUploader {
     return missing;
   }
 
-
   /** Makes the next call list the files. */
   void listAgain() {
     listed = null;
@@ -124,7 +125,9 @@ final class KeptUploader {
     missing =
         inForce == null
             ? List.of()
-            : lacking(entry, entry.catalog()).stream().filter(file -> file.last() < inForce.localFrom()).toList();
+            : lacking(entry, entry.catalog()).stream()
+                .filter(file -> file.last() < inForce.localFrom())
+                .toList();
     if (entry.catalogs().isEmpty() || isStored(entry, entry.catalogs().getLast())) {
       complete = entry;
     }
@@ -164,7 +167,11 @@ final class KeptUploader {
     listAgain();
     confirmed.retainAll(Set.copyOf(files));
     confirmed.removeIf(file -> !isStored(file));
-    for (Catalog.File file : files.stream().filter(file -> isStored(file) && !confirmed.contains(file)).limit(FILES_PER_ROUND).toList()) {
+    for (Catalog.File file :
+        files.stream()
+            .filter(file -> isStored(file) && !confirmed.contains(file))
+            .limit(FILES_PER_ROUND)
+            .toList()) {
       if (hasLocalMd5(file) || download(file)) {
         confirmed.add(file);
       }
@@ -219,7 +226,9 @@ final class KeptUploader {
 
   /** After a recovery, a node may obey a keep that its shorter log lacks. */
   private boolean isInLog(CatalogEntry keep) {
-    return log.frameAt(keep.sequence()).filter(frame -> keep.equals(CatalogEntry.of(frame, keep.cluster()))).isPresent();
+    return log.frameAt(keep.sequence())
+        .filter(frame -> keep.equals(CatalogEntry.of(frame, keep.cluster())))
+        .isPresent();
   }
 
   private void uploadCatalog(Hash name, Inspector inspector) {
@@ -252,7 +261,8 @@ final class KeptUploader {
 
   private void put(String key, byte[] bytes) {
     ObjectStore store = directory.store();
-    if (!store.create(key, ByteBuffer.wrap(bytes)) && !Arrays.equals(bytes, store.read(key, 0, bytes.length + 1))) {
+    if (!store.create(key, ByteBuffer.wrap(bytes))
+        && !Arrays.equals(bytes, store.read(key, 0, bytes.length + 1))) {
       LOG.warn("replacing a damaged object in the archive key={}", key);
       store.delete(key);
       if (!store.create(key, ByteBuffer.wrap(bytes))) {
@@ -279,16 +289,22 @@ final class KeptUploader {
     String name = KeptObjects.nameOf(file);
     String files = requireNonNull(listed().get(name)).key(KeptObjects.FILES);
     String md5 =
-        directory.store().listWithMd5(files, ObjectName.number(file.builtAt()), FILES_PER_ROUND)
+        directory
+            .store()
+            .listWithMd5(files, ObjectName.number(file.builtAt()), FILES_PER_ROUND)
             .getOrDefault(name.substring(KeptObjects.FILES.length()), "");
-    return !md5.isEmpty() && readLocal(file).filter(bytes -> md5.equals(Inspector.md5(ByteBuffer.wrap(bytes)))).isPresent();
+    return !md5.isEmpty()
+        && readLocal(file)
+            .filter(bytes -> md5.equals(Inspector.md5(ByteBuffer.wrap(bytes))))
+            .isPresent();
   }
 
   /** Returns whether the store's copy is intact, and remembers that. */
   private boolean download(Catalog.File file) {
     Optional<String> damage = objects.damageOf(file);
     if (damage.isPresent() ? damaged.add(file) : damaged.remove(file)) {
-      damage.ifPresent(why -> LOG.warn("the archive's copy of a kept file needs repair why={}", why));
+      damage.ifPresent(
+          why -> LOG.warn("the archive's copy of a kept file needs repair why={}", why));
       complete = null;
     }
     return damage.isEmpty();
@@ -304,7 +320,9 @@ final class KeptUploader {
 
   private List<Catalog.File> lacking(CatalogEntry entry, @Nullable Hash name) {
     Catalog catalog = catalogs.get(name);
-    return catalog == null ? List.of() : needed(entry, catalog).stream().filter(file -> !isStored(file)).toList();
+    return catalog == null
+        ? List.of()
+        : needed(entry, catalog).stream().filter(file -> !isStored(file)).toList();
   }
 
   private static List<Catalog.File> needed(CatalogEntry entry, Catalog catalog) {
@@ -317,5 +335,4 @@ final class KeptUploader {
     }
     return listed;
   }
-
 }

@@ -24,7 +24,8 @@ record ObjectIndex(List<Block> blocks) {
 
   static ByteBuffer encode(FrameRun frames, int version) throws DamagedFrameException {
     List<FrameRun> blocks = FrameRun.split(frames.start(), frames.bytes(), BLOCK_BYTES);
-    return Envelope.wrap(version,
+    return Envelope.wrap(
+        version,
         START_BYTES + blocks.size() * ROW_BYTES,
         out -> {
           write(frames.start(), out);

@@ -1,11 +1,5 @@
 package io.replog.archive;
 
-import java.util.function.Consumer;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.Objects;
-import java.util.Optional;
-import io.replog.storage.kept.KeptDirectory;
-import io.replog.core.stream.CatalogEntry;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Era;
 import io.replog.core.ForcedConfiguration;
@@ -14,7 +8,9 @@ import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
+import io.replog.core.stream.CatalogEntry;
 import io.replog.storage.disk.Disk;
+import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.Mark;
@@ -26,9 +22,13 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -38,9 +38,15 @@ import org.jspecify.annotations.Nullable;
  * LogFiles#RESTORING} and no state until it is complete, so no node starts on a part of the log.
  *
  * @param expectedHash hash that the last restored entry must have; null for any
- * @param onBadFile receives the description of a missing or damaged kept file. The restore goes on without that file unless this throws
+ * @param onBadFile receives the description of a missing or damaged kept file. The restore goes on
+ *     without that file unless this throws
  */
-public record Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash, Consumer<String> onBadFile) {
+public record Restore(
+    ArchivedLog source,
+    long from,
+    long last,
+    @Nullable Hash expectedHash,
+    Consumer<String> onBadFile) {
   private static final List<String> HARMLESS = List.of("lost+found", LogFiles.LOCK);
   private static final List<String> LEFT_BY_A_RESTORE =
       List.of(
@@ -48,7 +54,8 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
           LogFiles.LOG,
           LogFiles.MARK,
           LogFiles.STATE_TEMPORARY,
-          ArchiveNote.FILE, KeptDirectory.NAME);
+          ArchiveNote.FILE,
+          KeptDirectory.NAME);
 
   /** The disk writes this much while the download goes on. */
   private static final int SYNC_BYTES = 32 << 20;
@@ -58,9 +65,14 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
 
   /** Creates a restore that needs every kept file. */
   public Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash) {
-    this(source, from, last, expectedHash, why -> {
-      throw new ArchiveException(why);
-    });
+    this(
+        source,
+        from,
+        last,
+        expectedHash,
+        why -> {
+          throw new ArchiveException(why);
+        });
   }
 
   /** Fails unless a directory is missing, empty, or the result of an interrupted restore. */
@@ -131,7 +143,8 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
           Closeable _ = log::close;
           var syncThread = Executors.newSingleThreadExecutor()) {
         AtomicLong unsynced = new AtomicLong();
-        scanned = scan(
+        scanned =
+            scan(
                 run -> {
                   append(run, log);
                   if (unsynced.addAndGet(run.size()) >= SYNC_BYTES) {
@@ -163,10 +176,17 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
 
   private Scanned scan(Consumer<FrameRun> consumer) {
     AtomicReference<@Nullable CatalogEntry> newest = new AtomicReference<>();
-    LogStart end = source.scan(from, last, run -> {
-      run.streamFrames().stream().map(frame -> CatalogEntry.of(frame, source.cluster())).filter(Objects::nonNull).forEach(newest::set);
-      consumer.accept(run);
-    });
+    LogStart end =
+        source.scan(
+            from,
+            last,
+            run -> {
+              run.streamFrames().stream()
+                  .map(frame -> CatalogEntry.of(frame, source.cluster()))
+                  .filter(Objects::nonNull)
+                  .forEach(newest::set);
+              consumer.accept(run);
+            });
     requireHash(end, expectedHash);
     return new Scanned(end, newest.get());
   }
@@ -180,7 +200,8 @@ public record Restore(ArchivedLog source, long from, long last, @Nullable Hash e
     ArchivedCatalog catalog = new ArchivedCatalog(source, newest);
     if (catalog.boundary() < from) {
       throw new ArchiveException(
-          "the kept files end before entry %d, so the log cannot begin with entry %d".formatted(catalog.boundary(), from));
+          "the kept files end before entry %d, so the log cannot begin with entry %d"
+              .formatted(catalog.boundary(), from));
     }
     return Optional.of(catalog);
   }

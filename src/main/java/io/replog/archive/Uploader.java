@@ -159,7 +159,9 @@ final class Uploader {
 
   private void putPack(FrameRun frames) throws DamagedFrameException {
     inspector.onPackWritten(
-        put(EraDirectory.PACK, frames), ObjectIndex.encode(frames, directory.version().getAsInt()), frames.bytes());
+        put(EraDirectory.PACK, frames),
+        ObjectIndex.encode(frames, directory.version().getAsInt()),
+        frames.bytes());
     packStart = frames.end();
     pack.clear();
   }

@@ -367,6 +367,33 @@ public final class ReplogClient implements AutoCloseable {
         });
   }
 
+  /** Returns what a node tells about its kept files; null if its log is not compacted. */
+  public @Nullable KeptFiles keptFiles() throws ClientException {
+    try {
+      return get("/kept", (json, text) -> KeptFiles.of(json));
+    } catch (ProblemException e) {
+      if (e.problem().status() == 404) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  /** Downloads a kept file or a catalog. The caller checks the bytes against the name. */
+  public byte[] keptFile(String name, int maxBytes) throws ClientException {
+    String path = "/kept/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
+    return retries.send(
+        Kind.READ,
+        node -> {
+          try (InputStream body =
+              node.stream(node.expect(200, node.request(path, "application/vnd.replog.kept")))) {
+            return body.readNBytes(maxBytes);
+          } catch (IOException e) {
+            throw node.lostAnswer(e);
+          }
+        });
+  }
+
   /** Returns the secondaries that this node knows. */
   public List<Secondary> secondaries() throws ClientException {
     return get(

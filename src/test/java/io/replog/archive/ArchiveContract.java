@@ -1,11 +1,11 @@
 package io.replog.archive;
 
-import io.replog.storage.kept.KeptFile;
-import io.replog.storage.kept.Catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.storage.SimDisk;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -60,7 +60,8 @@ abstract class ArchiveContract {
     assertThat(restored.source.log.lastHash()).isEqualTo(master.source.log.lastHash());
     Catalog.File remote = master.catalog.files().getFirst();
     assertThat(restored.source.kept().has(remote.name())).isFalse();
-    KeptFile file = new KeptFile(remote.name(), remote.bytes(), restored.archive.keptFiles().source(remote));
+    KeptFile file =
+        new KeptFile(remote.name(), remote.bytes(), restored.archive.keptFiles().source(remote));
     assertThat(file.streamEntries().getFirst().payload()).hasSizeGreaterThan(master.fileBytes);
   }
 

@@ -1,26 +1,26 @@
 package io.replog.archive;
 
-import java.util.HashSet;
-import java.util.Set;
-import java.util.ArrayList;
-import java.util.List;
-import java.time.Duration;
-import java.io.IOException;
-import io.replog.storage.log.SegmentedLog;
-import io.replog.storage.kept.KeptEntry;
-import io.replog.storage.kept.Catalog;
-import io.replog.core.stream.StreamEntry;
-import io.replog.core.stream.CatalogEntry;
-import io.replog.core.LogStart;
-import io.replog.core.FrameCodec;
-import io.replog.core.HashChain;
-import io.replog.core.Hash;
-import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.core.FrameCodec;
+import io.replog.core.Hash;
+import io.replog.core.HashChain;
+import io.replog.core.LogStart;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.StreamEntry;
 import io.replog.storage.SimDisk;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptEntry;
 import io.replog.storage.kept.KeptFileWriter;
+import io.replog.storage.log.SegmentedLog;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 
 /** A master's log and archiver. The test takes the steps of compaction, with made-up files. */
 final class CompactedLog {
@@ -44,7 +44,11 @@ final class CompactedLog {
   }
 
   void lead(ObjectStore store) {
-    archive = new Archive(new Archive.Options("memory:", store, Duration.ZERO, 500, Runnable::run), source.log, source.data::state);
+    archive =
+        new Archive(
+            new Archive.Options("memory:", store, Duration.ZERO, 500, Runnable::run),
+            source.log,
+            source.data::state);
     archiver = archive.lead(source.epoch, new ArchiveNote(new SimDisk("note")), source.kept());
     if (newest != null) {
       archiver.follow(newest);
@@ -68,10 +72,12 @@ final class CompactedLog {
     }
     List<Catalog.File> files = new ArrayList<>(catalog.files());
     long first = replacesLastFile ? files.removeLast().first() : catalog.boundary().sequence();
-    LogStart end = new LogStart(log.lastSequence() + 1, log.lastHash(), source.epoch, log.lastTimestamp());
+    LogStart end =
+        new LogStart(log.lastSequence() + 1, log.lastHash(), source.epoch, log.lastTimestamp());
     try (var draft = source.kept().draft()) {
       KeptFileWriter writer = new KeptFileWriter(draft::write, KeptFileWriter.BLOCK_BYTES);
-      writer.addAppend("s", 1, List.of(new KeptEntry(first, (end + " ".repeat(fileBytes)).getBytes(UTF_8))));
+      writer.addAppend(
+          "s", 1, List.of(new KeptEntry(first, (end + " ".repeat(fileBytes)).getBytes(UTF_8))));
       files.add(writer.finish(end, 0, log.lastSequence()));
       draft.install(files.getLast().name());
     }
@@ -151,8 +157,18 @@ final class CompactedLog {
 
   private CatalogEntry write(Hash inForce, Hash next) {
     SegmentedLog log = source.log;
-    newest = new CatalogEntry(SourceLog.CLUSTER, source.epoch, log.lastSequence() + 1, inForce, next, lost);
-    log.append(FrameCodec.encode(new HashChain(), log.lastHash(), newest.sequence(), source.epoch, log.lastTimestamp(), StreamEntry.KEY, List.of(newest.encode())));
+    newest =
+        new CatalogEntry(
+            SourceLog.CLUSTER, source.epoch, log.lastSequence() + 1, inForce, next, lost);
+    log.append(
+        FrameCodec.encode(
+            new HashChain(),
+            log.lastHash(),
+            newest.sequence(),
+            source.epoch,
+            log.lastTimestamp(),
+            StreamEntry.KEY,
+            List.of(newest.encode())));
     archiver.follow(newest);
     tick();
     return newest;

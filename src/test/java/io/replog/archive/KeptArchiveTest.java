@@ -1,15 +1,15 @@
 package io.replog.archive;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.nio.ByteBuffer;
-import java.io.IOException;
-import io.replog.storage.kept.Catalog;
-import io.replog.core.stream.CatalogEntry;
-import io.replog.core.Hash;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.core.Hash;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.storage.kept.Catalog;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,9 +21,10 @@ class KeptArchiveTest {
 
   @Test
   void anOfferWaitsForTheStore() {
-    store.beforeRequest = () -> {
-      throw new ArchiveException("down");
-    };
+    store.beforeRequest =
+        () -> {
+          throw new ArchiveException("down");
+        };
     CatalogEntry offer = master.offer(master.build(false));
     assertThat(master.archiver.hasKeptFiles(offer)).isFalse();
 
@@ -32,7 +33,9 @@ class KeptArchiveTest {
     assertThat(master.archiver.hasKeptFiles(offer)).isTrue();
     assertThat(keys("kept")).hasSize(1);
     assertThat(keys("catalog")).isEmpty();
-    assertThat(keys("pack")).map(key -> ByteBuffer.wrap(store.objects.get(key)).getInt(4)).containsOnly(2);
+    assertThat(keys("pack"))
+        .map(key -> ByteBuffer.wrap(store.objects.get(key)).getInt(4))
+        .containsOnly(2);
   }
 
   @Test
@@ -82,13 +85,15 @@ class KeptArchiveTest {
     assertThat(master.archive.status().gaps()).containsExactly(new Gap(1, 3, false));
     assertThat(master.archive.status().lastError()).contains("give-up-file " + file.name());
     assertThat(master.trim(4)).asString().contains("does not have all kept files");
-    assertThatThrownBy(() -> CompactedLog.restore(store, master.newest.sequence())).hasMessageContaining(file.name().toString());
+    assertThatThrownBy(() -> CompactedLog.restore(store, master.newest.sequence()))
+        .hasMessageContaining(file.name().toString());
 
     master.lost = List.of(file.name());
     master.keep(master.catalog);
     assertThat(master.archive.status().lastError()).isNull();
     assertThat(master.trim(4)).isEqualTo(4L);
-    assertThat(CompactedLog.restore(store, master.newest.sequence()).kept().readCurrent()).isEqualTo(master.newest);
+    assertThat(CompactedLog.restore(store, master.newest.sequence()).kept().readCurrent())
+        .isEqualTo(master.newest);
   }
 
   @Test
@@ -97,16 +102,18 @@ class KeptArchiveTest {
       master.addFile();
     }
     store.objects.clear();
-    store.afterChange = () -> {
-      if (!keys("pack").isEmpty() || !keys("tail").isEmpty()) {
-        assertThat(keys("kept")).hasSize(20);
-      }
-    };
+    store.afterChange =
+        () -> {
+          if (!keys("pack").isEmpty() || !keys("tail").isEmpty()) {
+            assertThat(keys("kept")).hasSize(20);
+          }
+        };
     master.lead(store);
 
     long last = master.newest.sequence();
     assertThat(CompactedLog.restore(store, last).kept().readCurrent()).isEqualTo(master.newest);
-    assertThatThrownBy(() -> CompactedLog.restore(store, last - 1)).hasMessageContaining("at least entry " + last);
+    assertThatThrownBy(() -> CompactedLog.restore(store, last - 1))
+        .hasMessageContaining("at least entry " + last);
   }
 
   @Test
@@ -117,7 +124,8 @@ class KeptArchiveTest {
     store.objects.remove(keys("catalog").getLast());
 
     assertThat(CompactedLog.restore(store, first - 2).kept().readCurrent()).isNull();
-    assertThat(CompactedLog.restore(store, last - 1).kept().readCurrent().catalog()).isEqualTo(earlier);
+    assertThat(CompactedLog.restore(store, last - 1).kept().readCurrent().catalog())
+        .isEqualTo(earlier);
     assertThat(CompactedLog.restore(store, last).kept().readCurrent()).isEqualTo(master.newest);
   }
 
@@ -138,7 +146,8 @@ class KeptArchiveTest {
     for (long last = oldest; last <= master.newest.sequence(); last++) {
       assertThat(CompactedLog.restore(store, last).log.lastSequence()).isEqualTo(last);
     }
-    assertThatThrownBy(() -> CompactedLog.restore(store, oldest - 1)).hasMessageContaining("at least entry " + oldest);
+    assertThatThrownBy(() -> CompactedLog.restore(store, oldest - 1))
+        .hasMessageContaining("at least entry " + oldest);
   }
 
   @Test
@@ -146,11 +155,12 @@ class KeptArchiveTest {
     master.addFile();
     master.trim(master.addFile());
     MemoryStore whole = store.copy();
-    for (Runnable mishap : List.<Runnable>of(
-        () -> store.objects.remove(master.keyOfFile(0)),
-        () -> store.damage(master.keyOfFile(0), 20),
-        () -> keys("offer").forEach(store.objects::remove),
-        () -> keys("catalog").forEach(store.objects::remove))) {
+    for (Runnable mishap :
+        List.<Runnable>of(
+            () -> store.objects.remove(master.keyOfFile(0)),
+            () -> store.damage(master.keyOfFile(0), 20),
+            () -> keys("offer").forEach(store.objects::remove),
+            () -> keys("catalog").forEach(store.objects::remove))) {
       store.resetTo(whole);
       mishap.run();
       int objects = store.objects.size();

@@ -37,7 +37,10 @@ public final class MemoryStore implements ObjectStore {
     ByteBuffer all = ByteBuffer.allocate(Stream.of(content).mapToInt(ByteBuffer::remaining).sum());
     Stream.of(content).forEach(part -> all.put(part.slice()));
     byte[] earlier = objects.putIfAbsent(key, all.array());
-    if (earlier != null && !damaged.contains(key) && key.matches(".*/(pack|tail)/.*") && ByteBuffer.wrap(earlier).getInt(4) == all.getInt(4)) {
+    if (earlier != null
+        && !damaged.contains(key)
+        && key.matches(".*/(pack|tail)/.*")
+        && ByteBuffer.wrap(earlier).getInt(4) == all.getInt(4)) {
       assertThat(all.array()).as("equal names and versions mean equal bytes").isEqualTo(earlier);
     }
     afterChange.run();

@@ -69,7 +69,8 @@ class RestoreCommandsTest {
     assertThat(replog(1, "restore URL DIR --accept-data-loss")).contains("is damaged");
     assertThat(directory.resolve("data/state")).doesNotExist();
 
-    assertThat(replog(0, "restore URL DIR --accept-data-loss --skip-lost-files")).contains("Warning", "Restored entries 9 to 10");
+    assertThat(replog(0, "restore URL DIR --accept-data-loss --skip-lost-files"))
+        .contains("Warning", "Restored entries 9 to 10");
     assertThat(directory.resolve("data/kept/" + master.catalog.files().getFirst().name())).exists();
   }
 

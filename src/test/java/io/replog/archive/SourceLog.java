@@ -1,6 +1,5 @@
 package io.replog.archive;
 
-import io.replog.storage.kept.KeptDirectory;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.core.DamagedFrameException;
@@ -11,6 +10,7 @@ import io.replog.storage.DataDirectory;
 import io.replog.storage.FrameSource;
 import io.replog.storage.SimDisk;
 import io.replog.storage.disk.Disk;
+import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.SegmentedLog;
 import java.io.IOException;

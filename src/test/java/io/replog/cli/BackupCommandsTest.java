@@ -57,6 +57,7 @@ class BackupCommandsTest {
   @BeforeEach
   void place() {
     file = directory.resolve("backup.ndjson");
+    node.answersTo("/kept", 404, PROBLEM, "{\"type\":\"urn:replog:problem:not-found\"}");
   }
 
   private int replog(String... arguments) {

@@ -44,7 +44,8 @@ class ArchiveReadTest {
           new Archive.Options("memory", store, Duration.ZERO, 65_536, Runnable::run),
           api.node.log(),
           () -> NodeState.formatted("master-0", FakeNode.CLUSTER).withCluster(FakeNode.CLUSTER));
-  private final Archiver archiver = archive.lead(1, api.node.archiveNote(), api.node.kept().directory());
+  private final Archiver archiver =
+      archive.lead(1, api.node.archiveNote(), api.node.kept().directory());
 
   @CommandLine.Command(name = "replog")
   static final class Top {}

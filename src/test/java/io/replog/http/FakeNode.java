@@ -184,7 +184,7 @@ final class FakeNode implements Node, AutoCloseable {
     advanced();
   }
 
-  private synchronized Appended append(AppendRequest request) {
+  synchronized Appended append(AppendRequest request) {
     long first = log().lastSequence() + 1;
     var frame =
         FrameCodec.encode(

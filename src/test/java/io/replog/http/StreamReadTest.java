@@ -195,7 +195,8 @@ class StreamReadTest {
     for (int i = 0; i < 40; i++) {
       streams.append("s", "a".repeat(20_000)); // in more blocks than one page reads
     }
-    var archiver = archive.lead(1, new ArchiveNote(new SimDisk("note")), api.node.kept().directory());
+    var archiver =
+        archive.lead(1, new ArchiveNote(new SimDisk("note")), api.node.kept().directory());
     for (int i = 0; i < 40; i++) {
       archiver.tick(41, i, 0);
     }

@@ -1,10 +1,7 @@
 package io.replog.cli.archive;
 
-import java.util.function.Consumer;
-import java.util.HashSet;
-import java.util.Set;
-import io.replog.archive.ArchivedCatalog;
 import io.replog.archive.ArchiveException;
+import io.replog.archive.ArchivedCatalog;
 import io.replog.archive.ArchivedCluster;
 import io.replog.archive.ArchivedEra;
 import io.replog.archive.ArchivedLog;
@@ -18,8 +15,11 @@ import io.replog.config.Spelling;
 import io.replog.core.Hash;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -98,8 +98,12 @@ final class RangeOptions {
     List<Gap> gaps = log.gaps(log.first(), last);
     Consumer<String> onBadFile = onBadFile(command);
     ArchivedCatalog kept = ArchivedCatalog.at(log, last).orElse(null);
-    long first = kept == null ? first(log, last, gaps)
-        : packs == Packs.ALL ? Math.min(first(log, last, gaps), kept.boundary()) : kept.boundary();
+    long first =
+        kept == null
+            ? first(log, last, gaps)
+            : packs == Packs.ALL
+                ? Math.min(first(log, last, gaps), kept.boundary())
+                : kept.boundary();
     requireNone(gaps.stream().filter(gap -> gap.last() >= first).toList(), first, last);
     List<String> warnings = new ArrayList<>(cluster.warnings());
     if (!gaps.isEmpty()) {
@@ -108,8 +112,15 @@ final class RangeOptions {
     if (kept != null) {
       warnings.forEach(warning -> command.escapingErr().println("Warning: " + warning));
       kept.unlisted().forEach(onBadFile);
-      command.err().printf("The log is compacted: %d kept files have the live entries before %d%s.%n", kept.files().size(), kept.boundary(),
-          packs == Packs.ALL || (from == null && newest == null) ? "" : ", so --from and --newest have no effect");
+      command
+          .err()
+          .printf(
+              "The log is compacted: %d kept files have the live entries before %d%s.%n",
+              kept.files().size(),
+              kept.boundary(),
+              packs == Packs.ALL || (from == null && newest == null)
+                  ? ""
+                  : ", so --from and --newest have no effect");
       return new Restore(log, first, last, hash, onBadFile);
     }
     long needed = StreamMarkers.oldestNeeded(log, last).orElse(first);
@@ -134,7 +145,8 @@ final class RangeOptions {
     Set<String> printed = new HashSet<>();
     return why -> {
       if (!skipsLostFiles) {
-        throw new CommandFailedException(why + ". Put the object back, or go on without it with --skip-lost-files");
+        throw new CommandFailedException(
+            why + ". Put the object back, or go on without it with --skip-lost-files");
       }
       if (printed.add(why)) {
         command.escapingErr().println("Warning: " + why);

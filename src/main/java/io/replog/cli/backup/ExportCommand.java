@@ -6,7 +6,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.access.KeyFiles;
-import io.replog.cli.terminal.CheckedOutput;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.Failure;
@@ -28,7 +27,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -74,11 +72,6 @@ public final class ExportCommand extends ReplogCommand {
 
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
 
-  /** Receives the exported lines. */
-  private interface Sink {
-    void write(byte[] lines) throws IOException;
-  }
-
   @Override
   public Integer call() throws ClientException {
     if (from != null && from < 1) {
@@ -95,14 +88,7 @@ public final class ExportCommand extends ReplogCommand {
     try (ReplogClient client = node.client()) {
       if (output.equals(STANDARD_OUTPUT)) {
         PrintWriter out = escapingOut();
-        export(
-            client,
-            null,
-            lines -> {
-              out.write(new String(lines, StandardCharsets.UTF_8));
-              CheckedOutput.check(out);
-            },
-            err);
+        export(client, null, new ExportSink.ToOutput(out));
         out.flush();
       } else {
         exportTo(client, Path.of(output), err);
@@ -122,6 +108,11 @@ public final class ExportCommand extends ReplogCommand {
       while (existing.next() != null) {
         // next() verifies the entry
       }
+      if (existing.isBeforeLog()) {
+        throw new CommandFailedException(
+            output
+                + " ends within its kept entries, and cannot be continued; export to a new file");
+      }
       if (existing.last() == null && !isPartOfLine(existing.incompleteLine())) {
         throw new CommandFailedException(output + " exists and is not an export of replog");
       }
@@ -130,16 +121,7 @@ public final class ExportCommand extends ReplogCommand {
       if (existing.firstSequence() > 1) {
         err.printf("%s begins with entry %d%n", output, existing.firstSequence());
       }
-      Sink sink =
-          lines -> {
-            // remove the incomplete line of an interrupted export
-            channel.truncate(channel.position());
-            ByteBuffer rest = ByteBuffer.wrap(lines);
-            while (rest.hasRemaining()) {
-              channel.write(rest);
-            }
-          };
-      long last = export(client, before, sink, err);
+      long last = export(client, before, new ExportSink.ToFile(channel));
       channel.truncate(channel.position());
       channel.force(true);
       err.println(
@@ -198,12 +180,23 @@ public final class ExportCommand extends ReplogCommand {
    * @param last last entry of the existing file, after which the export continues; null if the file
    *     has none
    */
-  private long export(ReplogClient client, @Nullable Entry last, Sink sink, PrintWriter err)
+  private long export(ReplogClient client, @Nullable Entry last, ExportSink sink)
       throws ClientException, IOException {
     ClusterView view = client.cluster();
     try {
-      long first = last != null ? last.sequence() + 1 : from != null ? from : start(client, view);
-      return export(client, view, first, last, sink, err);
+      CompactedExport compacted = compacted(client, sink, last != null || from != null);
+      long wanted = last != null ? last.sequence() + 1 : Objects.requireNonNullElse(from, 1L);
+      if (compacted == null || wanted >= compacted.wholeFrom()) {
+        long first = last != null || from != null ? wanted : start(client, view);
+        long end = Objects.requireNonNullElse(view.committedSequence(), 0L);
+        return export(client, view, first, end, last, sink);
+      }
+      if (last != null) {
+        throw new CommandFailedException(
+            "%s ends with entry %d, and compaction has passed that entry; export to a new file"
+                .formatted(output, last.sequence()));
+      }
+      return compacted.run(wanted, (first, end) -> export(client, view, first, end, null, sink));
     } catch (ProblemException e) {
       boolean isLost = isAcceptedGap(e);
       if (!isLost && !e.problem().name().equals("archive-unavailable")) {
@@ -219,6 +212,19 @@ public final class ExportCommand extends ReplogCommand {
       throw new CommandFailedException(
           "%s%nRepeat the command, or export only the node's own log to a new file with --from %d"
               .formatted(Failure.text(e), local));
+    }
+  }
+
+  /** An export from a given entry may not need the archive, and fails if it meets a hole. */
+  private @Nullable CompactedExport compacted(
+      ReplogClient client, ExportSink sink, boolean hasStart) throws ClientException {
+    try {
+      return CompactedExport.of(client, sink, err());
+    } catch (ProblemException e) {
+      if (hasStart && e.problem().name().equals("archive-unavailable")) {
+        return null;
+      }
+      throw e;
     }
   }
 
@@ -259,11 +265,10 @@ public final class ExportCommand extends ReplogCommand {
       ReplogClient client,
       ClusterView view,
       long first,
+      long end,
       @Nullable Entry last,
-      Sink sink,
-      PrintWriter err)
+      ExportSink sink)
       throws ClientException, IOException {
-    long end = view.committedSequence() == null ? 0 : view.committedSequence();
     if (last != null && from != null && from != first) {
       throw new CommandFailedException(
           "%s ends with entry %d, so the export continues with entry %d, not with --from %d"
@@ -287,7 +292,7 @@ public final class ExportCommand extends ReplogCommand {
     if (last != null && !before.equals(last.hash())) {
       throw differentLog(last);
     }
-    Progress progress = new Progress(err);
+    Progress progress = new Progress(err());
     Lines lines = new Lines(first, before, last == null, sink);
     long local = Objects.requireNonNullElse(view.firstSequence(), 1L);
     long page = end - first + 1;
@@ -349,13 +354,13 @@ public final class ExportCommand extends ReplogCommand {
   /** Verifies the hashes of entries and writes the entries to the sink in blocks. */
   private static final class Lines {
     private final HashChain chain = new HashChain();
-    private final Sink sink;
+    private final ExportSink sink;
     private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
     private Hash before;
     private boolean beginning;
     private long next;
 
-    Lines(long next, Hash before, boolean beginning, Sink sink) {
+    Lines(long next, Hash before, boolean beginning, ExportSink sink) {
       this.next = next;
       this.before = before;
       this.beginning = beginning;

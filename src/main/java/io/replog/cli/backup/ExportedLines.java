@@ -1,5 +1,7 @@
 package io.replog.cli.backup;
 
+import io.replog.cli.backup.ExportMark.Boundary;
+import io.replog.cli.backup.ExportMark.Version;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.core.Entry;
@@ -18,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads and verifies the entries of a file that {@code replog export} wrote, for {@code import} and
  * for an export that continues the file. Each entry must continue the hash chain of the previous
- * one; the first line also contains the hash before its entry. Not thread-safe.
+ * one; the first line also contains the hash before its entry. {@link ExportMark} describes the
+ * lines of a compacted log. Not thread-safe.
  */
 final class ExportedLines {
   /** Other forms in which an export may have been saved, by a pattern of their first bytes. */
@@ -39,6 +42,8 @@ final class ExportedLines {
   private long completeBytes;
   private long lines;
   private long firstSequence;
+  private boolean isCompacted;
+  private @Nullable Boundary boundary;
 
   /**
    * @param name name of the file for error messages
@@ -65,26 +70,32 @@ final class ExportedLines {
    * @throws CommandFailedException if a line is not valid or does not continue the hash chain
    */
   @Nullable Entry next() throws IOException {
-    byte[] line = line();
-    while (line != null && isBlank(line)) {
+    for (byte[] line = line(); line != null; line = line()) {
       lines++;
+      Entry entry = isBlank(line) ? null : read(line);
       completeBytes += line.length + 1;
-      line = line();
+      if (entry != null) {
+        return entry;
+      }
     }
-    if (line == null) {
-      return null;
-    }
-    lines++;
-    EntryJsonLine read;
-    try {
-      read = EntryJsonLine.parse(line);
-    } catch (IOException e) {
-      throw invalid(String.valueOf(e.getMessage()));
-    }
-    check(read);
-    completeBytes += line.length + 1;
-    last = read.entry();
-    return last;
+    return null;
+  }
+
+  /** Returns whether the file is the export of a compacted log. */
+  boolean isCompacted() {
+    return isCompacted;
+  }
+
+  /** Returns whether the file is such an export, and no entry of its log has been read. */
+  boolean isBeforeLog() {
+    return isCompacted
+        && (boundary == null || last == null || last.sequence() < boundary.logFrom());
+  }
+
+  /** Returns whether the file must go on, because a stream's state may be missing so far. */
+  boolean needsMore() {
+    return isCompacted
+        && (boundary == null || last == null || last.sequence() < boundary.completeAt());
   }
 
   /** Returns the bytes after the last line feed. Call it after {@link #next} has returned null. */
@@ -144,16 +155,62 @@ final class ExportedLines {
             && new String(line, StandardCharsets.UTF_8).replace('\ufeff', ' ').isBlank());
   }
 
+  /** Returns null for a mark. */
+  private @Nullable Entry read(byte[] line) {
+    EntryJsonLine read;
+    try {
+      read = EntryJsonLine.parse(line);
+    } catch (IOException e) {
+      take(ExportMark.parse(line).orElseThrow(() -> invalid(String.valueOf(e.getMessage()))));
+      return null;
+    }
+    check(read);
+    last = read.entry();
+    return last;
+  }
+
+  private void take(ExportMark mark) {
+    switch (mark) {
+      case Version version -> {
+        if (isCompacted || last != null) {
+          throw invalid("only the first line may name a version");
+        }
+        if (!version.equals(Version.WITH_KEPT_ENTRIES)) {
+          throw invalid("this release does not know version " + version.number() + " of exports");
+        }
+        isCompacted = true;
+      }
+      case Boundary read -> {
+        if (!isCompacted
+            || boundary != null
+            || !read.equals(Boundary.after(lastHash(), read.logFrom(), read.completeAt()))) {
+          throw invalid("the hash does not match this line and the kept entries before it");
+        }
+        boundary = read;
+      }
+    }
+  }
+
+  private Hash lastHash() {
+    return last == null ? ExportMark.FIRST_HASH : last.hash();
+  }
+
   private void check(EntryJsonLine read) {
     Entry before = last;
-    Hash hashBefore = before == null ? read.previousHash() : before.hash();
+    boolean isKept = isCompacted && boundary == null;
+    boolean beginsLog = !isKept && (before == null || isBeforeLog());
+    Hash hashBefore = beginsLog ? read.previousHash() : lastHash();
     if (hashBefore == null) {
       throw invalid("the first line has no field previousHash");
     }
     Entry entry = read.entry();
-    if (before != null && entry.sequence() != before.sequence() + 1) {
-      throw invalid(
-          "found entry %d, expected entry %d".formatted(entry.sequence(), before.sequence() + 1));
+    long next = before == null ? entry.sequence() : before.sequence() + 1;
+    long expected =
+        isKept
+            ? Math.max(next, entry.sequence())
+            : beginsLog && boundary != null ? boundary.logFrom() : next;
+    if (entry.sequence() != expected) {
+      throw invalid("found entry %d, expected entry %d".formatted(entry.sequence(), expected));
     }
     if (!chain.next(hashBefore, entry).equals(entry.hash())) {
       throw invalid(

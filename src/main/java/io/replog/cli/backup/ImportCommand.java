@@ -61,8 +61,8 @@ public final class ImportCommand extends ReplogCommand {
   @Option(
       names = "--renumber",
       description =
-          "Accept an export that does not begin with entry 1. Its messages get new sequences,"
-              + " starting with 1.")
+          "Accept an export that has holes or does not begin with entry 1. Its messages get new"
+              + " sequences, starting with 1.")
   private boolean renumber;
 
   /** Number of entries that have a key in the file but were appended without it. */
@@ -83,6 +83,11 @@ public final class ImportCommand extends ReplogCommand {
         ReplogClient client = node.client()) {
       ImportSource source = new ImportSource(new ExportedLines(in, name()), name(), renumber);
       long last = load(client, source, progress);
+      if (source.needsMore()) {
+        throw new CommandFailedException(
+            "imported up to entry %d, but %s is incomplete, so streams may be missing. Repeat the export, and then the import"
+                .formatted(last, name()));
+      }
       for (String stream : source.cutStreams()) {
         err.printf(
             "Warning: %s lacks the beginning of the stream %s, so it cannot be read%n",

@@ -2,6 +2,7 @@ package io.replog.cli.backup;
 
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.core.Entry;
+import io.replog.core.stream.Renumbering;
 import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamRow;
 import java.io.IOException;
@@ -15,10 +16,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entries of an export as {@link ImportCommand} sends them. An export shows no frames, so this
- * class finds the stream frames again. It also notes the streams whose beginning the file lacks.
+ * class finds the stream frames again, and corrects their links if the log had holes. It also notes
+ * the streams whose beginning the file lacks.
  */
 final class ImportSource {
   private final ExportedLines lines;
+  private final Renumbering numbers = new Renumbering();
+  private final KeptFrames entries;
   private final String name;
   private final boolean renumber;
   private final Set<String> wholeStreams = new HashSet<>();
@@ -35,6 +39,7 @@ final class ImportSource {
    */
   ImportSource(ExportedLines lines, String name, boolean renumber) {
     this.lines = lines;
+    this.entries = new KeptFrames(lines, numbers);
     this.name = name;
     this.renumber = renumber;
   }
@@ -45,12 +50,15 @@ final class ImportSource {
 
   /** Returns the next entry, null at the end. */
   @Nullable Entry next() throws IOException {
-    Entry entry = lines.next();
-    if (entry == null) {
-      entry = lines.lastEntry();
-    }
+    Entry entry = entries.next();
     if (entry == null) {
       return null;
+    }
+    if (lines.isCompacted() && !renumber) {
+      throw new CommandFailedException(
+          name
+              + " is the export of a compacted log, which has holes; use --renumber to give its"
+              + " messages new sequences");
     }
     if (lines.firstSequence() != 1 && !renumber) {
       throw new CommandFailedException(
@@ -66,8 +74,14 @@ final class ImportSource {
     if (beginsStreamFrame(entry)) {
       restOfFrame = StreamEntry.frameLength(entry.payload());
     }
-    if (lines.firstSequence() > 1) {
+    mayEndFrame &= !lines.isCompacted();
+    // a kept append may belong to a deleted stream
+    if (lines.isCompacted() ? !lines.isBeforeLog() : lines.firstSequence() > 1) {
       note(entry);
+    }
+    if (lines.isCompacted() && isInsideFrame()) {
+      entry =
+          KeptFrames.changed(entry, entry.key(), numbers.relink(entry.sequence(), entry.payload()));
     }
     restOfFrame = Math.max(0, restOfFrame - 1);
     return entry;
@@ -89,6 +103,11 @@ final class ImportSource {
   /** Returns whether the last entry that was read leaves a stream frame incomplete. */
   boolean isInsideFrame() {
     return restOfFrame > 0;
+  }
+
+  /** See {@link ExportedLines#needsMore}. */
+  boolean needsMore() {
+    return lines.needsMore();
   }
 
   /** Returns the live streams that have entries in the file, but not their first ones. */
@@ -119,7 +138,7 @@ final class ImportSource {
   private void note(StreamRow row) {
     forget(row.name());
     if (!row.gone()) {
-      (row.oldestNeeded() < lines.firstSequence() ? cutStreams : wholeStreams).add(row.name());
+      (numbers.survives(row.oldestNeeded()) ? wholeStreams : cutStreams).add(row.name());
     }
   }
 

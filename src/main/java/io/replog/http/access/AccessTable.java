@@ -78,6 +78,8 @@ public final class AccessTable {
           rule("GET", "/secondaries", Permission.READ),
           rule("GET", "/faults", Permission.READ),
           rule("GET", "/frames", Permission.READ),
+          rule("GET", "/kept", Permission.READ),
+          rule("GET", "/kept/{name}", Permission.READ),
           rule("GET", "/nodes/{id}/cluster", Permission.READ),
           rule("GET", "/nodes/{id}/messages", Permission.READ),
           rule("GET", "/nodes/{id}/messages/{sequence}", Permission.READ),

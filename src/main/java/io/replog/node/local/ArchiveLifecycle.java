@@ -1,16 +1,16 @@
 package io.replog.node.local;
 
-import io.replog.storage.kept.Catalog;
-import io.replog.core.stream.CatalogEntry;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveNote;
 import io.replog.archive.Archiver;
 import io.replog.core.Seat;
+import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.StreamName;
 import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.ReplicaStatus;
+import io.replog.storage.kept.Catalog;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -64,15 +64,15 @@ public final class ArchiveLifecycle {
       StreamHold.Limit oldest = localLog.streams().hold().beginnings();
       String stream = oldest.stream();
       note.decideEnd(
-          oldest.keepFrom() < firstOnAllDisks(),
-          stream == null ? null : StreamName.toPath(stream));
+          oldest.keepFrom() < firstOnAllDisks(), stream == null ? null : StreamName.toPath(stream));
     }
   }
 
   /** This node has become the active master. */
   public void lead(long epoch) {
     Archive configured = archive;
-    archiver = configured == null ? null : configured.lead(epoch, note, localLog.kept().directory());
+    archiver =
+        configured == null ? null : configured.lead(epoch, note, localLog.kept().directory());
   }
 
   /**
@@ -181,7 +181,9 @@ public final class ArchiveLifecycle {
   private long firstOnAllDisks() {
     long inLogs = Math.max(secondariesStart, localLog.log().firstSequence());
     Catalog catalog = localLog.kept().published();
-    return catalog != null && inLogs <= catalog.boundary().sequence() ? catalog.localFrom() : inLogs;
+    return catalog != null && inLogs <= catalog.boundary().sequence()
+        ? catalog.localFrom()
+        : inLogs;
   }
 
   /**

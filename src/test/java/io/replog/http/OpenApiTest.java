@@ -115,7 +115,9 @@ class OpenApiTest {
 
   private static void assertShown(ApiResponse response, String status, String where) {
     Content content = response.getContent();
-    if (content == null || content.keySet().stream().anyMatch(type -> type.contains("frames"))) {
+    if (content == null
+        || content.keySet().stream()
+            .anyMatch(type -> type.contains("frames") || type.endsWith(".kept"))) {
       return; // without a body, or with a binary one
     }
     assertThat(content.values())

@@ -767,6 +767,48 @@ paths:
       summary: Forget a reader
       parameters: *positionParameters
       responses: *positionResponses
+  /v1/claims/{reader}:
+    post:
+      tags: [streams]
+      operationId: claimStream
+      summary: Lease the next page of any stream under a prefix
+      description: >-
+        Leases one stream that has appends after the reader's position. Finish with PUT /v1/readers/READER/NAME,
+        with from in If-Match and next as the body. Otherwise another claim gets the page after the lease.
+        Only the active master serves claims, and a standby forwards them. Repeat a claim after 421, 503 and 504.
+      parameters:
+        - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
+        - name: prefix
+          in: query
+          required: true
+          description: The beginning of the names, without * or a leading slash; empty for all streams
+          schema: {type: string}
+          example: orders/
+        - name: lease
+          in: query
+          description: Milliseconds for which the reader's other workers do not get the stream
+          schema: {type: integer, minimum: 1000, maximum: 3600000, default: 30000}
+        - name: wait
+          in: query
+          description: Milliseconds to wait for work. The node waits at most 45 s
+          schema: {type: integer, minimum: 0, maximum: 60000, default: 30000}
+        - name: limit
+          in: query
+          description: Most appends in the page
+          schema: {type: integer, minimum: 1, maximum: 4000, default: 100}
+      responses:
+        "200":
+          description: The leased page, with attempt. Its own status is 200, 410 or 500
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/StreamPage"}
+              example: {name: orders/7, from: "-1", status: 200, next: 0000000000000001-27e6437b, upToDate: true, closed: false, attempt: 1, messages: [{paid: true}]}
+        "204": {description: The wait has ended without work}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "403": {$ref: "#/components/responses/StreamForbidden"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
   /trim:
     post:
       tags: [operating]
@@ -1707,6 +1749,7 @@ components:
         next: {type: string, description: Where to continue}
         upToDate: {type: boolean, description: The stream has no more data now}
         closed: {type: boolean, description: The stream will never have more data}
+        attempt: {type: integer, minimum: 1, description: "Only in a claim: counts this master's leases at this position"}
         skipped: {type: integer, format: int64, description: "From the offset -1, the number of earlier appends that are gone"}
         messages: {type: array, items: {}, description: The data of a JSON stream}
         base64: {type: string, description: The data of any other stream}

@@ -166,7 +166,9 @@ class ArchitectureTest {
           .beFreeOfCycles()
           .because("packages in a cycle can only be understood together");
 
-  /** The HTTP API uses only {@code node.api}, and the rules of reads that build on it. */
+  /**
+   * The HTTP API uses only {@code node.api}, and the rules of reads and claims that build on it.
+   */
   @ArchTest
   static final ArchRule httpCallsTheNodeThroughItsApi =
       noClasses()
@@ -175,7 +177,10 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat(
               resideInAPackage(ROOT + ".node..")
-                  .and(not(resideInAnyPackage(ROOT + ".node.api", ROOT + ".node.read"))));
+                  .and(
+                      not(
+                          resideInAnyPackage(
+                              ROOT + ".node.api", ROOT + ".node.read", ROOT + ".node.claim"))));
 
   /** Without I/O, threads, randomness and logging, plain unit tests can cover {@code core}. */
   @ArchTest

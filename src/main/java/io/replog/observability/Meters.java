@@ -48,6 +48,9 @@ public final class Meters {
   public static final String STREAMS_DISK_FREE = "replog.streams.disk.free.bytes";
   public static final String STREAMS_DISK_RESERVE = "replog.streams.disk.reserve.bytes";
   public static final String STREAMS_DISK_WARNING = "replog.streams.disk.warning.bytes";
+  public static final String CLAIMS = "replog.claims";
+  public static final String CLAIMS_EXPIRED = "replog.claims.expired";
+  public static final String CLAIMS_QUEUED = "replog.claims.queued.streams";
   public static final String STREAM_HOLD = "replog.stream.holds.retention";
   public static final String ARCHIVE_SEQUENCE = "replog.archive.sequence";
   public static final String ARCHIVE_LAG = "replog.archive.lag.seconds";
@@ -59,6 +62,8 @@ public final class Meters {
 
   /** Tag: the node id of the secondary. */
   public static final String STREAM = "stream";
+
+  public static final String READER = "reader";
 
   public static final String SECONDARY = "secondary";
 

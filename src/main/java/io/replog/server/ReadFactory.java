@@ -1,15 +1,20 @@
 package io.replog.server;
 
 import io.micronaut.context.annotation.Factory;
+import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
+import io.replog.node.claim.ClaimLimits;
+import io.replog.node.claim.Claims;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.read.MasterCalls;
 import io.replog.node.read.MasterContact;
 import io.replog.node.read.ReadIndex;
 import io.replog.node.read.Renewals;
+import jakarta.inject.Named;
 import jakarta.inject.Singleton;
+import java.util.concurrent.Executor;
 
-/** Gives the controllers the node's rules for reads, which know no framework. */
+/** Gives the controllers the node's rules for reads and claims, which know no framework. */
 @Factory
 public final class ReadFactory {
   /** The node's thread as a bean. The thread outlives the framework's context. */
@@ -28,5 +33,14 @@ public final class ReadFactory {
   @Singleton
   ReadIndex readIndex(Node node, Loop loop, MasterContact master, Renewals renewals) {
     return new ReadIndex(node, loop.thread(), master, renewals);
+  }
+
+  @Singleton
+  Claims claims(
+      Node node,
+      Loop loop,
+      ReadIndex readIndex,
+      @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
+    return new Claims(node, loop.thread(), readIndex, longReaders, ClaimLimits.DEFAULT);
   }
 }

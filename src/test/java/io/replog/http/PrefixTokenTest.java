@@ -70,7 +70,8 @@ class PrefixTokenTest {
     for (AccessTable.Rule rule : AccessTable.RULES) {
       if (rule.permission() != Permission.OPEN
           && !List.of("/v1/streams", "/v1/poll").contains(rule.path())) {
-        Answer other = send(api, rule.method(), rule.path().replaceAll("\\{[^}]*}", "1"));
+        String query = rule.path().startsWith("/v1/claims/") ? "?prefix=caf" : "";
+        Answer other = send(api, rule.method(), rule.path().replaceAll("\\{[^}]*}", "1") + query);
         assertThat(other.status()).as(rule.name()).isEqualTo(403);
         assertThat(other.body()).contains("names begin with café+/");
       }
@@ -111,6 +112,14 @@ class PrefixTokenTest {
     assertThat(send(api, "PUT", OWN, "Stream-Forked-From", "/v1/stream/" + name).status())
         .isIn(400, 403);
     assertThat(streams.requests).isEmpty();
+  }
+
+  @Test
+  void itClaimsOnlyWithinItsPrefix() {
+    String claim = "/v1/claims/r?wait=0&prefix=";
+    assertThat(send(api, "POST", claim + "caf%C3%A9%2B/").status()).isEqualTo(204);
+    assertThat(send(api, "POST", claim + "caf%C3%A9%2B").status()).isEqualTo(403);
+    assertThat(send(api, "POST", claim).status()).isEqualTo(403);
   }
 
   @Test

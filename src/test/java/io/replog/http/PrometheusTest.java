@@ -166,6 +166,7 @@ class PrometheusTest {
   @Test
   void everyMeterIsDocumented() throws Exception {
     ((RecordedStreams) api.node.streams()).hold = new StreamApi.Hold("chat/42", 1);
+    api.post("/v1/claims/mailer?prefix=chat/&wait=0", "");
     api.node.changeCluster(
         FakeNode.view(NodeRole.MASTER, List.of(secondary("s0", NodeStatus.HEALTHY, 0))));
     Set<String> shown = new TreeSet<>();

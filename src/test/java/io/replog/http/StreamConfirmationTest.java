@@ -43,7 +43,7 @@ class StreamConfirmationTest {
     written.append("s", "b");
     var reads =
         Stream.of("", "?offset=" + offset, "?offset=-1&live=long-poll").map(this::later).toList();
-    await().until(() -> !copied.waiting.isEmpty());
+    await().until(() -> copied.decoded.get() == reads.size() && !copied.waiting.isEmpty());
 
     copied.create("s", "text/plain");
     copied.append("s", "a");

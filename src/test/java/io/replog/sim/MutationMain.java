@@ -113,15 +113,13 @@ final class MutationMain {
 
   private static boolean search(Mutation mutation, String names, int seeds) throws Exception {
     List<LongFunction<Violation>> profiles =
-        names.equals(RecoveryRun.NAME)
-            ? List.of(seed -> new RecoveryRun(seed).run())
-            : (names.equals("all")
-                    ? Profile.ALL.stream()
-                    : Stream.of(names.split(",", -1)).map(Profile::named))
-                .<LongFunction<Violation>>map(
-                    profile ->
-                        seed -> Simulation.run(seed, profile, PlantedPortBug.NONE).violation())
-                .toList();
+        switch (names) {
+          case RecoveryRun.NAME -> List.of(seed -> new RecoveryRun(seed).run());
+          case ClaimRun.NAME -> List.of(seed -> new ClaimRun(seed).run());
+          case "all" -> Profile.ALL.stream().map(MutationMain::runOf).toList();
+          default ->
+              Stream.of(names.split(",", -1)).map(Profile::named).map(MutationMain::runOf).toList();
+        };
     long began = System.nanoTime();
     int[] runs = {0};
     @Nullable Violation[] found = {null};
@@ -142,6 +140,10 @@ final class MutationMain {
         (System.nanoTime() - began) / 1e9,
         found[0] == null ? "SURVIVES" : "found by property " + found[0].getMessage());
     return found[0] != null;
+  }
+
+  private static LongFunction<Violation> runOf(Profile profile) {
+    return seed -> Simulation.run(seed, profile, PlantedPortBug.NONE).violation();
   }
 
   /**

@@ -184,6 +184,10 @@ final class SimNode {
     return required(node);
   }
 
+  NodeLoop loop() {
+    return required(loop);
+  }
+
   SimReads reads() {
     return required(reads);
   }

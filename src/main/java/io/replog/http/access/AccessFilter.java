@@ -35,7 +35,6 @@ final class AccessFilter {
 
   private static final String STREAM_LIST = "/v1/streams";
   private static final String POLL = "/v1/poll";
-  private static final String CLAIMS = "/v1/claims/";
 
   private final AccessSettings access;
   private final RequestAuthenticator authenticator;
@@ -91,7 +90,7 @@ final class AccessFilter {
     return authenticator.allowsOnStreams(caller, permission)
         && (path.startsWith(StreamPath.READERS)
             ? caller.reaches(StreamPath.position(asked).name())
-            : path.equals(STREAM_LIST) || path.startsWith(CLAIMS));
+            : path.equals(STREAM_LIST) || path.startsWith(StreamPath.CLAIMS));
   }
 
   /** Returns nothing if {@link AccessTable} has no rule for the route. */

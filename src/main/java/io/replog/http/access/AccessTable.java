@@ -86,6 +86,7 @@ public final class AccessTable {
           rule("GET", "/nodes/{id}/faults", Permission.READ),
           rule("PUT", "/v1/readers/{reader}/{name}", Permission.READ),
           rule("DELETE", "/v1/readers/{reader}/{name}", Permission.READ),
+          rule("POST", "/v1/claims/{reader}", Permission.READ),
           rule("POST", "/messages", Permission.APPEND),
           rule("POST", "/", Permission.APPEND),
           rule("PUT", "/v1/stream/{name}", Permission.APPEND),

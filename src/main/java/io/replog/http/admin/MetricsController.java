@@ -25,13 +25,17 @@ final class MetricsController {
   private static final String TYPE = "text/plain; version=0.0.4";
 
   private final PrometheusMeterRegistry registry;
+  private final ClaimMetrics claims;
   private final ExecutorService readers;
   private byte[] text = {};
   private long formattedNanos = System.nanoTime();
 
   MetricsController(
-      PrometheusMeterRegistry registry, @Named(ReaderThreads.READERS) ExecutorService readers) {
+      PrometheusMeterRegistry registry,
+      ClaimMetrics claims,
+      @Named(ReaderThreads.READERS) ExecutorService readers) {
     this.registry = registry;
+    this.claims = claims;
     this.readers = readers;
   }
 
@@ -46,6 +50,7 @@ final class MetricsController {
   private synchronized byte[] textNotOlderThan(long requestedNanos) {
     if (formattedNanos - requestedNanos <= 0) {
       formattedNanos = System.nanoTime();
+      claims.refresh();
       text = registry.scrape().getBytes(UTF_8);
     }
     return text;

@@ -69,7 +69,7 @@ public final class FrameworkExchange extends Exchange {
 
   @Override
   protected boolean mayRead() {
-    return body == null || StreamPath.isPoll(head.uri());
+    return body == null || StreamPath.isPoll(head.uri()) || head.uri().contains(StreamPath.CLAIMS);
   }
 
   @Override

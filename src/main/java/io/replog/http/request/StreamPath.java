@@ -10,6 +10,7 @@ public final class StreamPath {
   public static final String PREFIX = "/v1/stream/";
   public static final String READERS = "/v1/readers/";
   public static final String POLL = "/v1/poll";
+  public static final String CLAIMS = "/v1/claims/";
 
   /** The stored position of a reader in the stream {@code name}. */
   public record Position(String reader, String name) {
@@ -55,6 +56,15 @@ public final class StreamPath {
   public static boolean isPoll(String target) {
     String path = new QueryStringDecoder(target).rawPath();
     return path.endsWith(POLL) || path.endsWith(POLL + "/");
+  }
+
+  /**
+   * Returns the reader in {@code /v1/claims/READER}.
+   *
+   * @throws ProblemException 400, if it is missing or not valid
+   */
+  public static String claimant(String rawPath) {
+    return reader(rawPath.startsWith(CLAIMS) ? rawPath.substring(CLAIMS.length()) : "");
   }
 
   /** Returns the percent-encoded path of a stream. */

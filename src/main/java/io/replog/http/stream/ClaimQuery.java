@@ -1,0 +1,65 @@
+package io.replog.http.stream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.micronaut.http.HttpRequest;
+import io.replog.core.stream.Links;
+import io.replog.core.stream.StreamName;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.QueryParameters;
+import io.replog.http.request.StreamPath;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The path and the parameters of a claim.
+ *
+ * @param limit most appends in the page
+ */
+record ClaimQuery(String reader, String prefix, Duration lease, Duration maxWait, int limit) {
+  private static final long DEFAULT_MS = 30_000;
+  private static final long MIN_LEASE_MS = 1000;
+  private static final long MAX_LEASE_MS = 3_600_000;
+  private static final int DEFAULT_LIMIT = 100;
+
+  /**
+   * Parses a request.
+   *
+   * @throws ProblemException 400
+   */
+  static ClaimQuery of(HttpRequest<?> request) {
+    if (request.getContentLength() > "null".length()) { // some clients send that or {} for no body
+      throw ProblemException.invalid(
+          "a claim has no body; put prefix, lease, wait and limit into the query");
+    }
+    QueryParameters query =
+        QueryParameters.of(request, List.of("prefix", "lease", "wait", "limit"));
+    return new ClaimQuery(
+        StreamPath.claimant(request.getUri().getRawPath()),
+        prefix(query.has("prefix") ? query.text("prefix") : request.getParameters().get("prefix")),
+        Duration.ofMillis(query.wholeNumber("lease", MIN_LEASE_MS, MAX_LEASE_MS, DEFAULT_MS)),
+        query.maxWait("wait", DEFAULT_MS),
+        (int) query.wholeNumber("limit", 1, Links.PAGE_APPENDS, DEFAULT_LIMIT));
+  }
+
+  /** Rejects what a worker would wait for in vain. */
+  private static String prefix(@Nullable String text) {
+    String rule;
+    if (text == null) {
+      rule = "is required";
+    } else if (text.contains("*")) {
+      rule = "must not have *";
+    } else if (text.startsWith("/") || text.contains("//")) {
+      rule = "must neither begin with / nor have //";
+    } else if (text.getBytes(UTF_8).length > StreamName.MAX_BYTES) {
+      rule = "may have at most " + StreamName.MAX_BYTES + " bytes";
+    } else {
+      return text;
+    }
+    throw ProblemException.invalid(
+        "parameter \"prefix\" "
+            + rule
+            + ": it is the beginning of the streams' names, such as orders/");
+  }
+}

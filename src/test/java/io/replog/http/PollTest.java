@@ -3,6 +3,7 @@ package io.replog.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.replog.config.HttpLimits;
 import io.replog.core.LogStart;
 import io.replog.http.Api.Answer;
 import io.replog.http.response.MemoryBudget;
@@ -10,6 +11,7 @@ import io.replog.http.stream.StreamWaiters;
 import io.replog.node.api.MasterApi.ReadPermit;
 import java.io.ByteArrayOutputStream;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -174,6 +176,24 @@ class PollTest {
     assertThat(poll("", offsets).join().problem()).isEqualTo("archive-unavailable");
     streams.append("s1", "local");
     assertThat(pages(poll("", offsets).join())).containsOnlyKeys("s1");
+  }
+
+  @Test
+  void aPollCountsAsOneEventStreamUntilItEnds() {
+    Duration minute = Duration.ofMinutes(1);
+    try (Api small = Api.limited(new HttpLimits(100, 1, minute, minute, minute))) {
+      var own = new ScriptedStreams(small.node);
+      Map<String, String> offsets = Map.of("a", "-1", "b", "-1");
+      offsets.keySet().forEach(name -> own.create(name, "text/plain"));
+      var waiting = poll(small, "", offsets);
+      await().until(() -> small.bean(StreamWaiters.class).size() == 2);
+
+      assertThat(poll(small, "", offsets).join().problem()).isEqualTo("overloaded");
+      assertThat(small.get("/v1/stream/a?offset=now&live=sse").problem()).isEqualTo("overloaded");
+      own.append("a", "x");
+      assertThat(pages(waiting.join())).containsOnlyKeys("a");
+      assertThat(pages(poll(small, "", offsets).join())).containsOnlyKeys("a");
+    }
   }
 
   @Test

@@ -58,6 +58,18 @@ public final class ElapsedTime {
     return first - 1;
   }
 
+  /** Returns the milliseconds between two entries. Searches the beginning of each epoch. */
+  public static long between(long first, long newest, LongFunction<FrameHeader> headerAt) {
+    long sum = 0;
+    for (long last = newest; last >= first; ) {
+      FrameHeader end = headerAt.apply(last);
+      long begin = firstSince(0, end.epoch(), first, last, headerAt);
+      sum += end.timestamp() - headerAt.apply(begin).timestamp();
+      last = begin - 1;
+    }
+    return sum;
+  }
+
   /**
    * Binary search for the first entry of {@code epoch} whose timestamp is not below {@code
    * timestamp}. The entry at {@code last} always qualifies.

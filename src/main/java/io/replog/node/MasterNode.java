@@ -4,6 +4,7 @@ import io.replog.cluster.Member;
 import io.replog.cluster.MemberListener;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
+import io.replog.core.Hash;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.core.Seat;
@@ -12,6 +13,7 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.Signed;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Faults;
 import io.replog.node.api.NodeStats;
 import io.replog.node.api.StreamApi;
@@ -33,12 +35,14 @@ import io.replog.node.membership.MemberDiscovery;
 import io.replog.node.membership.SecondaryRegistry;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondarySessions;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
+import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.WrongCluster;
@@ -180,6 +184,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     localLog.tickStreams();
     context.secondaries().all().forEach(PeerSession::tick);
     phases.phase().tick();
+    context.kept().tick();
     detector.tick();
     load = currentLoad();
     refresh();
@@ -291,9 +296,12 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void onStatus(PeerSession session, ReplicaStatus status) {
-    if (context.desired().isConfigured() && !session.node().equals(status.node())) {
+    if (context.kept().refuses(status.node(), session.has(PeerFeature.KEPT_FILES))) {
+      session.retryLater();
+    } else if (context.desired().isConfigured() && !session.node().equals(status.node())) {
       memberDiscovery.onAddressReused(session, status.node());
     } else if (registry.acceptNodeId(session, status.node())) {
+      context.kept().greet(session::send);
       phases.phase().onStatus(session, status);
       refresh();
     }
@@ -302,6 +310,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   @Override
   public void onMessage(PeerSession session, FromSecondary message) {
     switch (message) {
+      case KeptMessage about -> context.kept().onMessage(session.node(), about, session::send);
       case GossipMessage gossip -> detector.onGossip(session.node(), gossip, session::send);
       case StatusRequest(String node, _, String url, _) -> context.otherMasters().heard(node, url);
       case ArchiveReport report -> localLog.archiveNote().learn(report.state());
@@ -356,6 +365,23 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   @Override
   ClusterView buildView() {
     return view(phases.phase());
+  }
+
+  @Override
+  public CompactionApi.@Nullable Status compaction() {
+    return context.kept().shown();
+  }
+
+  @Override
+  public void giveUpFile(Hash name, Consumer<GiveUpResult> onResult) {
+    loop.execute(
+        () -> {
+          if (phases.phase() instanceof ActiveMaster active) {
+            active.compactor().giveUp(name, onResult);
+          } else {
+            onResult.accept(GiveUpResult.NOT_MASTER);
+          }
+        });
   }
 
   @Override
@@ -547,7 +573,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     return now.active() != null
         && (now.role() == NodeRole.MASTER
             ? now.readOnlyReason() != ClusterView.ReadOnlyReason.NOT_ACTIVE
-            : now.membership().committed().version() > 0);
+            : now.membership().committed().version() > 0 && context.kept().isReady());
   }
 
   /**

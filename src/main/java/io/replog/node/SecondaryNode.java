@@ -7,6 +7,7 @@ import io.replog.core.Refusal;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Faults;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.NodeStats;
@@ -91,6 +92,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     localLog.checkDisk();
     role.reportFreeSpace();
     localLog.tickStreams();
+    role.kept().tick();
     gossip();
     updateView();
   }
@@ -187,6 +189,11 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
   @Override
   ClusterView buildView() {
     return role.view();
+  }
+
+  @Override
+  public CompactionApi.@Nullable Status compaction() {
+    return role.kept().shown();
   }
 
   @Override

@@ -108,6 +108,10 @@ final class FieldWriter {
         value.length() <= MAX_TRUNCATED_TEXT ? value : value.substring(0, MAX_TRUNCATED_TEXT));
   }
 
+  FieldWriter truncatedTextOrNull(@Nullable String value) {
+    return value == null ? flag(false) : flag(true).truncatedText(value);
+  }
+
   FieldWriter masterEpoch(Mastership value) {
     return id(value.clusterId()).number(value.epoch()).id(value.store());
   }

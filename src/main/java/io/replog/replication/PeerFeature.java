@@ -16,13 +16,16 @@ public enum PeerFeature {
   ARCHIVE_STATE("archive-state"),
 
   /** {@link PeerMessage.FreeSpace} */
-  FREE_SPACE("free-space");
+  FREE_SPACE("free-space"),
+
+  /** {@link PeerMessage.KeptMessage}. A node that has used compaction requires it of its peers. */
+  KEPT_FILES("kept-files");
 
   /** The header of the request and the response that open a link. */
   public static final String HEADER = "Replog-Features";
 
   /** The features that this node names. */
-  public static final Set<PeerFeature> ALL = Set.of(values());
+  public static final Set<PeerFeature> ALL = Set.of(ARCHIVE_STATE, FREE_SPACE);
 
   private final String token;
 

@@ -354,4 +354,61 @@ public sealed interface PeerMessage {
       return PeerFeature.FREE_SPACE;
     }
   }
+
+  /** A message about kept files. Hashes name them, so it needs no promised epoch. */
+  sealed interface KeptMessage extends ToSecondary, FromSecondary {
+    @Override
+    default PeerFeature feature() {
+      return PeerFeature.KEPT_FILES;
+    }
+  }
+
+  /**
+   * How far a node follows compaction. Sent at every heartbeat and after each change.
+   *
+   * @param isFenced whether it has saved the format that earlier releases refuse
+   * @param oldMaster a master of such a release that has a link to it
+   * @param firstSequence the beginning of its log
+   * @param hasCatalog whether it knows of a catalog in force
+   * @param knowsOfNoCatalog whether it would know of one, and does not
+   * @param sequence the offer or keep that it has saved, or 0
+   * @param catalog that entry's catalog in force, once all its files are durable there
+   * @param next the same for the offered catalog
+   * @param missingFiles what it lacks of the catalog in force
+   * @param problem why it makes no progress, in one line
+   */
+  record KeptStatus(
+      UUID clusterId,
+      UUID store,
+      boolean isFenced,
+      @Nullable String oldMaster,
+      long firstSequence,
+      boolean hasCatalog,
+      boolean knowsOfNoCatalog,
+      long sequence,
+      @Nullable Hash catalog,
+      @Nullable Hash next,
+      long missingFiles,
+      @Nullable String problem)
+      implements KeptMessage {
+    /** Returns whether the node has a catalog with all its files. */
+    public boolean has(Hash name) {
+      return name.equals(catalog) || name.equals(next);
+    }
+  }
+
+  /**
+   * Asks for the bytes of a kept file or a catalog from a position on.
+   *
+   * @param isSuspect true to ask instead that the peer checks its copy, which has arrived damaged
+   */
+  record KeptRequest(Hash name, long position, boolean isSuspect) implements KeptMessage {}
+
+  /**
+   * Answers {@link KeptRequest}.
+   *
+   * @param fileBytes the length of the whole file; 0 if the node lacks it
+   */
+  record KeptChunk(Hash name, long position, long fileBytes, ByteBuffer bytes)
+      implements KeptMessage {}
 }

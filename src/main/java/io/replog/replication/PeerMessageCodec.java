@@ -15,6 +15,9 @@ import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.Heads;
 import io.replog.replication.PeerMessage.Heartbeat;
+import io.replog.replication.PeerMessage.KeptChunk;
+import io.replog.replication.PeerMessage.KeptRequest;
+import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.LeaveResponse;
 import io.replog.replication.PeerMessage.ReconcileLog;
@@ -80,6 +83,9 @@ public final class PeerMessageCodec {
   private static final int HEADS = 33;
   private static final int REPORT_EQUIVOCATION = 34;
   private static final int ARCHIVE_REPORT = 35;
+  private static final int KEPT_STATUS = 36;
+  private static final int KEPT_REQUEST = 37;
+  private static final int KEPT_CHUNK = 38;
   private static final int STATUS_RESPONSE = 65;
   private static final int VOTE_RESPONSE = 66;
   private static final int ACKNOWLEDGE = 67;
@@ -120,6 +126,7 @@ public final class PeerMessageCodec {
     return switch (message) {
       case Replicate m -> m.frames();
       case FetchResponse m -> m.frames();
+      case KeptChunk m -> m.bytes();
       default -> NO_FRAMES;
     };
   }
@@ -222,6 +229,24 @@ public final class PeerMessageCodec {
       case Attest m -> out.type(ATTEST).attestation(m.attestation());
       case Heads m -> out.type(HEADS).heads(m.heads());
       case ReportEquivocation m -> out.type(REPORT_EQUIVOCATION).proof(m.proof());
+      case KeptStatus m ->
+          out.type(KEPT_STATUS)
+              .id(m.clusterId())
+              .id(m.store())
+              .flag(m.isFenced())
+              .textOrNull(m.oldMaster())
+              .number(m.firstSequence())
+              .flag(m.hasCatalog())
+              .flag(m.knowsOfNoCatalog())
+              .number(m.sequence())
+              .hashOrNull(m.catalog())
+              .hashOrNull(m.next())
+              .number(m.missingFiles())
+              .truncatedTextOrNull(m.problem());
+      case KeptRequest m ->
+          out.type(KEPT_REQUEST).hash(m.name()).number(m.position()).flag(m.isSuspect());
+      case KeptChunk m ->
+          out.type(KEPT_CHUNK).hash(m.name()).number(m.position()).number(m.fileBytes());
       case ArchiveReport m -> out.type(ARCHIVE_REPORT).archiveState(m.state());
       case FreeSpace m ->
           out.type(FREE_SPACE)
@@ -309,6 +334,23 @@ public final class PeerMessageCodec {
       case ATTEST -> new Attest(fields.attestation());
       case HEADS -> new Heads(fields.heads());
       case REPORT_EQUIVOCATION -> new ReportEquivocation(fields.proof());
+      case KEPT_STATUS ->
+          new KeptStatus(
+              fields.id(),
+              fields.id(),
+              fields.flag(),
+              fields.textOrNull(),
+              fields.number(),
+              fields.flag(),
+              fields.flag(),
+              fields.number(),
+              fields.hashOrNull(),
+              fields.hashOrNull(),
+              fields.number(),
+              fields.textOrNull());
+      case KEPT_REQUEST -> new KeptRequest(fields.hash(), fields.number(), fields.flag());
+      case KEPT_CHUNK ->
+          new KeptChunk(fields.hash(), fields.number(), fields.number(), frames(in, owned));
       case ARCHIVE_REPORT -> new ArchiveReport(fields.archiveState());
       case FREE_SPACE -> new FreeSpace(fields.number(), fields.number(), fields.number());
       default -> throw new MalformedMessageException("unknown message type " + type);

@@ -289,7 +289,8 @@ public final class NodeServer {
         settings.replication(),
         settings.appends(),
         settings.retention(),
-        settings.streams());
+        settings.streams(),
+        false);
   }
 
   private BootstrapMode bootstrap(String id) {

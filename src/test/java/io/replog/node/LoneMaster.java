@@ -76,7 +76,8 @@ final class LoneMaster implements NodeLoop {
             Settings.defaults(NodeSettings.Replication.class),
             Records.with(Settings.defaults(NodeSettings.Appends.class), "deduplicationEntries", 1),
             new NodeSettings.Retention(retainedBytes, null),
-            new NodeSettings.Streams(streamsEnabled, streamMemory, Duration.ofSeconds(1)));
+            new NodeSettings.Streams(streamsEnabled, streamMemory, Duration.ofSeconds(1)),
+            false);
     LogOptions options = new LogOptions(SEGMENT_BYTES, 256, 512, 2);
     node =
         new MasterNode(

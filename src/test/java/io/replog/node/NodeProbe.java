@@ -1,5 +1,6 @@
 package io.replog.node;
 
+import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.Node;
 import io.replog.node.master.ActiveMaster;
 import io.replog.node.replicator.PeerSession;
@@ -7,6 +8,11 @@ import io.replog.node.replicator.PeerSession;
 /** Gives the simulator access to package-private state of a node. */
 public final class NodeProbe {
   private NodeProbe() {}
+
+  /** Returns the offer or keep that a node obeys, or null. */
+  public static CatalogEntry savedCatalogEntry(Node node) {
+    return ((LocalNode) node).localLog.catalogEntries().saved();
+  }
 
   /** Returns the epoch in which a node is the active master, 0 if it is not active. */
   public static long activeEpoch(Node node) {

@@ -25,7 +25,7 @@ class PeerMessageCodecTest {
   }
 
   static List<Class<?>> typesWithFrames() {
-    return List.of(Replicate.class, FetchResponse.class);
+    return List.of(Replicate.class, FetchResponse.class, PeerMessage.KeptChunk.class);
   }
 
   static List<Class<?>> typesWithoutFrames() {

@@ -36,6 +36,9 @@ enum Hazard {
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */
   SMALL_DISKS,
+
+  /** Compaction is on, and with faults sometimes off again. */
+  COMPACTION,
   /** As many lying nodes as the ring of keys tolerates, in a {@link ByzantineRun}. */
   LYING_NODES
 }

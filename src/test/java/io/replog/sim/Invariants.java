@@ -42,6 +42,7 @@ class Invariants implements SimNode.Watcher {
   private final Trace trace;
   private final CommittedLog log;
   private final EntryAges ages;
+  private final KeptInvariants kept;
   private final StoredCopies copies = new StoredCopies();
   private final DurabilityInvariant durability = new DurabilityInvariant();
   private final Map<String, Known> known = new HashMap<>();
@@ -55,6 +56,11 @@ class Invariants implements SimNode.Watcher {
     this.trace = trace;
     this.ages = new EntryAges(history, shape);
     this.log = new CommittedLog(trace, history, ages);
+    this.kept = new KeptInvariants(log, ages);
+  }
+
+  KeptInvariants kept() {
+    return kept;
   }
 
   /** Sets the nodes of the cluster. Call before they start. */
@@ -194,6 +200,7 @@ class Invariants implements SimNode.Watcher {
               .formatted(node.id(), committed, before.committed, mirror.last()));
     }
     commitUpTo(node, before, committed);
+    kept.check(node, clock.nowNanos());
     checkTrim(node, before);
   }
 
@@ -254,8 +261,9 @@ class Invariants implements SimNode.Watcher {
       throw new Violation(
           "11", node.id() + " has trimmed up to " + start.before() + ", which is not committed");
     }
-    new StreamInvariants(log.streams()).checkStart(node);
-    if (!ages.mayBeTrimmed(log.at(start.before()), clock.nowNanos())) {
+    new StreamInvariants(log.streams()).checkStart(node, kept);
+    if (!kept.covers(start.before())
+        && !ages.mayBeTrimmed(log.at(start.before()), clock.nowNanos())) {
       throw new Violation("11", node.id() + " has trimmed " + start.before() + ", which is young");
     }
     for (Configuration configuration : QuorumOracle.inForce(node.state().membership())) {

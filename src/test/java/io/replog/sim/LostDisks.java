@@ -6,6 +6,10 @@ import io.replog.core.NodeState;
 import io.replog.core.Seat;
 import io.replog.node.api.Faults;
 import io.replog.storage.SimDisk;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.log.SegmentedLog;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -89,6 +93,7 @@ final class LostDisks extends RecurringFault {
     List<SimNode> leading = cluster().masters().stream().filter(m -> m.activeEpoch() > 0).toList();
     if (leading.size() != 1
         || cluster().nodes().stream().anyMatch(SimNode::harmed)
+        || cluster().nodes().stream().anyMatch(LostDisks::lacksKeptFiles)
         || !cluster().masters().stream().allMatch(LostDisks::belongsToCluster)) {
       return null;
     }
@@ -102,6 +107,24 @@ final class LostDisks extends RecurringFault {
                 .equals(Set.copyOf(cluster().expectedMembers()))
             && seated(membership.committed()).stream().allMatch(node -> holdsAll(node, active));
     return intact ? active : null;
+  }
+
+  /** Scrubs the node's kept files, which the simulator's nodes do not do themselves. */
+  private static boolean lacksKeptFiles(SimNode node) {
+    if (!node.up() || !node.state().usesKeptFiles() || (node.master() && node.activeEpoch() == 0)) {
+      return false;
+    }
+    Catalog catalog = node.node().kept().published();
+    var status = node.node().compaction();
+    for (Catalog.File file : catalog == null ? List.<Catalog.File>of() : catalog.localFiles()) {
+      try {
+        KeptFile.of(file.name(), node.disk().onMedium(KeptDirectory.path(file.name()))).verify();
+      } catch (KeptFileException e) {
+        node.node().kept().directory().markDamaged(file.name(), e);
+        return true;
+      }
+    }
+    return status == null || !status.missing().isEmpty();
   }
 
   private static boolean belongsToCluster(SimNode master) {

@@ -66,6 +66,9 @@ final class Nemesis {
     if (profile.has(Hazard.INJECTED_FAULTS)) {
       chosen.add(new InjectedFaults(clock, cluster, trace, dice.split()));
     }
+    if (profile.has(Hazard.COMPACTION) && !profile.isCalm()) {
+      chosen.add(new CompactionFaults(clock, cluster, trace, dice.split()));
+    }
     if (profile.has(Hazard.TRIMS)) {
       chosen.add(new RandomTrims(clock, cluster, trace, dice.split()));
     }

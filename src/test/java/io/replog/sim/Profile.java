@@ -55,6 +55,17 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           new Profile("outages", 2, 3, Set.of(Hazard.OUTAGES), LENGTH),
           new Profile("small-disks", 2, 4, Set.of(Hazard.SMALL_DISKS), LENGTH));
 
+  /** A step needs every secondary, so most steps meet their faults in the first two profiles. */
+  static final List<Profile> WITH_COMPACTION =
+      Stream.concat(
+              Stream.of(
+                  new Profile("handovers", 3, 3, Set.of(MEMBERS, STOPS), LENGTH),
+                  new Profile("repairs", 3, 3, Set.of(LOST_DISKS, TRIMS), LENGTH)),
+              WITHOUT_STREAMS.stream())
+          .filter(plain -> !plain.has(LYING_NODES))
+          .map(Profile::withCompaction)
+          .toList();
+
   static final List<Profile> ALL =
       Stream.concat(
               WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())),
@@ -62,7 +73,7 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .toList();
 
   static Profile named(String name) {
-    return ALL.stream()
+    return Stream.concat(ALL.stream(), WITH_COMPACTION.stream())
         .filter(profile -> profile.name().equals(name))
         .findFirst()
         .orElseThrow(
@@ -81,9 +92,15 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
     return new Profile(name + "+streams", masters, secondaries, more, length);
   }
 
+  private Profile withCompaction() {
+    Set<Hazard> more = EnumSet.of(Hazard.STREAMS, Hazard.COMPACTION);
+    more.addAll(hazards);
+    return new Profile(name + "+compaction", masters, secondaries, more, length);
+  }
+
   /** Returns true if nothing goes wrong in this profile. */
   boolean isCalm() {
-    return Set.of(Hazard.STREAMS).containsAll(hazards);
+    return Set.of(Hazard.STREAMS, Hazard.COMPACTION).containsAll(hazards);
   }
 
   boolean has(Hazard hazard) {

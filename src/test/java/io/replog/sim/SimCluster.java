@@ -8,6 +8,8 @@ import io.replog.node.local.BootstrapMode;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.membership.ClusterEnvironment;
 import io.replog.replication.PeerMessage;
+import io.replog.replication.PeerMessage.KeptChunk;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,6 +36,7 @@ final class SimCluster {
   private final Shape shape;
   private final Set<String> expectedMembers = new LinkedHashSet<>();
   private final Set<String> dismissed = new HashSet<>();
+  private final Set<String> withoutFiles = new HashSet<>();
   private boolean registering;
   private long quietUntilNanos;
 
@@ -141,6 +144,10 @@ final class SimCluster {
             new SimNetwork.Tap() {
               @Override
               public List<PeerMessage> intercept(String from, String to, PeerMessage message) {
+                if (message instanceof KeptChunk chunk && withoutFiles.contains(to)) {
+                  return List.of(
+                      new KeptChunk(chunk.name(), chunk.position(), 0, ByteBuffer.allocate(0)));
+                }
                 return portBug.intercept(SimCluster.this, from, to, message);
               }
 
@@ -220,12 +227,18 @@ final class SimCluster {
             "deduplicationAge",
             shape.deduplicationWindow()),
         new NodeSettings.Retention(shape.retainedBytes(), shape.retainedFor()),
-        Settings.defaults(NodeSettings.Streams.class));
+        Settings.defaults(NodeSettings.Streams.class),
+        false);
   }
 
   /** Returns the configuration of a master that joins a cluster and never begins a log. */
   static NodeConfig joining(NodeConfig config) {
     return Records.with(config, "bootstrap", BootstrapMode.JOIN);
+  }
+
+  /** Returns the nodes that get no kept files, as if those were far larger. Callers change it. */
+  Set<String> withoutFiles() {
+    return withoutFiles;
   }
 
   Shape shape() {

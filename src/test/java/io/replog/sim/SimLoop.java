@@ -52,6 +52,7 @@ final class SimLoop implements NodeLoop {
 
   private boolean paused;
   private boolean ending;
+  private boolean delaysBackground;
   private boolean ended;
 
   /**
@@ -132,6 +133,21 @@ final class SimLoop implements NodeLoop {
   @Override
   public void atEndOfTurn(Runnable task) {
     endOfTurn.add(task);
+  }
+
+  /** Lets turns run before and during each later task of the background. */
+  void delayBackground() {
+    delaysBackground = true;
+  }
+
+  @Override
+  public void executeInBackground(Runnable task) {
+    if (delaysBackground) {
+      onOtherThread(
+          random.nextLong(random.nextInt(20) == 0 ? 300_000_000 : 3_000_000), "background", task);
+    } else {
+      execute(task);
+    }
   }
 
   /** Runs a task on another thread of this process, after a delay. */

@@ -1,5 +1,6 @@
 package io.replog.sim;
 
+import io.replog.Records;
 import io.replog.core.NodeState;
 import io.replog.node.MasterNode;
 import io.replog.node.NodeProbe;
@@ -74,10 +75,12 @@ final class SimNode {
   private final PlantedPortBug portBug;
   private final ClusterEnvironment outside;
   private final EvidenceKeys keys;
-  private Set<PeerFeature> features = PeerFeature.ALL;
+  private Set<PeerFeature> features = Set.of(PeerFeature.values());
+  private @Nullable Boolean compacts;
   private long skewMillis;
   private SimDisk disk;
   private boolean diskHarmed;
+  private @Nullable SimDisk everHarmed;
   private boolean joins;
   private long lostDisks;
   private boolean lies;
@@ -145,6 +148,15 @@ final class SimNode {
   /** Sets what the node names on its next links. Releases up to 0.3.0 name nothing. */
   void setFeatures(Set<PeerFeature> named) {
     features = named;
+  }
+
+  boolean knowsKeptFiles() {
+    return features.contains(PeerFeature.KEPT_FILES);
+  }
+
+  /** Sets the switch of compaction for the next start. */
+  void setCompacts(boolean isOn) {
+    compacts = isOn;
   }
 
   NodeConfig config() {
@@ -274,6 +286,10 @@ final class SimNode {
     RandomGenerator dice = random.split();
     NodeConfig running =
         portBug.configured(joins ? SimCluster.joining(config) : config, incarnation);
+    if (compacts != null) {
+      running = Records.with(running, "compacts", compacts);
+      mine.delayBackground();
+    }
     node =
         master
             ? new MasterNode(
@@ -492,6 +508,7 @@ final class SimNode {
   /** Replaces the disk. Call only while the node is down. */
   void replaceDisk(SimDisk other) {
     disk = other;
+    everHarmed = other;
     disk.onForce(this::forcing);
     lostNanos = clock.nowNanos();
     diskHarmed = true;
@@ -502,12 +519,18 @@ final class SimNode {
     return lostNanos;
   }
 
+  /** Returns true if this disk has ever had a fault. A start does not read the kept files. */
+  boolean wasHarmed() {
+    return everHarmed == disk;
+  }
+
   boolean harmed() {
     return diskHarmed;
   }
 
   /** Records that the disk has faults. Their effects do not count as violations. */
   void harmDisk() {
+    everHarmed = disk;
     diskHarmed = true;
   }
 

@@ -78,7 +78,8 @@ final class Simulation {
     int masters = profile.masters() == 1 ? 1 : 2 + shapes.nextInt(profile.masters() - 1);
     boolean declared =
         profile.has(Hazard.MEMBERS) ? shapes.nextInt(3) == 0 : masters > 1 || shapes.nextInt(3) > 0;
-    boolean repeats = profile.has(Hazard.CLOCKS) || profile.has(Hazard.TRIMS);
+    boolean repeats =
+        profile.has(Hazard.CLOCKS) || profile.has(Hazard.COMPACTION) || profile.has(Hazard.TRIMS);
     var shape =
         new SimCluster.Shape(
             masters,
@@ -94,6 +95,12 @@ final class Simulation {
     this.invariants = new Watcher(shape, portBug);
     this.cluster = new SimCluster(shape, clock, trace, random.split(), invariants, portBug);
     invariants.watch(cluster);
+    if (profile.has(Hazard.COMPACTION)) {
+      cluster.nodes().forEach(node -> node.setCompacts(profile.isCalm() || shapes.nextInt(8) > 0));
+    }
+    if (!profile.has(Hazard.CLOCKS) && !profile.has(Hazard.TRIMS)) {
+      invariants.kept().keepAllMessages();
+    }
     this.clientCount = 1 + shapes.nextInt(5);
     this.clients =
         new SimClients(
@@ -247,7 +254,28 @@ final class Simulation {
     }
     outage();
     settle();
+    if (profile.has(Hazard.COMPACTION)) {
+      awaitLastStep();
+    }
     Linearizability.check(history, invariants.log());
+  }
+
+  /** Checks that steps cease, and that every disk then has all files and little else. */
+  private void awaitLastStep() {
+    long end = clock.nowNanos() + 2 * AFTERMATH.toNanos();
+    for (long last = 0; last < invariants.log().last(); ) {
+      if (clock.nowNanos() > end) {
+        throw new Violation("C4", "the steps do not cease");
+      }
+      last = invariants.log().last();
+      until(clock.nowNanos() + 11_000_000_000L);
+    }
+    cluster.nodes().stream()
+        .filter(SimNode::up)
+        .forEach(
+            node -> invariants.kept().checkBound(node, cluster.shape().deduplicationEntries()));
+    streams.counts().put("step", invariants.kept().steps());
+    settle();
   }
 
   /** Waits until an append completes and all nodes are up to date. */

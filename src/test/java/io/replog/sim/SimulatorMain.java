@@ -34,7 +34,12 @@ final class SimulatorMain {
     int lines = Integer.parseInt(options.getOrDefault("trace", one ? "300" : "0"));
     Supplier<PlantedPortBug> portBug =
         bug == null ? () -> PlantedPortBug.NONE : PlantedBug.named(bug)::plant;
-    List<Profile> profiles = name.equals("all") ? Profile.ALL : List.of(Profile.named(name));
+    List<Profile> profiles =
+        switch (name) {
+          case "all" -> Profile.ALL;
+          case "compaction" -> Profile.WITH_COMPACTION;
+          default -> List.of(Profile.named(name));
+        };
     boolean failed = false;
     for (int i = 0; i < profiles.size(); i++) {
       // the first profile also gets the remainder

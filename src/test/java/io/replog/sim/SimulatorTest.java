@@ -61,6 +61,21 @@ class SimulatorTest {
     run(Profile.named(profile), 1000, seeds, 11);
   }
 
+  @Tag("slow")
+  @ParameterizedTest
+  @FieldSource("io.replog.sim.Profile#WITH_COMPACTION")
+  void keepsEveryPropertyDuringCompaction(Profile profile) {
+    for (long seed = 1; seed <= 2; seed++) {
+      runWithoutViolation(seed, profile);
+    }
+  }
+
+  @Test
+  void runsWithCompactionTakeSteps() {
+    assertThat(runWithoutViolation(1, Profile.named("calm+compaction")).streams().get("step"))
+        .isGreaterThan(3);
+  }
+
   /** Runs as many seeds as the time allows, every second one with streams, and prints how many. */
   private static void run(Profile profile, long firstSeed, int seeds, int seconds) {
     long began = System.nanoTime();

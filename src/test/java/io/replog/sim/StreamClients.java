@@ -2,6 +2,7 @@ package io.replog.sim;
 
 import io.replog.core.AppendOutcome;
 import io.replog.core.stream.Producer;
+import io.replog.core.stream.SplitBodies;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRow;
 import io.replog.node.api.StreamApi.Lookup;
@@ -160,7 +161,14 @@ final class StreamClients {
         };
     node.node()
         .streams()
-        .write(write.request(timeout), onResult, Runnable::run, () -> {}, t -> asReader(node, t));
+        .write(
+            node.state().usesKeptFiles()
+                ? SplitBodies.split(write.request(timeout))
+                : write.request(timeout),
+            onResult,
+            Runnable::run,
+            () -> {},
+            t -> asReader(node, t));
   }
 
   private void onOutcome(

@@ -1,5 +1,6 @@
 package io.replog.sim;
 
+import io.replog.Records;
 import io.replog.core.Entry;
 import io.replog.sim.StreamModel.Plain;
 import io.replog.sim.StreamWrite.Append;
@@ -182,7 +183,11 @@ final class StreamHistory {
     }
     frame.add(StreamText.of(entry));
     if (frame.size() == Integer.parseInt(frame.getFirst().fields().getOrDefault("entries", "1"))) {
-      if (!isDirected && open.isEmpty() && versions.size() == 1) {
+      joinParts();
+      if (!isDirected
+          && open.isEmpty()
+          && versions.size() == 1
+          && !frame.getFirst().name().equals("__ds")) {
         throw new Violation("S8", "no client asked for " + frame);
       }
       for (int i = 0; !isDirected && i < frame.size(); ) {
@@ -203,6 +208,15 @@ final class StreamHistory {
       frame.clear();
     }
     return true;
+  }
+
+  private void joinParts() {
+    for (int i = frame.size() - 2; i >= 0; i--) {
+      if (frame.get(i).is("part")) {
+        String piece = frame.remove(i).body();
+        frame.set(i, Records.with(frame.get(i), "body", piece + frame.get(i).body()));
+      }
+    }
   }
 
   private static boolean continues(StreamText text) {
@@ -337,7 +351,10 @@ final class StreamHistory {
         throw new Violation("S4", move + " gives an offset to other data than before");
       }
       if (move.is("append")) {
-        firsts.merge(name, move.entry().sequence(), Math::min);
+        firsts.merge(
+            name,
+            move.entry().sequence() - Long.parseLong(move.fields().getOrDefault("parts", "0")),
+            Math::min);
       } else {
         firsts.put(
             name, data.isEmpty() ? Long.MAX_VALUE : firstOf(stream.created().fork().source()));

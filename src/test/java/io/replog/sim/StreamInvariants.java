@@ -11,6 +11,9 @@ import io.replog.core.stream.UnreadableStreamException;
 import io.replog.node.api.StreamApi.Lookup;
 import io.replog.sim.StreamModel.Plain;
 import io.replog.sim.StreamWrite.Numbered;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.kept.KeptLookup;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,7 +29,7 @@ final class StreamInvariants {
   }
 
   /** Checks that a log still has every anchor, and the first append of every live stream. */
-  void checkStart(SimNode node) {
+  void checkStart(SimNode node, KeptInvariants kept) {
     long start = node.directory().log().firstSequence();
     history
         .now()
@@ -38,7 +41,8 @@ final class StreamInvariants {
               }
               if (!stream.gone()
                   && !stream.created().trimmedWithLog()
-                  && start > history.firstOf(name)) {
+                  && start > history.firstOf(name)
+                  && !kept.covers(history.firstOf(name))) {
                 throw new Violation("S6", node.id() + " has trimmed the beginning of " + name);
               }
             });
@@ -77,12 +81,7 @@ final class StreamInvariants {
     String read = "%s reads %s at %s".formatted(node.id(), row.name(), offset);
     try {
       Links.Page page =
-          Links.page(
-              row,
-              Offset.parse(offset),
-              maxAppends,
-              Links.PAGE_BYTES,
-              sequence -> node.node().log().entryAt(sequence).map(Entry::payload).orElse(null));
+          Links.page(row, Offset.parse(offset), maxAppends, Links.PAGE_BYTES, lookupOf(node));
       List<String> found = page.appends().stream().map(b -> new String(b, ISO_8859_1)).toList();
       if (from < 0) {
         throw new Violation("S4", read + ", which belongs to other data: " + found);
@@ -93,6 +92,8 @@ final class StreamInvariants {
         throw new Violation("S1", read + ": " + found + " up to " + page.next() + " in " + stream);
       }
       return page.next().toString();
+    } catch (KeptFileException unavailable) {
+      return null; // KeptInvariants checks who may lack a file
     } catch (UnreadableStreamException e) {
       boolean right =
           switch (e.reason()) {
@@ -100,7 +101,7 @@ final class StreamInvariants {
             case TRIMMED ->
                 !isStillLive(row)
                     || (stream.created().trimmedWithLog()
-                        && row.tail().first() < node.node().log().firstSequence());
+                        && row.tail().first() < messagesFrom(node));
             case WRONG_SUB_OFFSET, BROKEN_LINK -> false;
           };
       if (!right) {
@@ -108,6 +109,31 @@ final class StreamInvariants {
       }
       return null;
     }
+  }
+
+  /** Looks in the log, and then in the kept files. */
+  static Links.Lookup<RuntimeException> lookupOf(SimNode node) {
+    KeptLookup kept = node.node().kept().lookup(true);
+    return new Links.Lookup<>() {
+      @Override
+      public byte[] payloadAt(long sequence) {
+        return node.node()
+            .log()
+            .entryAt(sequence)
+            .map(Entry::payload)
+            .orElseGet(() -> kept.covers(sequence) ? kept.payloadAt(sequence) : null);
+      }
+
+      @Override
+      public long givenUpBefore() {
+        return kept.givenUpBefore();
+      }
+    };
+  }
+
+  private static long messagesFrom(SimNode node) {
+    Catalog catalog = node.node().kept().published();
+    return catalog == null ? node.node().log().firstSequence() : catalog.messagesFrom().sequence();
   }
 
   /** Checks that a replay of a log that has caught up gives the table of the whole log. */

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /**
  * A stream entry as {@code docs/internals/stream-protocol.md} describes it, read without the nodes'
- * code. The simulator's names need no decoding, and its bodies have no parts.
+ * code. The simulator's names need no decoding.
  *
  * @param body one character for each byte
  */

@@ -34,6 +34,11 @@ public final class Links<E extends Exception> {
     /** Returns the payload of an entry, or null if it is trimmed or lost for good. */
     byte @Nullable [] payloadAt(long sequence) throws E;
 
+    /** Streams that are trimmed with the log lack earlier entries, even if a file still has one. */
+    default long givenUpBefore() {
+      return 1;
+    }
+
     /** Returns the last entry that is cheap to look up after this one, which has been read. */
     default long nearUpTo(long sequence) throws E {
       return Long.MAX_VALUE;
@@ -115,6 +120,12 @@ public final class Links<E extends Exception> {
       StreamRow source, Offset at, long subOffset, Lookup<E> log)
       throws UnreadableStreamException, E {
     return new Links<>(source, log).forkPoint(at, subOffset);
+  }
+
+  /** Returns the sequence of append {@code n}. */
+  static <E extends Exception> long sequenceOf(StreamRow row, long n, Lookup<E> log)
+      throws UnreadableStreamException, E {
+    return new Links<>(row, log).find(n);
   }
 
   /** A page ends before an append that is gone. */
@@ -296,7 +307,10 @@ public final class Links<E extends Exception> {
   }
 
   private @Nullable StreamEntry entry(long sequence) throws UnreadableStreamException, E {
-    byte[] payload = sequence < 1 ? null : log.payloadAt(sequence);
+    byte[] payload =
+        sequence < (row.settings().trimmedWithLog() ? log.givenUpBefore() : 1)
+            ? null
+            : log.payloadAt(sequence);
     if (payload == null) {
       throw new UnreadableStreamException(Reason.TRIMMED, GONE);
     }

@@ -42,8 +42,15 @@ public final class StreamTable {
   public static final class Snapshot {
     private final byte[] @Nullable [] slots;
 
-    private Snapshot(byte[] @Nullable [] slots) {
+    private final long seed;
+
+    private Snapshot(byte[] @Nullable [] slots, long seed) {
       this.slots = slots;
+      this.seed = seed;
+    }
+
+    byte @Nullable [] encodedRow(String name) {
+      return slots[slotOf(slots, seed, utf8(name))];
     }
 
     /** Decodes the rows one by one, in no particular order. */
@@ -126,7 +133,7 @@ public final class StreamTable {
 
   /** Copies the slots, but not the rows. */
   public Snapshot snapshot() {
-    return new Snapshot(slots.clone());
+    return new Snapshot(slots.clone(), seed);
   }
 
   /** Counts the array with its header and padding, and two slots. */
@@ -185,6 +192,10 @@ public final class StreamTable {
 
   /** Returns the slot that has the name, or else the empty slot where it belongs. */
   private int slotOf(ByteBuffer name) {
+    return slotOf(slots, seed, name);
+  }
+
+  private static int slotOf(byte[] @Nullable [] slots, long seed, ByteBuffer name) {
     long hash = seed;
     for (int i = name.position(); i < name.limit(); i++) {
       hash = (hash ^ (name.get(i) & 0xff)) * 0x9e3779b97f4a7c15L;
@@ -196,7 +207,7 @@ public final class StreamTable {
       if (row == null || RowCodec.name(row).equals(name)) {
         return slot;
       }
-      slot = next(slot);
+      slot = (slot + 1) & (slots.length - 1);
     }
   }
 

@@ -6,6 +6,8 @@ import io.replog.core.EntryCursor;
 import io.replog.core.stream.Links;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
+import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.KeptLookup;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.PayloadLookup;
 import io.replog.storage.log.SegmentedLog;
@@ -37,10 +39,12 @@ public final class Payloads implements Links.Lookup<RuntimeException> {
   private final ReadableLog whole;
   private final SegmentedLog local;
   private final PayloadLookup shortFrames;
+  private final KeptLookup kept;
   private final Reach reach;
   private LogRead.@Nullable Frames last;
 
-  Payloads(ReadableLog whole, SegmentedLog local, Reach reach) {
+  Payloads(ReadableLog whole, SegmentedLog local, KeptLog kept, Reach reach) {
+    this.kept = kept.lookup(reach == Reach.ARCHIVE);
     this.whole = whole;
     this.local = local;
     this.shortFrames = local.lookup();
@@ -50,11 +54,44 @@ public final class Payloads implements Links.Lookup<RuntimeException> {
   /** In the archive, each lookup can fetch a block. The near blocks are fetched ahead. */
   @Override
   public long nearUpTo(long sequence) {
-    return reach == Reach.ARCHIVE ? whole.readAhead(sequence) : Long.MAX_VALUE;
+    if (reach != Reach.ARCHIVE) {
+      return Long.MAX_VALUE;
+    }
+    return isKept(sequence) ? kept.nearUpTo(sequence) : whole.readAhead(sequence);
+  }
+
+  @Override
+  public long givenUpBefore() {
+    return kept.givenUpBefore();
   }
 
   @Override
   public byte @Nullable [] payloadAt(long sequence) {
+    byte[] payload = isKept(sequence) ? null : fromFrames(sequence);
+    // a step may have overtaken the read of the log
+    return payload == null && isKept(sequence) ? fromKeptFile(sequence) : payload;
+  }
+
+  private boolean isKept(long sequence) {
+    return sequence < local.firstSequence() && kept.covers(sequence);
+  }
+
+  private byte @Nullable [] fromKeptFile(long sequence) {
+    byte[] payload;
+    try {
+      payload = kept.payloadAt(sequence);
+    } catch (KeptLog.NeedsArchive e) {
+      throw new OutOfReach(Reach.ARCHIVE);
+    }
+    if (reach == Reach.SHORT_FRAMES
+        && payload != null
+        && payload.length > EntryReader.BULK_READ_BYTES) {
+      throw new OutOfReach(Reach.LONG_FRAMES);
+    }
+    return payload;
+  }
+
+  private byte @Nullable [] fromFrames(long sequence) {
     if (last == null || sequence < last.firstSequence() || sequence > last.lastSequence()) {
       byte[] payload = shortFrames.at(sequence);
       if (payload != null) {
@@ -82,6 +119,9 @@ public final class Payloads implements Links.Lookup<RuntimeException> {
     int maxFrameBytes =
         reach == Reach.SHORT_FRAMES ? EntryReader.BULK_READ_BYTES : Integer.MAX_VALUE;
     LogRead result = local.cursor(sequence).next(1, maxFrameBytes, Long.MAX_VALUE);
+    if (result instanceof LogRead.Trimmed && isKept(sequence)) {
+      return null;
+    }
     if (result instanceof LogRead.Trimmed && whole.archiveReaders() != null) {
       if (reach != Reach.ARCHIVE) {
         throw new OutOfReach(Reach.ARCHIVE);

@@ -155,7 +155,7 @@ public final class ReadableLog {
         () -> {
           try {
             if (isWanted.getAsBoolean()) {
-              result.complete(work.apply(new Payloads(this, node.log(), reach)));
+              result.complete(work.apply(new Payloads(this, node.log(), node.kept(), reach)));
             }
           } catch (Payloads.OutOfReach e) {
             walk(e.needed, work, isWanted, result);

@@ -9,10 +9,12 @@ import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.UnreadableStreamException;
 import io.replog.http.problem.ArchiveExceptionHandler;
 import io.replog.http.problem.DamagedLogHandler;
+import io.replog.http.problem.KeptFileHandler;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StreamPath;
+import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.log.DamagedLogException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -30,6 +32,7 @@ final class ReadProblems {
       case CompletionException wrapper -> of(requireNonNull(wrapper.getCause()));
       case ProblemException rejection -> rejection.problem();
       case ArchiveException archive -> ArchiveExceptionHandler.problem(archive);
+      case KeptFileException missing -> KeptFileHandler.problem(missing);
       case DamagedLogException damage -> DamagedLogHandler.problem(damage);
       case RejectedExecutionException _ -> new Problem(Kind.NOT_ACTIVE, "this node is stopping");
       default -> {

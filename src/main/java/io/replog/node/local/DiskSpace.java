@@ -80,7 +80,8 @@ public final class DiskSpace {
 
   /** Called at every heartbeat. */
   void tick() {
-    Long free = localLog.streams().isEmpty() ? null : measure();
+    Long free =
+        localLog.streams().isEmpty() && !localLog.state().usesKeptFiles() ? null : measure();
     own =
         free == null
             ? null

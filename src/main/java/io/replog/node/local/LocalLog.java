@@ -64,6 +64,7 @@ public final class LocalLog {
   private final StreamApplier streams;
   private final StreamCheckpoints checkpoints;
   private final DiskSpace space = new DiskSpace(this);
+  private final CatalogEntries catalogEntries;
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private List<Frame> lastFrames = List.of();
@@ -97,7 +98,9 @@ public final class LocalLog {
         directory.groupCommit(syncThread, result -> loop.execute(() -> onSynced(result)));
     this.committed = Math.min(log().mark().committedSequence(), log().lastSequence());
     long seed = state().store().getLeastSignificantBits() ^ loop.nanoTime();
-    this.streams = new StreamApplier(log(), loop, this::committedSequence, seed);
+    this.catalogEntries = new CatalogEntries(this);
+    this.streams =
+        new StreamApplier(log(), loop, this::committedSequence, seed, catalogEntries::onApplied);
     this.checkpoints = new StreamCheckpoints(this, streams, directory.streamTableFile(), loop);
     // the table had committed entries only, and may be newer than the mark
     committed = Math.max(committed, checkpoints.restore());
@@ -125,6 +128,10 @@ public final class LocalLog {
   /** The entries that compaction has moved out of the log. From any thread. */
   public KeptLog kept() {
     return directory.kept();
+  }
+
+  public CatalogEntries catalogEntries() {
+    return catalogEntries;
   }
 
   /** The streams in the committed part of this log. */
@@ -238,6 +245,7 @@ public final class LocalLog {
       throw new DiskFullException("data directory", new IOException("disk full by injected fault"));
     }
     try {
+      catalogEntries.beforeAppend(frames);
       log().append(frames);
     } catch (DiskFullException e) {
       if (lackOfRoom == null) {
@@ -392,7 +400,7 @@ public final class LocalLog {
   public long trimBefore(long sequence) {
     if (log().failure() == null) {
       try {
-        long wanted = Math.min(sequence, committed + 1);
+        long wanted = Math.min(sequence, Math.min(committed + 1, catalogEntries.keepFrom()));
         return log()
             .trimBefore(
                 wasAppendRefused

@@ -20,6 +20,7 @@ import java.util.List;
  * @param replication each wait before a retry is random, from 0 to the current maximum
  * @param appends {@code maxWaiting} also limits the linearizable reads that wait for their
  *     confirmation
+ * @param compacts whether this node compacts the log while it is the active master
  */
 public record NodeConfig(
     String id,
@@ -31,7 +32,8 @@ public record NodeConfig(
     NodeSettings.Replication replication,
     NodeSettings.Appends appends,
     NodeSettings.Retention retention,
-    NodeSettings.Streams streams) {
+    NodeSettings.Streams streams,
+    boolean compacts) {
 
   /** Returns whether retried appends are recognized by the message's SHA-256 instead of a key. */
   public boolean deduplicateByContent() {

@@ -52,6 +52,7 @@ public final class StreamApplier {
   private final NodeLoop loop;
   private final LongSupplier committed;
   private final long seed;
+  private final Consumer<Frame> onFrame;
   private final CopyOnWriteArrayList<Listener> listeners = new CopyOnWriteArrayList<>();
   private final TreeSet<Waiter> waiters =
       new TreeSet<>(Comparator.comparingLong(Waiter::sequence).thenComparingLong(Waiter::number));
@@ -77,7 +78,9 @@ public final class StreamApplier {
   private @Nullable String failure;
   private long nextWaiter;
 
-  StreamApplier(SegmentedLog log, NodeLoop loop, LongSupplier committed, long seed) {
+  StreamApplier(
+      SegmentedLog log, NodeLoop loop, LongSupplier committed, long seed, Consumer<Frame> onFrame) {
+    this.onFrame = onFrame;
     this.log = log;
     this.loop = loop;
     this.committed = committed;
@@ -272,6 +275,7 @@ public final class StreamApplier {
   }
 
   private void apply(Frame frame) {
+    onFrame.accept(frame);
     List<StreamTable.Applied> changes = table.apply(frame);
     snapshot.clear();
     size = table.size();

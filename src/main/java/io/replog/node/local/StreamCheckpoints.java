@@ -42,7 +42,8 @@ final class StreamCheckpoints {
   /** Restores the table if the log has the file's last entry. Returns its sequence, or else 0. */
   long restore() {
     try {
-      StreamTableFile.Content content = file.read();
+      StreamTableFile.Content content =
+          localLog.catalogEntries().needsReplay() ? null : file.read();
       if (content != null && localLog.contains(content.sequence(), content.hash())) {
         applier.restore(content.rows(), content.sequence(), content.hasHadRow());
         savedSequence = content.sequence();
@@ -79,6 +80,7 @@ final class StreamCheckpoints {
   private boolean isOutdated() {
     return (applier.hold().hasHadRow() || applier.seenBytes() >= SHORT_REPLAY_BYTES)
         && applier.appliedSequence() != savedSequence
+        && localLog.catalogEntries().isSaved()
         && localLog.isWritable()
         && localLog.space().hasRoomForCaches();
   }

@@ -18,6 +18,8 @@ import io.replog.node.api.MasterApi.RegistrationResult;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.compaction.Compactor;
+import io.replog.node.compaction.KeptRetention;
 import io.replog.node.local.LocalLog;
 import io.replog.node.master.Admission.Decision;
 import io.replog.node.membership.ClusterRecordUpdater;
@@ -90,6 +92,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   private final StreamWrites streamWrites;
   private final Certification certification;
   private final Retention retention;
+  private final Compactor compactor;
   private final CommitNotifier commitNotifier;
   private boolean evaluationScheduled;
   private int ticks;
@@ -159,13 +162,13 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     this.certification =
         new Certification(
             context, mastership, replicators.values(), tracker, this::scheduleEvaluation);
+    StreamRetention anchors = new StreamRetention(context, log, overlay, streamWrites);
+    KeptRetention goals = new KeptRetention(context);
     this.retention =
         new Retention(
-            context,
-            replicators,
-            appends::deduplicationWindowStart,
-            tracker,
-            new StreamRetention(context, log, overlay, streamWrites));
+            context, replicators, appends::deduplicationWindowStart, tracker, anchors, goals);
+    this.compactor =
+        new Compactor(context, mastership, replicators.values(), log, anchors, retention, goals);
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {
@@ -193,6 +196,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     context.localLog().archiveLifecycle().lead(mastership.epoch());
     context.active(new ClusterView.Active(context.config().id(), context.config().url()));
     streamWrites.begin();
+    compactor.begin();
     reconfiguration.proposeOpenTransition();
     for (PeerSession session : context.secondaries().all()) {
       ReplicaStatus status = session.replicaStatus();
@@ -213,6 +217,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     context.active(null);
     commitNotifier.end();
     retention.end();
+    compactor.end();
     context.localLog().archiveLifecycle().resign();
     streamWrites.end();
     headroom.end();
@@ -221,6 +226,10 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     reads.failPending();
     logComparison.failPending();
     replicators.values().forEach(SecondaryReplicator::onDisconnected);
+  }
+
+  public Compactor compactor() {
+    return compactor;
   }
 
   /** Returns the epoch that this master leads. */
@@ -444,6 +453,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     recordUpdater.tick();
     certification.tick();
     reconfiguration.tick();
+    compactor.advance();
     tickArchive();
     if (++ticks % HEARTBEATS_PER_MAINTENANCE == 0) {
       logComparison.markDivergedSecondaries();

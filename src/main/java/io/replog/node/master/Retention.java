@@ -2,12 +2,15 @@ package io.replog.node.master;
 
 import static io.replog.node.local.TrimPurpose.DELETE;
 import static io.replog.node.local.TrimPurpose.FREE_DISK;
+import static java.util.Objects.requireNonNullElse;
 
 import io.replog.core.CommitTracker;
 import io.replog.core.Configuration;
 import io.replog.core.Seat;
 import io.replog.core.SlewedClock;
 import io.replog.node.api.MasterApi.TrimResult;
+import io.replog.node.compaction.Compactor;
+import io.replog.node.compaction.KeptRetention;
 import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.TrimPurpose;
@@ -33,9 +36,12 @@ import org.jspecify.annotations.Nullable;
  * of its own log. With an archive, the retention releases a segment only when the {@link
  * ArchiveLifecycle} has just found its entries in the store.
  *
+ * <p>Once compaction has been on, the log is trimmed only to the boundary, and {@link
+ * KeptRetention} asks for the steps that move it.
+ *
  * <p>On the node's thread only.
  */
-final class Retention {
+final class Retention implements Compactor.Trimming {
   /** One check of the store covers segments up to this size, so that its evidence is fresh. */
   private static final long BYTES_PER_CHECK = 256 << 20;
 
@@ -44,6 +50,7 @@ final class Retention {
   private final LongSupplier oldestKey;
   private final CommitTracker<?> tracker;
   private final StreamRetention streams;
+  private final KeptRetention kept;
   private final ArchiveLifecycle archive;
   private long keepFrom;
   private long startByAge;
@@ -72,7 +79,9 @@ final class Retention {
       Map<PeerSession, SecondaryReplicator> replicators,
       LongSupplier oldestKey,
       CommitTracker<?> tracker,
-      StreamRetention streams) {
+      StreamRetention streams,
+      KeptRetention kept) {
+    this.kept = kept;
     this.streams = streams;
     this.archive = context.localLog().archiveLifecycle();
     this.tracker = tracker;
@@ -100,20 +109,22 @@ final class Retention {
   /** Applies the configured retention. Called every few heartbeats. */
   void tick() {
     LocalLog localLog = context.localLog();
-    long wanted = keepFrom;
     Long bytes = context.config().retention().bytes();
-    if (bytes != null) {
-      wanted = Math.max(wanted, localLog.log().startKeeping(bytes));
-    }
     Duration age = context.config().retention().age();
-    if (age != null) {
-      wanted = Math.max(wanted, startByAge(age));
-    }
+    long wanted =
+        Math.max(bytes == null ? 0 : kept.startKeeping(bytes), age == null ? 0 : startByAge(age));
     TrimPurpose purpose = archive.isUploading() ? FREE_DISK : DELETE;
+    if (context.state().usesKeptFiles()) {
+      kept.retainFrom(wanted);
+      wanted = kept.boundary();
+      purpose = FREE_DISK;
+    } else {
+      wanted = Math.max(wanted, keepFrom);
+    }
     streams.reportHold(wanted, purpose);
     streams.moveAnchors(wanted, purpose);
     long allowed = limit(wanted, purpose).keepFrom();
-    if (purpose == DELETE) {
+    if (!archive.isUploading()) {
       trim(allowed);
       return;
     }
@@ -121,6 +132,22 @@ final class Retention {
     if (before > localLog.log().firstSequence()) {
       archive.confirm(before, () -> onConfirmed(before));
     }
+  }
+
+  @Override
+  public void onKept() {
+    tick();
+  }
+
+  @Override
+  public long oldestKey() {
+    return oldestKey.getAsLong();
+  }
+
+  @Override
+  public StreamRetention.Limit limitWithoutAnchors(long wanted) {
+    Limit limit = limit(wanted, new StreamRetention.Limit(wanted, ""));
+    return new StreamRetention.Limit(limit.keepFrom(), requireNonNullElse(limit.heldBy(), ""));
   }
 
   /** Returns the sequence after the oldest segments below a limit that one check covers. */
@@ -150,7 +177,7 @@ final class Retention {
     long now = context.loop().nanoTime();
     if (now - nextSearchNanos >= 0) {
       nextSearchNanos = now + age.dividedBy(100).toNanos();
-      startByAge = context.localLog().log().startWithoutOlderThan(SlewedClock.maxMillisIn(age));
+      startByAge = kept.startWithoutOlderThan(SlewedClock.maxMillisIn(age));
     }
     return startByAge;
   }
@@ -166,19 +193,17 @@ final class Retention {
       onResult.accept(new TrimResult.OutOfRange(committed + 1));
       return;
     }
+    if (context.state().usesKeptFiles()) {
+      trimBySteps(before, onResult);
+      return;
+    }
     streams.moveAnchors(before, DELETE);
     Limit limit = limit(before, DELETE);
     if (!archive.isUploading()) {
       onResult.accept(done(before, trim(limit.keepFrom()), limit, null));
       return;
     }
-    AtomicBoolean isAnswered = new AtomicBoolean();
-    Consumer<TrimResult> answer =
-        result -> {
-          if (!isAnswered.getAndSet(true)) {
-            onResult.accept(result);
-          }
-        };
+    Consumer<TrimResult> answer = once(onResult);
     LongConsumer finish =
         firstArchived -> {
           long first =
@@ -193,6 +218,43 @@ final class Retention {
         Math.min(before, Math.min(floor, forStreams)),
         finish,
         why -> answer.accept(new TrimResult.ArchiveFailed(why)));
+  }
+
+  private void trimBySteps(long before, Consumer<TrimResult> onResult) {
+    StreamRetention.Limit anchors = streams.limit(before, FREE_DISK);
+    long movable =
+        context.localLog().log().startKeeping(4 * context.localLog().streams().memoryBytes());
+    Limit limit =
+        limit(
+            before,
+            new StreamRetention.Limit(Math.max(anchors.keepFrom(), movable), anchors.why()));
+    kept.trim(
+        limit.keepFrom(),
+        unfinished -> {
+          Limit reached = unfinished == null ? limit : new Limit(limit.keepFrom(), unfinished);
+          long first = kept.messagesFrom();
+          if (hasEnded || !archive.isUploading()) {
+            onResult.accept(done(before, first, reached, null));
+            return;
+          }
+          long floor = Math.min(before, kept.floorOfPacks());
+          Limit inPacks = floor < Math.min(before, first) ? limit(before, DELETE) : reached;
+          Consumer<TrimResult> answer = once(onResult);
+          archive.giveUpBefore(
+              floor,
+              archived -> answer.accept(done(before, Math.min(first, archived), inPacks, archived)),
+              why -> answer.accept(new TrimResult.ArchiveFailed(why)));
+        });
+  }
+
+  /** The archive may answer after its deadline has. */
+  private static Consumer<TrimResult> once(Consumer<TrimResult> onResult) {
+    AtomicBoolean isAnswered = new AtomicBoolean();
+    return result -> {
+      if (!isAnswered.getAndSet(true)) {
+        onResult.accept(result);
+      }
+    };
   }
 
   private static TrimResult done(long before, long first, Limit limit, @Nullable Long inArchive) {
@@ -213,7 +275,10 @@ final class Retention {
   }
 
   private Limit limit(long wanted, TrimPurpose purpose) {
-    StreamRetention.Limit forStreams = streams.limit(wanted, purpose);
+    return limit(wanted, streams.limit(wanted, purpose));
+  }
+
+  private Limit limit(long wanted, StreamRetention.Limit forStreams) {
     Limit limit =
         new Limit(wanted, null)
             .atMost(context.localLog().committedSequence() + 1, "later entries are not committed")

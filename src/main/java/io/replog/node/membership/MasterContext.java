@@ -5,10 +5,12 @@ import io.replog.cluster.Member;
 import io.replog.core.Backoff;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
+import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
 import io.replog.node.api.ClusterView;
 import io.replog.node.evidence.EquivocationDetector;
 import io.replog.node.evidence.EvidenceKeys;
+import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
@@ -44,6 +46,7 @@ public final class MasterContext {
   private final EquivocationDetector equivocationDetector;
   private final DesiredMembers desired;
   private final OtherMasters otherMasters;
+  private final KeptReplica kept;
   private @Nullable SecondarySessions secondaries;
   private ClusterView.@Nullable Active active;
   private long withoutMasterSinceNanos;
@@ -70,6 +73,17 @@ public final class MasterContext {
     this.equivocationDetector = equivocationDetector;
     this.desired = new DesiredMembers(environment.source(), loop);
     this.otherMasters = new OtherMasters(config, loop);
+    this.kept =
+        new KeptReplica(
+            config,
+            loop,
+            localLog,
+            NodeRole.MASTER,
+            status -> secondaries().all().forEach(session -> session.send(status)));
+  }
+
+  public KeptReplica kept() {
+    return kept;
   }
 
   public void secondaries(SecondarySessions known) {

@@ -106,7 +106,7 @@ final class SeatPlanner {
             .filter(seat -> leaving.contains(seat.node()) || isUndesired(seat))
             .filter(seat -> hasQuorumWithout(seats, seat))
             .min(Comparator.comparing(this::votes).thenComparing(Seat::node));
-    if (toRemove.isPresent()) {
+    if (toRemove.isPresent() && context.kept().mayRemoveSeat()) {
       return without(seats, toRemove.get());
     }
     for (Seat seat : seats) {
@@ -217,7 +217,8 @@ final class SeatPlanner {
   }
 
   private boolean caughtUp(SecondaryReplicator replicator) {
-    return context.localLog().lastSequence() - replicator.progress().durable() <= MAX_LEARNER_LAG;
+    return context.localLog().lastSequence() - replicator.progress().durable() <= MAX_LEARNER_LAG
+        && context.kept().maySeat(replicator.node(), replicator.store());
   }
 
   private static List<Seat> without(List<Seat> seats, Seat gone) {

@@ -12,6 +12,7 @@ import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.FromSecondary;
+import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.StatusResponse;
@@ -309,6 +310,12 @@ public final class PeerSession {
     if (!(message instanceof FromSecondary fromSecondary)) {
       reopen();
       return;
+    }
+    if (fromSecondary instanceof KeptMessage) {
+      if (hasReported()) {
+        listener.onMessage(this, fromSecondary);
+      }
+      return; // no sign of life, like the free space
     }
     if (fromSecondary instanceof FreeSpace report) {
       freeSpace = report;

@@ -1,8 +1,10 @@
 package io.replog.node.secondary;
 
+import io.replog.replication.PeerFeature;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The links of master-capable nodes to this secondary. {@link SecondaryRole} sends some messages on
@@ -39,6 +41,15 @@ final class MasterLinks {
   /** Returns a copy, the oldest link first. */
   List<IncomingLink> all() {
     return List.copyOf(links);
+  }
+
+  /** Returns a master that lacks a feature, or null. */
+  @Nullable String nodeWithout(PeerFeature feature) {
+    return links.stream()
+        .filter(one -> !one.link().features().contains(feature))
+        .map(IncomingLink::node)
+        .findFirst()
+        .orElse(null);
   }
 
   List<IncomingLink> except(IncomingLink link) {

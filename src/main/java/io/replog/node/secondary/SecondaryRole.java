@@ -1,6 +1,7 @@
 package io.replog.node.secondary;
 
 import io.replog.core.Membership;
+import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.Signed;
@@ -8,10 +9,12 @@ import io.replog.node.api.ClusterView;
 import io.replog.node.evidence.Attestor;
 import io.replog.node.evidence.EquivocationDetector;
 import io.replog.node.evidence.EvidenceKeys;
+import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.ArchiveReport;
@@ -24,6 +27,7 @@ import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.Heartbeat;
+import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.LeaveResponse;
 import io.replog.replication.PeerMessage.Mastership;
@@ -72,6 +76,7 @@ public final class SecondaryRole {
   private final EquivocationDetector detector;
   private final Attestor attestor;
   private final Readiness readiness;
+  private final KeptReplica kept;
 
   private final MasterLinks peers = new MasterLinks();
   private @Nullable IncomingLink master;
@@ -102,12 +107,23 @@ public final class SecondaryRole {
     this.statusReporter = new ReplicaStatusReporter(config, localLog);
     this.detector = detector;
     this.attestor = new Attestor(localLog, keys.signer(), detector, this::attest);
+    this.kept =
+        new KeptReplica(
+            config,
+            loop,
+            localLog,
+            NodeRole.SECONDARY,
+            status -> peers.all().forEach(peer -> send(peer, status)));
     localLog.onDurable(this::onDurableAdvanced);
+  }
+
+  public KeptReplica kept() {
+    return kept;
   }
 
   /** Returns whether this node may get requests ({@link Readiness}). */
   public boolean isReady() {
-    return readiness.isReady() && !withdrawn;
+    return readiness.isReady() && kept.isReady() && !withdrawn;
   }
 
   public boolean isWithdrawn() {
@@ -182,6 +198,12 @@ public final class SecondaryRole {
     }
     if (toSecondary instanceof StatusRequest request) {
       peers.add(peer, request.node());
+      kept.setOldMaster(peers.nodeWithout(PeerFeature.KEPT_FILES));
+    }
+    if (kept.refuses(peer.node(), peer.link().features().contains(PeerFeature.KEPT_FILES))) {
+      peer.close();
+      closed(peer);
+      return;
     }
     if (faults.shouldDrop(peer.node())) {
       return;
@@ -227,6 +249,12 @@ public final class SecondaryRole {
       case ResetStoreId reset -> onResetStoreId(peer, reset);
       case LeaveResponse response -> onLeaveResponse(peer, response);
       case CertifyRequest request -> onCertifyRequest(peer, request);
+      case KeptMessage about -> {
+        String node = peer.node();
+        if (node != null) {
+          kept.onMessage(node, about, reply -> send(peer, reply));
+        }
+      }
       case GossipMessage gossip ->
           detector.onGossip(peer.node(), gossip, proof -> send(peer, proof));
     }
@@ -234,6 +262,7 @@ public final class SecondaryRole {
 
   public void closed(IncomingLink peer) {
     peers.remove(peer);
+    kept.setOldMaster(peers.nodeWithout(PeerFeature.KEPT_FILES));
     if (master == peer) {
       master = null;
       receiver.onLinkChanged();
@@ -249,6 +278,7 @@ public final class SecondaryRole {
       if (localLog.archiveNote().hasArchive()) {
         send(peer, new ArchiveReport(localLog.archiveNote().state()));
       }
+      kept.greet(status -> send(peer, status));
       if (cluster != null && cluster.equals(request.clusterId())) {
         peers.except(peer).forEach(other -> send(other, request));
       }

@@ -6,11 +6,14 @@ import io.replog.archive.EntriesLostException;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Entry;
 import io.replog.core.FrameCodec;
+import io.replog.core.stream.Links;
 import io.replog.core.stream.OffsetCheck;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.node.local.LocalLog;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.KeptLookup;
 import io.replog.storage.log.LogRead;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,12 +92,12 @@ record OffsetReader(
   }
 
   private void read(Lane lane, Consumer<Result> onResult) {
-    List<Entry> lastFrames = new ArrayList<>();
+
     Result result = new Result.Failed("cannot check the offset; see the master's log output");
     try {
-      result =
-          new Result.Checked(
-              OffsetCheck.read(source, action, at -> payloadAt(at, lastFrames, lane)));
+      result = new Result.Checked(OffsetCheck.read(source, action, lookup(lane)));
+    } catch (KeptLog.NeedsArchive e) {
+      result = new Result.Needs(lane.isLong() ? Lane.LONG_ARCHIVE : Lane.ARCHIVE);
     } catch (WrongLane e) {
       result = new Result.Needs(e.needed);
     } catch (StorageException | ArchiveException e) {
@@ -102,6 +105,29 @@ record OffsetReader(
     } finally {
       onResult.accept(result);
     }
+  }
+
+  private Links.Lookup<WrongLane> lookup(Lane lane) {
+    List<Entry> lastFrames = new ArrayList<>();
+    KeptLookup kept = localLog.kept().lookup(lane.mayUseArchive());
+    return new Links.Lookup<>() {
+      @Override
+      public byte @Nullable [] payloadAt(long sequence) throws WrongLane {
+        byte[] payload = OffsetReader.this.payloadAt(sequence, lastFrames, lane);
+        if (payload == null && kept.covers(sequence)) {
+          payload = kept.payloadAt(sequence);
+          if (payload != null && payload.length > SHORT_FRAME_BYTES && !lane.isLong()) {
+            throw new WrongLane(lane.mayUseArchive() ? Lane.LONG_ARCHIVE : Lane.LONG);
+          }
+        }
+        return payload;
+      }
+
+      @Override
+      public long givenUpBefore() {
+        return kept.givenUpBefore();
+      }
+    };
   }
 
   /** Keeps the entries of the last read, because the parts of a long append share one frame. */
@@ -131,7 +157,7 @@ record OffsetReader(
     if (local instanceof LogRead.TooLong) {
       throw new WrongLane(lane.mayUseArchive() ? Lane.LONG_ARCHIVE : Lane.LONG);
     }
-    if (!(local instanceof LogRead.Trimmed)) {
+    if (!(local instanceof LogRead.Trimmed) || localLog.kept().lookup(false).covers(sequence)) {
       return local;
     }
     Archive archive = localLog.archive();

@@ -144,8 +144,9 @@ public final class StreamHeadroom {
     localLog.space().report(List.of());
   }
 
+  /** With kept files, even a trim has to write before it frees anything. */
   private boolean isKept() {
-    return overlay.memoryBytes() > 0;
+    return overlay.memoryBytes() > 0 || context.state().usesKeptFiles();
   }
 
   /** Returns the room before the reserve, which is negative within it. */
@@ -186,6 +187,13 @@ public final class StreamHeadroom {
       }
     }
     Membership membership = context.state().membership();
+    if (context.state().usesKeptFiles()) {
+      // a step needs room on every seat
+      return limits.entrySet().stream()
+          .filter(seat -> membership.votes(seat.getKey()))
+          .map(Map.Entry::getValue)
+          .reduce(own, (one, other) -> other.position() < one.position() ? other : one);
+    }
     Limit best = null;
     for (Limit tried : limits.values()) {
       if ((best == null || tried.position() > best.position())

@@ -35,9 +35,11 @@ public final class KeptFileWriter {
     final KeptEntry entry;
     final String stream;
     final long n;
+    final long append;
     char block;
 
-    Pending(KeptEntry entry, String stream, long n) {
+    Pending(KeptEntry entry, String stream, long n, long append) {
+      this.append = append;
       this.entry = entry;
       this.stream = stream;
       this.n = n;
@@ -100,7 +102,7 @@ public final class KeptFileWriter {
     List<Pending> ofStream = byStream.computeIfAbsent(stream, _ -> new ArrayList<>(1));
     String shared = ofStream.isEmpty() ? stream : ofStream.getFirst().stream;
     for (KeptEntry entry : entries) {
-      pending.add(new Pending(entry, shared, n));
+      pending.add(new Pending(entry, shared, n, entries.getLast().sequence()));
       ofStream.add(pending.getLast());
       streamBytes += weight(entry);
     }
@@ -197,7 +199,7 @@ public final class KeptFileWriter {
       byte[] name = hit.stream.getBytes(UTF_8);
       values.add(
           new KeptEntry(
-              hit.entry.sequence(),
+              hit.append,
               ByteBuffer.allocate(Long.BYTES + name.length).putLong(hit.n).put(name).array()));
     }
     write(Block.Kind.SAMPLES, values);

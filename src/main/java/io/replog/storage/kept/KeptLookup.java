@@ -25,6 +25,14 @@ public final class KeptLookup {
     return catalog != null && catalog.covers(sequence);
   }
 
+  /** See {@link io.replog.core.stream.Links.Lookup#givenUpBefore}. */
+  public long givenUpBefore() {
+    Catalog catalog = kept.published();
+    return catalog == null || catalog.messagesFrom().sequence() == catalog.start()
+        ? 1
+        : catalog.messagesFrom().sequence();
+  }
+
   /** Returns the payload of a covered entry, or null if the entry is dead. */
   public byte @Nullable [] payloadAt(long sequence) {
     int index = last == null ? -1 : last.search(sequence);
@@ -35,6 +43,12 @@ public final class KeptLookup {
       index = last == null ? -1 : last.search(sequence);
     }
     return last == null ? null : last.copy(index);
+  }
+
+  /** Returns the end of the file with a covered entry. The next file costs further requests. */
+  public long nearUpTo(long sequence) {
+    Catalog.File file = requireNonNull(kept.catalog()).fileOf(sequence);
+    return file == null ? sequence : file.last();
   }
 
   private Optional<Block> blockWith(Catalog catalog, long sequence) {

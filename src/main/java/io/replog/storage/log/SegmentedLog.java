@@ -429,6 +429,13 @@ public final class SegmentedLog {
     return reader.read(current -> new TimeSearch(reader, current, millis).first());
   }
 
+  /** Returns the milliseconds from an entry, or from the log's first, to the newest. */
+  public long elapsedSince(long sequence) {
+    LogView current = view;
+    return ElapsedTime.between(
+        Math.max(sequence, current.first()), current.last(), reader::headerAt);
+  }
+
   /** Returns the hash of an entry or of the one before the first; empty for other sequences. */
   public Optional<Hash> hashAt(long sequence) {
     return reader.hashAt(sequence);

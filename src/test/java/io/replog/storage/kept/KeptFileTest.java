@@ -185,6 +185,15 @@ class KeptFileTest {
   }
 
   @Test
+  void versionOneOfBothFormatsNeverChanges() throws Exception {
+    Written written = new Written(new SplittableRandom(3), 1);
+    assertThat(written.messages).isNotEmpty();
+    assertThat(written.appends).isNotEmpty();
+    assertThat(HashChain.ofContent(List.of(written.bytes, written.catalog().encode())))
+        .hasToString("4ac59bad7d2e67bef9768b90eea9605384b4cf1d49c2f5261fdc4e9150e6e8f0");
+  }
+
+  @Test
   void anImportedKeepHasNoEffect() {
     var keep = new CatalogEntry(new UUID(1, 2), 3, 4, null, null, List.of());
     assertThat(CatalogEntry.of(frame(keep, 3, 4, ""), keep.cluster())).isEqualTo(keep);

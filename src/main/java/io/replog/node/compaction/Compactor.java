@@ -1,0 +1,334 @@
+package io.replog.node.compaction;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
+import io.replog.core.Hash;
+import io.replog.core.Refusal;
+import io.replog.core.WriteConcern;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.StreamEntry;
+import io.replog.node.api.CompactionApi;
+import io.replog.node.kept.KeptReplica;
+import io.replog.node.local.ArchiveLifecycle;
+import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.stream.MasterLog;
+import io.replog.node.stream.StreamRetention;
+import io.replog.replication.PeerMessage.Mastership;
+import io.replog.storage.kept.Catalog;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Leads compaction on the active master. It first fences out earlier releases. Then it takes one
+ * step at a time: {@link StepSearch} builds a catalog, an offer names it, and once all {@link
+ * Holders} and the archive have its files, a keep puts it in force. On the node's thread only.
+ */
+public final class Compactor {
+  private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
+
+  /** The master withdraws an older offer, so that its file takes no room meanwhile. */
+  private static final Duration OFFER_TIMEOUT = Duration.ofMinutes(5);
+
+  /** Every step waits briefly for other nodes, which is no news for operators. */
+  private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+  /** The master's rules for trimming its log. */
+  public interface Trimming {
+    /** Returns how far the log could be trimmed towards a sequence if there were no anchors. */
+    StreamRetention.Limit limitWithoutAnchors(long wanted);
+
+    /** Returns the oldest sequence in the deduplication window. */
+    long oldestKey();
+
+    /** A keep is committed, so the log may be trimmed to its boundary. */
+    void onKept();
+  }
+
+  private final MasterContext context;
+  private final Mastership mastership;
+  private final MasterLog log;
+  private final Trimming trimming;
+  private final KeptReplica own;
+  private final ArchiveLifecycle archive;
+  private final Holders holders;
+  private final KeptRetention retention;
+  private final StepSearch search;
+  private @Nullable CatalogEntry lastKept;
+  private boolean hasStarted;
+  private boolean isAppending;
+  private boolean hasEnded;
+  private long appendedNanos;
+  private long steps;
+  private @Nullable String heldBy;
+  private long freeNanos;
+
+  /**
+   * @param replicators live view: one replicator for each secondary that has reported its status
+   */
+  public Compactor(
+      MasterContext context,
+      Mastership mastership,
+      Collection<SecondaryReplicator> replicators,
+      MasterLog log,
+      StreamRetention anchors,
+      Trimming trimming,
+      KeptRetention retention) {
+    this.context = context;
+    this.mastership = mastership;
+    this.log = log;
+    this.trimming = trimming;
+    this.own = context.kept();
+    this.archive = context.localLog().archiveLifecycle();
+    this.holders = new Holders(context, replicators);
+    this.retention = retention;
+    this.search = new StepSearch(context, holders, anchors, trimming, retention);
+    this.appendedNanos = context.loop().nanoTime();
+    this.freeNanos = appendedNanos;
+  }
+
+  /** Called when the master becomes active. */
+  public void begin() {
+    own.lead(this::advance);
+  }
+
+  /** Called when the master loses its role. */
+  public void end() {
+    hasEnded = true;
+    own.lead(null);
+    search.end();
+    retention.answerTrims("this master has lost its role");
+  }
+
+  /** Called at every heartbeat, and whenever a node has made progress. */
+  public void advance() {
+    boolean isEnabled = context.config().compacts();
+    if (hasEnded || (!isEnabled && !context.state().usesKeptFiles())) {
+      return;
+    }
+    heldBy = proceed();
+    long now = context.loop().nanoTime();
+    freeNanos = heldBy == null ? now : freeNanos;
+    String shown = !hasStarted || now - freeNanos >= PATIENCE.toNanos() ? heldBy : null;
+    retention.answerOverdueTrims(heldBy);
+    Map<String, Long> missingAt = new TreeMap<>();
+    holders.statuses().forEach((node, status) -> missingAt.put(node, status.missingFiles()));
+    missingAt.values().removeIf(count -> count == 0);
+    CompactionApi.State running =
+        hasStarted ? CompactionApi.State.ON : CompactionApi.State.STARTING;
+    own.show(
+        new CompactionApi.Progress(
+            isEnabled ? running : CompactionApi.State.PAUSED,
+            search.liveBytes(),
+            search.deadBytes(),
+            steps,
+            shown,
+            missingAt));
+  }
+
+  /** Names a file as lost, in a keep that waits for no node's files. */
+  public void giveUp(Hash name, Consumer<CompactionApi.GiveUpResult> onResult) {
+    CatalogEntry entry = saved();
+    Hash inForce = entry == null ? null : entry.catalog();
+    Catalog catalog = inForce == null ? null : own.catalog(inForce);
+    if (isAppending || !own.isSettled() || cannotAppend() != null) {
+      onResult.accept(CompactionApi.GiveUpResult.TRY_AGAIN);
+    } else if (entry == null
+        || inForce == null
+        || catalog == null
+        || !names(catalog.files(), name)) {
+      onResult.accept(CompactionApi.GiveUpResult.UNKNOWN_FILE);
+    } else if (entry.lost().contains(name)) {
+      onResult.accept(CompactionApi.GiveUpResult.DONE);
+    } else if (context.localLog().kept().directory().has(name)
+        || (names(catalog.localFiles(), name)
+            && holders.statuses().values().stream().anyMatch(status -> status.has(inForce)))) {
+      onResult.accept(CompactionApi.GiveUpResult.NOT_LOST);
+    } else {
+      LOG.warn("giving up a kept file node={} file={}", context.config().id(), name);
+      append(
+          inForce,
+          null,
+          Stream.concat(entry.lost().stream(), Stream.of(name)).toList(),
+          isCommitted ->
+              onResult.accept(
+                  isCommitted
+                      ? CompactionApi.GiveUpResult.DONE
+                      : CompactionApi.GiveUpResult.TRY_AGAIN));
+    }
+  }
+
+  /** Does what is due, and returns what holds the rest. */
+  private @Nullable String proceed() {
+    hasStarted |= saved() != null;
+    String why = hasStarted ? null : fence();
+    if (why != null) {
+      return why;
+    }
+    if (isAppending || !own.isSettled()) {
+      return isAppending
+          ? "the last step is not committed yet"
+          : requireNonNullElse(own.problem(), "the master still reads its log");
+    }
+    CatalogEntry entry = saved();
+    if (entry != null
+        && entry.next() == null
+        && !entry.equals(lastKept)
+        && isInLog(entry)
+        && own.isComplete(entry.catalog())) {
+      lastKept = entry;
+      archive.onKept(entry);
+      trimming.onKept();
+    }
+    why = cannotAppend();
+    if (why != null) {
+      return why;
+    }
+    if (entry != null && (entry.next() != null || !isInLog(entry))) {
+      return closeOffer(entry);
+    }
+    return beginStep(entry);
+  }
+
+  private @Nullable String fence() {
+    if (!context.state().usesKeptFiles()) {
+      boolean isFounding =
+          context.state().incumbentEpoch() == 0 || log.refusalOfAll() instanceof Refusal.NotActive;
+      String why = isFounding ? "the first configuration is not committed yet" : holders.oldNode();
+      why = why == null ? holders.tooFull() : why;
+      if (why != null) {
+        return why;
+      }
+      own.fence();
+    }
+    String why = holders.unfenced();
+    hasStarted = why == null;
+    return why;
+  }
+
+  private @Nullable String beginStep(@Nullable CatalogEntry keep) {
+    Hash inForce = keep == null ? null : keep.catalog();
+    List<Hash> lost = keep == null ? List.of() : keep.lost();
+    String why = holders.lacking(inForce, keep == null ? 0 : keep.sequence());
+    if (why != null) {
+      return why;
+    }
+    if (search.isWindowInTheWay()
+        && isOlderThan(
+            context.config().appends().deduplicationAge().dividedBy(50).plusSeconds(1))) {
+      append(inForce, null, lost, _ -> {}); // only new entries let the window age
+    } else {
+      search.run(
+          inForce == null ? null : own.catalog(inForce),
+          lost,
+          next -> {
+            if (!isAppending
+                && own.isSettled()
+                && Objects.equals(keep, saved())
+                && cannotAppend() == null) {
+              append(inForce, next, lost, _ -> {});
+            }
+          });
+    }
+    return search.heldBy();
+  }
+
+  /** Puts the offer in force, or withdraws it by repeating the catalog that is. */
+  private @Nullable String closeOffer(CatalogEntry offer) {
+    Hash next = offer.next();
+    if (next == null
+        || offer.epoch() != mastership.epoch()
+        || !own.isComplete(next)
+        || isOlderThan(OFFER_TIMEOUT)) {
+      append(offer.catalog(), null, offer.lost(), _ -> {});
+      return null;
+    }
+    boolean isArchived = !archive.isUploading() || archive.hasKeptFiles(offer);
+    String why = holders.lacking(next, offer.sequence());
+    if (why != null || !isArchived) {
+      return requireNonNullElse(why, "the archive does not have all kept files yet");
+    }
+    Catalog catalog = requireNonNull(own.catalog(next));
+    LOG.debug(
+        "compacted boundary={} files={} catalog={}",
+        catalog.boundary().sequence(),
+        catalog.files().size(),
+        next);
+    append(
+        next,
+        null,
+        offer.lost().stream().filter(name -> names(catalog.files(), name)).toList(),
+        isCommitted -> steps += isCommitted ? 1 : 0);
+    return null;
+  }
+
+  private void append(
+      @Nullable Hash catalog, @Nullable Hash next, List<Hash> lost, Consumer<Boolean> onResult) {
+    var entry =
+        new CatalogEntry(
+            mastership.clusterId(), mastership.epoch(), log.nextSequence(), catalog, next, lost);
+    isAppending = true;
+    appendedNanos = context.loop().nanoTime();
+    log.appendOwn(
+        new AppendRequest(
+            List.of(entry.encode()),
+            new WriteConcern.Majority(),
+            true,
+            null,
+            null,
+            StreamEntry.KEY,
+            null),
+        outcome -> {
+          boolean isCommitted =
+              outcome instanceof AppendOutcome.Appended appended && appended.committed();
+          // an entry with an unknown outcome may still be committed, so no other may follow it
+          isAppending = !isCommitted && !(outcome instanceof AppendOutcome.Refused);
+          onResult.accept(isCommitted);
+        });
+  }
+
+  private @Nullable String cannotAppend() {
+    if (!context.config().streams().enabled()) {
+      return "replog.streams.enabled is false";
+    }
+    if (!archive.isUploading() && context.localLog().archiveNote().hasArchive()) {
+      return archive.whyKept();
+    }
+    return switch (log.refusalOfAll()) {
+      case null -> null;
+      case Refusal.DiskFull _ -> "the disk of " + context.config().id() + " is full; enlarge it";
+      default -> "the master accepts no appends";
+    };
+  }
+
+  /** A forced configuration may continue a log that has lost the saved entry. */
+  private boolean isInLog(CatalogEntry entry) {
+    return entry.epoch() == mastership.epoch()
+        || entry.equals(lastKept)
+        || context.localLog().log().epochAt(entry.sequence()) == entry.epoch();
+  }
+
+  private boolean isOlderThan(Duration age) {
+    return context.loop().nanoTime() - appendedNanos >= age.toNanos();
+  }
+
+  private @Nullable CatalogEntry saved() {
+    return context.localLog().catalogEntries().saved();
+  }
+
+  private static boolean names(List<Catalog.File> files, Hash name) {
+    return files.stream().anyMatch(file -> file.name().equals(name));
+  }
+}

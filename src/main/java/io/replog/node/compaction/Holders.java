@@ -1,0 +1,161 @@
+package io.replog.node.compaction;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.replog.core.Configuration;
+import io.replog.core.Hash;
+import io.replog.core.Seat;
+import io.replog.node.kept.KeptReplica;
+import io.replog.node.local.DiskSpace;
+import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.replication.PeerFeature;
+import io.replog.replication.PeerMessage.FreeSpace;
+import io.replog.replication.PeerMessage.KeptStatus;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes that must have every kept file: the master, every seat and every learner. Each check
+ * returns what holds compaction, in one line for operators, or null. On the node's thread only.
+ */
+final class Holders {
+  private static final String REMEDY =
+      "; start it, or give it up with remove-secondary, or on Kubernetes by deleting its claim and"
+          + " pod";
+
+  /** The disk with the least room. */
+  record Fullest(String node, long freeBytes) {}
+
+  private final MasterContext context;
+  private final KeptReplica own;
+  private final Collection<SecondaryReplicator> replicators;
+
+  Holders(MasterContext context, Collection<SecondaryReplicator> replicators) {
+    this.context = context;
+    this.own = context.kept();
+    this.replicators = replicators;
+  }
+
+  /** Checks that no node of an earlier release takes part, and none stands by. */
+  @Nullable String oldNode() {
+    return firstObjection(
+        (_, status) -> status.oldMaster() == null ? null : needsUpgrade(status.oldMaster()));
+  }
+
+  /** Checks the room for a first step. After the fence, nothing else can free a disk. */
+  @Nullable String tooFull() {
+    Fullest disk = fullest();
+    return disk.freeBytes() < context.localLog().log().segmentBytes() ? needsRoom(disk) : null;
+  }
+
+  String needsRoom(Fullest disk) {
+    long segment = context.localLog().log().segmentBytes();
+    long reserve = DiskSpace.reserveBytes(segment, context.localLog().streams().memoryBytes());
+    return "the disk of %s has only %d bytes free; enlarge it by %d bytes"
+        .formatted(disk.node(), disk.freeBytes(), Math.max(reserve - disk.freeBytes(), segment));
+  }
+
+  @Nullable String unfenced() {
+    String what = " has not saved the new format yet";
+    return context.state().usesKeptFiles()
+        ? firstObjection(
+            (node, status) -> status.isFenced() ? null : explain(node + what, status.problem()))
+        : explain(context.config().id() + what, own.problem());
+  }
+
+  /**
+   * Checks that all have a catalog and its files.
+   *
+   * @param obeyed the entry that they must have saved, so that no earlier one deletes these files
+   */
+  @Nullable String lacking(@Nullable Hash catalog, long obeyed) {
+    String what = " does not have all kept files yet";
+    if (!own.isComplete(catalog)) {
+      return explain(context.config().id() + what, own.problem());
+    }
+    return firstObjection(
+        (node, status) ->
+            status.isFenced()
+                    && status.sequence() == obeyed
+                    && (catalog == null || status.has(catalog))
+                ? null
+                : explain(node + what, status.problem()));
+  }
+
+  /** Returns the latest beginning of a log. Earlier entries are given up or archived. */
+  long latestStart() {
+    return statuses().values().stream()
+        .mapToLong(KeptStatus::firstSequence)
+        .reduce(context.localLog().log().firstSequence(), Math::max);
+  }
+
+  Fullest fullest() {
+    Fullest fullest =
+        new Fullest(
+            context.config().id(),
+            requireNonNullElse(context.localLog().space().measure(), Long.MAX_VALUE));
+    for (SecondaryReplicator replicator : replicators) {
+      FreeSpace report = replicator.session().freeSpace();
+      if (report != null && report.usableBytes() < fullest.freeBytes()) {
+        fullest = new Fullest(replicator.node(), report.usableBytes());
+      }
+    }
+    return fullest;
+  }
+
+  /** Returns the status of each secondary that has sent one lately. */
+  Map<String, KeptStatus> statuses() {
+    Map<String, KeptStatus> all = new TreeMap<>();
+    for (SecondaryReplicator replicator : replicators) {
+      KeptStatus status = own.statusOf(replicator.node(), replicator.store());
+      if (status != null) {
+        all.put(replicator.node(), status);
+      }
+    }
+    return all;
+  }
+
+  private @Nullable String firstObjection(BiFunction<String, KeptStatus, @Nullable String> check) {
+    for (Configuration configuration : context.state().membership().inForce()) {
+      for (Seat seat : configuration.seats()) {
+        if (replicators.stream().noneMatch(replicator -> replicator.node().equals(seat.node()))) {
+          return seat.node() + " is absent" + REMEDY;
+        }
+      }
+    }
+    for (SecondaryReplicator replicator : replicators) {
+      String why = objectionOf(replicator, check);
+      if (why != null) {
+        return why;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable String objectionOf(
+      SecondaryReplicator replicator, BiFunction<String, KeptStatus, @Nullable String> check) {
+    String node = replicator.node();
+    if (!replicator.session().hasReported()) {
+      return node + " is absent" + REMEDY;
+    }
+    if (!replicator.session().has(PeerFeature.KEPT_FILES)) {
+      return needsUpgrade(node);
+    }
+    KeptStatus status = own.statusOf(node, replicator.store());
+    return status == null || !replicator.isStreaming()
+        ? node + " does not follow the master's log yet"
+        : check.apply(node, status);
+  }
+
+  private static String needsUpgrade(@Nullable String node) {
+    return node + " runs a release without compaction; upgrade it";
+  }
+
+  private static String explain(String what, @Nullable String problem) {
+    return problem == null ? what : what + ": " + problem;
+  }
+}

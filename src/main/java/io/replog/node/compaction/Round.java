@@ -1,0 +1,76 @@
+package io.replog.node.compaction;
+
+import io.replog.core.Entry;
+import io.replog.core.Hash;
+import io.replog.core.stream.Liveness;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.KeptLookup;
+import io.replog.storage.log.SealedSegment;
+import io.replog.storage.log.SegmentedLog;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of one survey, and of the step that followed from it.
+ *
+ * @param next the new catalog, which is durable with its files; null without a step
+ * @param isFinal whether another round in the same situation would find nothing either
+ */
+record Round(
+    StepPlanner.Plan plan, @Nullable Hash next, long liveBytes, long deadBytes, boolean isFinal) {
+
+  /** Blocks, so it belongs on a background thread. */
+  static Round run(SegmentedLog log, KeptLog kept, Survey survey, Situation now) {
+    KeptLookup lookup = kept.lookup(false);
+    Liveness liveness =
+        new Liveness(now.table(), sequence -> payloadAt(sequence, log, lookup, now));
+    survey.update(now, liveness);
+    StepPlanner.Plan plan = new StepPlanner(now, survey, log.segmentBytes()).plan();
+    List<Catalog.File> files = now.catalog().localFiles();
+    long passed =
+        now.segments().stream().mapToLong(SealedSegment::end).sum()
+            - survey.stretches().stream().mapToLong(Survey.Stretch::bytes).sum();
+    long dead =
+        passed
+            + survey.stretches().stream().mapToLong(Survey.Stretch::deadBytes).sum()
+            + files.stream().mapToLong(survey::deadBytes).sum();
+    long live = now.logBytes() + files.stream().mapToLong(Catalog.File::bytes).sum() - dead;
+    Step step = plan.step();
+    try {
+      Hash next =
+          step == null
+              ? null
+              : kept.directory().save(new StepBuilder(log, kept, now, liveness).build(step));
+      return new Round(plan, next, live, dead, step == null && survey.isComplete());
+    } catch (StepBuilder.NoRoomException e) {
+      return new Round(plan, null, live, dead, false);
+    }
+  }
+
+  boolean lacksRoom() {
+    return plan.step() != null && next == null;
+  }
+
+  /** Never reads the archive: what only the archive has precedes all entries that a step judges. */
+  private static byte @Nullable [] payloadAt(
+      long sequence, SegmentedLog log, KeptLookup lookup, Situation now) {
+    if (sequence >= now.boundary()) {
+      return log.entryAt(sequence).map(Entry::payload).orElse(null);
+    }
+    Catalog.File file = now.catalog().fileOf(sequence);
+    if (file == null
+        || file.last() < now.catalog().localFrom()
+        || now.lost().contains(file.name())) {
+      return null;
+    }
+    try {
+      return lookup.payloadAt(sequence);
+    } catch (KeptLog.NeedsArchive e) {
+      throw new StorageException(
+          KeptDirectory.path(file.name()), KeptDirectory.path(file.name()) + " needs repair", e);
+    }
+  }
+}

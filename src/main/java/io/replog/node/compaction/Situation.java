@@ -1,0 +1,48 @@
+package io.replog.node.compaction;
+
+import io.replog.core.Hash;
+import io.replog.core.stream.StreamTable;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.log.SealedSegment;
+import java.util.List;
+import java.util.OptionalDouble;
+
+/**
+ * All that one step depends on. The node's thread takes it, and a background thread uses it.
+ *
+ * @param applied the last sequence in the table
+ * @param segments the sealed segments that end at or after the boundary
+ * @param logBytes the size of those and of the active segment
+ * @param spareFrom newer entries are left alone, because they often die soon
+ * @param limit the boundary may not pass it, whatever the anchors do
+ * @param firstAnchor the boundary may not pass it yet
+ * @param firstHeld only streams that are trimmed with the log have earlier appends
+ * @param minDeadShare the share that is worth a step; empty while the switch is off
+ * @param roomBytes what a new file may take on the fullest disk
+ */
+record Situation(
+    Catalog catalog,
+    List<Hash> lost,
+    StreamTable.Snapshot table,
+    long applied,
+    List<SealedSegment> segments,
+    long logBytes,
+    long spareFrom,
+    long limit,
+    long firstAnchor,
+    long firstHeld,
+    Goals goals,
+    OptionalDouble minDeadShare,
+    long roomBytes) {
+
+  /**
+   * What retention and trims ask for.
+   *
+   * @param localFrom the archive has just confirmed the earlier files
+   */
+  record Goals(long boundary, long messagesFrom, long localFrom) {}
+
+  long boundary() {
+    return catalog.boundary().sequence();
+  }
+}

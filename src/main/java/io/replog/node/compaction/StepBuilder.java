@@ -1,0 +1,174 @@
+package io.replog.node.compaction;
+
+import io.replog.core.ElapsedTime;
+import io.replog.core.FrameHeader;
+import io.replog.core.Hash;
+import io.replog.core.LogStart;
+import io.replog.core.stream.Liveness;
+import io.replog.core.stream.StreamEntry;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptEntry;
+import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.KeptFileWriter;
+import io.replog.storage.kept.KeptLog;
+import io.replog.storage.log.SegmentedLog;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Carries out one {@link Step} on a background thread: copies the live entries into a new kept
+ * file, and returns the catalog that names it. A failed read aborts the step.
+ */
+final class StepBuilder {
+  /** The new file would not fit the fullest disk. */
+  static final class NoRoomException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    NoRoomException() {
+      super(null, null, false, false);
+    }
+  }
+
+  private final SegmentedLog log;
+  private final KeptLog kept;
+  private final Situation now;
+  private final Catalog catalog;
+  private final Liveness liveness;
+  private final KeptDirectory.Draft draft;
+  private final KeptFileWriter writer;
+  private final int fileBytes;
+
+  /** The parts since the last entry of another kind. */
+  private final List<KeptEntry> parts = new ArrayList<>();
+
+  StepBuilder(SegmentedLog log, KeptLog kept, Situation now, Liveness liveness) {
+    this.log = log;
+    this.kept = kept;
+    this.now = now;
+    this.catalog = now.catalog();
+    this.liveness = liveness;
+    this.fileBytes = StepPlanner.fileBytes(log.segmentBytes());
+    this.draft = kept.directory().draft();
+    this.writer =
+        new KeptFileWriter(this::write, Math.min(KeptFileWriter.BLOCK_BYTES, fileBytes / 2));
+  }
+
+  Catalog build(Step step) {
+    try (draft) {
+      return switch (step) {
+        case Step.FromLog(long before) -> fromLog(before);
+        case Step.Rewrite(List<Catalog.File> files) -> rewrite(files);
+        case Step.Release(LogStart messagesFrom, long localFrom, List<Catalog.File> remaining) ->
+            new Catalog(
+                catalog.start(),
+                catalog.boundary(),
+                messagesFrom,
+                localFrom,
+                catalog.elapsedMillis(),
+                remaining);
+      };
+    }
+  }
+
+  private Catalog fromLog(long before) {
+    boolean givesUp = before <= now.goals().messagesFrom();
+    long messagesFrom = givesUp ? before : catalog.messagesFrom().sequence();
+    LogStart end = catalog.boundary();
+    ElapsedTime time = new ElapsedTime();
+    time.upTo(end.epochBefore(), end.timestampBefore());
+    long elapsed = catalog.elapsedMillis();
+    FrameWalk frames = FrameWalk.of(log, end.sequence(), before);
+    while (frames.next()
+        && (writer.bytes() == 0 || writer.bytes() + frames.header().size() <= fileBytes)) {
+      FrameHeader header = frames.header();
+      if (frames.streamEntries().isEmpty() && !givesUp) {
+        writer.addMessages(end.hashBefore(), header, frames.bytes());
+      }
+      parts.clear();
+      frames
+          .streamEntries()
+          .forEach(
+              entry -> addIfLive(new KeptEntry(entry.sequence(), entry.payload()), messagesFrom));
+      end =
+          new LogStart(
+              header.lastSequence() + 1, header.lastHash(), header.epoch(), header.timestamp());
+      elapsed = catalog.elapsedMillis() + time.upTo(header.epoch(), header.timestamp());
+    }
+    List<Catalog.File> files = new ArrayList<>(catalog.files());
+    files.addAll(finish(end, elapsed));
+    return new Catalog(
+        catalog.start(),
+        end,
+        givesUp ? end : catalog.messagesFrom(),
+        catalog.localFrom(),
+        elapsed,
+        files);
+  }
+
+  private Catalog rewrite(List<Catalog.File> replaced) {
+    for (Catalog.File file : replaced) {
+      var _ =
+          kept.readLocal(
+              file,
+              open -> {
+                open.forEachRun(this::addIfLive);
+                open.streamEntries()
+                    .forEach(entry -> addIfLive(entry, catalog.messagesFrom().sequence()));
+                return true;
+              });
+    }
+    List<Catalog.File> files = new ArrayList<>(catalog.files());
+    int at = files.indexOf(replaced.getFirst());
+    files.removeAll(replaced);
+    files.addAll(at, finish(replaced.getLast().end(), replaced.getLast().elapsedMillis()));
+    return new Catalog(
+        catalog.start(),
+        catalog.boundary(),
+        catalog.messagesFrom(),
+        catalog.localFrom(),
+        catalog.elapsedMillis(),
+        files);
+  }
+
+  private void addIfLive(KeptFile.Run run) {
+    Hash before = run.hashBefore();
+    for (FrameWalk frames = FrameWalk.of(run); frames.next(); before = frames.header().lastHash()) {
+      if (frames.header().lastSequence() >= catalog.messagesFrom().sequence()) {
+        writer.addMessages(before, frames.header(), frames.bytes());
+      }
+    }
+  }
+
+  /** Entries of other kinds are dead, because every anchor lies after the boundary. */
+  private void addIfLive(KeptEntry entry, long messagesFrom) {
+    StreamEntry decoded = StreamEntry.decode(entry.sequence(), entry.payload());
+    parts.add(entry);
+    if (decoded instanceof StreamEntry.Part) {
+      return;
+    }
+    StreamEntry original = decoded instanceof StreamEntry.Copy copy ? copy.append() : decoded;
+    if (original instanceof StreamEntry.Append append
+        && liveness.isLive(append.name(), append.end().n(), entry.sequence(), messagesFrom)) {
+      writer.addAppend(append.name(), append.end().n(), parts);
+    }
+    parts.clear();
+  }
+
+  /** Returns the new file, or none if nothing is live. */
+  private List<Catalog.File> finish(LogStart end, long elapsedMillis) {
+    if (writer.bytes() == 0) {
+      return List.of();
+    }
+    Catalog.File file = writer.finish(end, elapsedMillis, now.applied());
+    draft.checkAndInstall(file.name(), false);
+    return List.of(file);
+  }
+
+  private void write(byte[] bytes) {
+    if (draft.size() + bytes.length > now.roomBytes()) {
+      throw new NoRoomException();
+    }
+    draft.write(bytes);
+  }
+}

@@ -1,0 +1,238 @@
+package io.replog.node.compaction;
+
+import io.replog.core.Hash;
+import io.replog.core.LogStart;
+import io.replog.node.kept.BackgroundJob;
+import io.replog.node.local.DiskSpace;
+import io.replog.node.local.LocalLog;
+import io.replog.node.local.StreamApplier;
+import io.replog.node.local.TrimPurpose;
+import io.replog.node.membership.MasterContext;
+import io.replog.node.stream.StreamRetention;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.log.SegmentedLog;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a {@link Round} in the background whenever the situation has changed, and moves the anchors
+ * that are in the way. Rounds without a step get a tenth of the time. On the node's thread only.
+ */
+final class StepSearch {
+  private static final Logger LOG = LoggerFactory.getLogger(StepSearch.class);
+  private static final Duration PAUSE = Duration.ofMillis(500);
+  private static final Duration RETRY = Duration.ofSeconds(5);
+
+  /** What a round's result depends on. */
+  private record Inputs(
+      long applied,
+      long limit,
+      long firstAnchor,
+      long firstHeld,
+      Situation.Goals goals,
+      boolean isTight) {}
+
+  private final MasterContext context;
+  private final LocalLog localLog;
+  private final SegmentedLog log;
+  private final Holders holders;
+  private final StreamRetention anchors;
+  private final Compactor.Trimming trimming;
+  private final KeptRetention retention;
+  private final Survey survey;
+  private final BackgroundJob job;
+
+  /** The inputs of the last round, if it has found nothing. */
+  private @Nullable Inputs exhausted;
+
+  private long nextNanos;
+  private long liveBytes;
+  private long deadBytes;
+  private long wantedBoundary;
+  private @Nullable String heldBy;
+  private boolean isWindowInTheWay;
+  private boolean hasEnded;
+
+  StepSearch(
+      MasterContext context,
+      Holders holders,
+      StreamRetention anchors,
+      Compactor.Trimming trimming,
+      KeptRetention retention) {
+    this.context = context;
+    this.localLog = context.localLog();
+    this.log = localLog.log();
+    this.holders = holders;
+    this.anchors = anchors;
+    this.trimming = trimming;
+    this.retention = retention;
+    this.survey = new Survey(log, localLog.kept());
+    this.job = new BackgroundJob(context.loop());
+    this.nextNanos = context.loop().nanoTime();
+  }
+
+  long liveBytes() {
+    return liveBytes;
+  }
+
+  long deadBytes() {
+    return deadBytes;
+  }
+
+  @Nullable String heldBy() {
+    return heldBy;
+  }
+
+  /** Returns whether the deduplication window keeps a step from freeing a nearly full disk. */
+  boolean isWindowInTheWay() {
+    return isWindowInTheWay && !job.isRunning();
+  }
+
+  void end() {
+    hasEnded = true;
+  }
+
+  /**
+   * Begins a round, if one is due. The table must have all committed entries.
+   *
+   * @param inForce null before the first step
+   * @param onBuilt receives the next catalog
+   */
+  void run(@Nullable Catalog inForce, List<Hash> lost, Consumer<Hash> onBuilt) {
+    long began = context.loop().nanoTime();
+    if (job.isRunning() || began - nextNanos < 0) {
+      return;
+    }
+    moveAnchors();
+    Catalog catalog = inForce == null ? Catalog.emptyAt(placeAt(holders.latestStart())) : inForce;
+    Holders.Fullest disk = holders.fullest();
+    Inputs inputs = inputs(catalog, disk);
+    if (inputs.equals(exhausted) && !retention.hasTrims()) {
+      return;
+    }
+    Situation now = situation(catalog, lost, inputs, disk);
+    job.run(
+        () -> Round.run(log, localLog.kept(), survey, now),
+        round -> {
+          if (!hasEnded) {
+            onRound(round, now, inputs, disk);
+            Hash next = round.next();
+            if (next != null) {
+              onBuilt.accept(next);
+            } else {
+              nextNanos =
+                  began
+                      + Math.max(
+                          (round.lacksRoom() ? RETRY : PAUSE).toNanos(),
+                          10 * (context.loop().nanoTime() - began));
+            }
+          }
+        },
+        this::onFailure);
+  }
+
+  private Inputs inputs(Catalog catalog, Holders.Fullest disk) {
+    StreamApplier applier = localLog.streams();
+    boolean isTight =
+        disk.freeBytes() < 2 * DiskSpace.reserveBytes(log.segmentBytes(), applier.memoryBytes());
+    long limit =
+        isTight && awaitsTrim(catalog)
+            ? 0
+            : trimming.limitWithoutAnchors(Long.MAX_VALUE).keepFrom();
+    return new Inputs(
+        applier.appliedSequence(),
+        limit,
+        applier.hold().anchors().keepFrom(),
+        applier.hold().beginnings().keepFrom(),
+        retention.goals(),
+        isTight);
+  }
+
+  /** Returns whether the log still has a segment that kept files have replaced. */
+  private boolean awaitsTrim(Catalog catalog) {
+    return catalog.boundary().sequence() > catalog.start()
+        && !log.view().sealedSegmentsBefore(catalog.boundary().sequence()).isEmpty();
+  }
+
+  private Situation situation(
+      Catalog catalog, List<Hash> lost, Inputs inputs, Holders.Fullest disk) {
+    long boundary = catalog.boundary().sequence();
+    long spared =
+        4 * localLog.streams().memoryBytes() + (inputs.isTight() ? 0 : 2L * log.segmentBytes());
+    return new Situation(
+        catalog,
+        lost,
+        localLog.streams().snapshot(),
+        inputs.applied(),
+        log.view().sealedSegmentsBefore(inputs.applied() + 1).stream()
+            .filter(segment -> segment.last() >= boundary)
+            .toList(),
+        localLog.space().segmentBytesAfter(boundary - 1),
+        log.startKeeping(spared),
+        inputs.limit(),
+        inputs.firstAnchor(),
+        inputs.firstHeld(),
+        inputs.goals(),
+        context.config().compacts()
+            ? OptionalDouble.of(inputs.isTight() ? 1.0 / 20 : 1.0 / 3)
+            : OptionalDouble.empty(),
+        disk.freeBytes() - StepPlanner.fileBytes(log.segmentBytes()) / 8);
+  }
+
+  private void onRound(Round round, Situation now, Inputs inputs, Holders.Fullest disk) {
+    liveBytes = round.liveBytes();
+    deadBytes = round.deadBytes();
+    exhausted = round.isFinal() ? inputs : null;
+    wantedBoundary = round.plan().wantedBoundary();
+    moveAnchors();
+    boolean isHeld = round.next() == null && wantedBoundary > now.boundary();
+    isWindowInTheWay = isHeld && inputs.isTight() && trimming.oldestKey() < wantedBoundary;
+    if (round.lacksRoom()) {
+      heldBy = holders.needsRoom(disk);
+    } else {
+      heldBy = isHeld ? whyHeld(now) : null;
+    }
+    if (!round.plan().isRetaining() && inputs.goals().equals(retention.goals())) {
+      retention.answerTrims(null);
+    }
+  }
+
+  private String whyHeld(Situation now) {
+    StreamRetention.Limit limit = trimming.limitWithoutAnchors(wantedBoundary);
+    if (limit.keepFrom() < wantedBoundary) {
+      return limit.why();
+    }
+    return now.limit() == 0
+        ? "the log is not trimmed to the boundary yet"
+        : anchors.limit(wantedBoundary, TrimPurpose.FREE_DISK).why();
+  }
+
+  private void onFailure(String why) {
+    String failure = "the last step has failed: " + why;
+    if (!failure.equals(heldBy) && !hasEnded) {
+      LOG.warn(
+          "a step of compaction has failed node={} retryIn={} why={}",
+          context.config().id(),
+          RETRY,
+          why);
+    }
+    heldBy = failure;
+    nextNanos = context.loop().nanoTime() + RETRY.toNanos();
+  }
+
+  private void moveAnchors() {
+    anchors.moveAnchors(
+        trimming.limitWithoutAnchors(wantedBoundary).keepFrom(), TrimPurpose.FREE_DISK);
+  }
+
+  private LogStart placeAt(long sequence) {
+    return log.entryAt(sequence - 1)
+        .map(before -> new LogStart(sequence, before.hash(), before.epoch(), before.timestamp()))
+        .orElseGet(log::start);
+  }
+}

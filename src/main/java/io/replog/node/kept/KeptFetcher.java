@@ -1,0 +1,258 @@
+package io.replog.node.kept;
+
+import io.replog.archive.Archive;
+import io.replog.core.Hash;
+import io.replog.node.local.LocalLog;
+import io.replog.node.local.NodeConfig;
+import io.replog.node.local.NodeLoop;
+import io.replog.replication.PeerMessage.KeptChunk;
+import io.replog.replication.PeerMessage.KeptRequest;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.KeptLog;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches the missing files, one at a time and one chunk at a time, so that entries on the same
+ * link wait little. It asks each peer, and then the archive. A file gets its name only after its
+ * hashes are checked. On the node's thread only.
+ */
+final class KeptFetcher {
+  private static final Logger LOG = LoggerFactory.getLogger(KeptFetcher.class);
+  private static final int ARCHIVE_CHUNK_BYTES = 1 << 20;
+  private static final Duration LAST_RESORT_PAUSE = Duration.ofSeconds(10);
+
+  /**
+   * @param sources the peers that are left; the first has been asked
+   */
+  private record Transfer(
+      MissingFile wanted, KeptDirectory.Draft draft, ArrayDeque<KeptPeer> sources) {}
+
+  private final NodeConfig config;
+  private final NodeLoop loop;
+  private final LocalLog localLog;
+  private final KeptDirectory directory;
+  private final Map<Hash, MissingFile> missing;
+  private final Collection<KeptPeer> peers;
+  private final Runnable onChange;
+  private final BackgroundJob job;
+
+  /** The files that have failed in this round. They must not hold the others back. */
+  private final Set<Hash> tried = new HashSet<>();
+
+  private final Map<Hash, Long> lastResortNanos = new HashMap<>();
+  private @Nullable Transfer transfer;
+  private long requestedNanos;
+  private int rounds;
+  private boolean needsRoom;
+  private @Nullable String problem;
+
+  /** Both collections are live views. */
+  KeptFetcher(
+      NodeConfig config,
+      NodeLoop loop,
+      LocalLog localLog,
+      Map<Hash, MissingFile> missing,
+      Collection<KeptPeer> peers,
+      Runnable onChange) {
+    this.config = config;
+    this.loop = loop;
+    this.localLog = localLog;
+    this.directory = localLog.kept().directory();
+    this.missing = missing;
+    this.peers = peers;
+    this.onChange = onChange;
+    this.job = new BackgroundJob(loop);
+  }
+
+  boolean needsRoom() {
+    return needsRoom;
+  }
+
+  /** Returns why a file is still missing, or null. */
+  @Nullable String problem() {
+    return problem;
+  }
+
+  /** Called at every heartbeat, and when a peer may have got a file. */
+  void tick() {
+    lastResortNanos.values().removeIf(at -> loop.nanoTime() - at >= LAST_RESORT_PAUSE.toNanos());
+    if (transfer != null) {
+      if (loop.nanoTime() - requestedNanos >= config.replication().requestTimeout().toNanos()) {
+        askNextSource(transfer);
+      }
+    } else if (!job.isRunning() && !tried.isEmpty()) {
+      tried.clear();
+      rounds++;
+    }
+  }
+
+  /** Begins the next transfer, unless one runs. */
+  void advance() {
+    if (missing.isEmpty()) {
+      problem = null;
+      needsRoom = false;
+    } else if (transfer == null && !job.isRunning()) {
+      Stream.concat(
+              Stream.ofNullable(missing.get(localLog.kept().lastMissed())),
+              missing.values().stream())
+          .filter(file -> !tried.contains(file.name()))
+          .findFirst()
+          .ifPresent(this::begin);
+    }
+  }
+
+  void onChunk(String node, KeptChunk chunk) {
+    Transfer now = transfer;
+    if (now == null
+        || !now.sources().getFirst().node().equals(node)
+        || !chunk.name().equals(now.wanted().name())
+        || chunk.position() != now.draft().size()) {
+      return;
+    }
+    if (!now.wanted().mayHave(chunk.fileBytes()) || !chunk.bytes().hasRemaining()) {
+      if (chunk.fileBytes() > 0) {
+        now.sources().getFirst().link().accept(new KeptRequest(chunk.name(), 0, true));
+      }
+      askNextSource(now);
+      return;
+    }
+    try {
+      requireRoom(now.draft().size() == 0 ? chunk.fileBytes() : 0);
+      now.draft().write(chunk.bytes());
+    } catch (StorageException e) {
+      end(now);
+      fail(String.valueOf(e.getMessage()));
+      return;
+    }
+    if (now.draft().size() < chunk.fileBytes()) {
+      request(now);
+    } else {
+      install(now);
+    }
+  }
+
+  private void begin(MissingFile wanted) {
+    tried.add(wanted.name());
+    List<KeptPeer> sources = new ArrayList<>(peers);
+    Collections.rotate(sources, rounds);
+    transfer = new Transfer(wanted, directory.draft(), new ArrayDeque<>(sources));
+    request(transfer);
+  }
+
+  /** All copies are equal, so the next source continues where the last one stopped. */
+  private void askNextSource(Transfer now) {
+    now.sources().removeFirst();
+    request(now);
+  }
+
+  private void request(Transfer now) {
+    MissingFile wanted = now.wanted();
+    if (!now.sources().isEmpty()) {
+      requestedNanos = loop.nanoTime();
+      now.sources()
+          .getFirst()
+          .link()
+          .accept(new KeptRequest(wanted.name(), now.draft().size(), false));
+      return;
+    }
+    end(now);
+    if (wanted.isInForce()
+        && missing.containsKey(wanted.name())
+        && lastResortNanos.putIfAbsent(wanted.name(), loop.nanoTime()) == null) {
+      Archive archive = localLog.archive();
+      job.run(
+          archive == null ? loop::executeInBackground : archive.readers(),
+          () -> recoverWithoutPeers(wanted),
+          isFound -> {
+            problem = isFound ? null : "no reachable node has " + KeptDirectory.path(wanted.name());
+            onChange.run();
+          },
+          this::fail);
+    }
+  }
+
+  private void install(Transfer done) {
+    transfer = null;
+    Hash name = done.wanted().name();
+    job.run(
+        () -> {
+          try (KeptDirectory.Draft draft = done.draft()) {
+            draft.checkAndInstall(name, done.wanted().isCatalog());
+            return true;
+          }
+        },
+        _ -> {
+          problem = null;
+          tried.remove(name);
+          onChange.run();
+        },
+        why -> {
+          done.sources().getFirst().link().accept(new KeptRequest(name, 0, true));
+          fail(why);
+        });
+  }
+
+  /** Off the node's thread. The own copy may be intact after all: a read can fail by chance. */
+  private boolean recoverWithoutPeers(MissingFile wanted) {
+    KeptLog.Remote archive = localLog.kept().remote();
+    if (directory.check(wanted.name(), wanted.isCatalog()) || archive == null) {
+      return directory.has(wanted.name());
+    }
+    try (KeptDirectory.Draft draft = directory.draft()) {
+      Catalog.File file = wanted.file();
+      if (file == null) {
+        draft.write(archive.catalog(wanted.name()));
+      } else {
+        KeptFile.Source source = archive.source(file);
+        for (long at = 0; at < file.bytes(); at += ARCHIVE_CHUNK_BYTES) {
+          draft.write(source.read(at, (int) Math.min(ARCHIVE_CHUNK_BYTES, file.bytes() - at)));
+        }
+      }
+      draft.checkAndInstall(wanted.name(), wanted.isCatalog());
+      return true;
+    } catch (IOException e) {
+      throw StorageException.of("the archive's " + KeptDirectory.path(wanted.name()), e);
+    }
+  }
+
+  /** A file that fills the disk would stop the log too. */
+  private void requireRoom(long bytes) {
+    long lacking = bytes == 0 ? 0 : bytes + bytes / 16 - localLog.usableBytes();
+    needsRoom = lacking > 0;
+    if (needsRoom) {
+      throw new StorageException(
+          KeptDirectory.NAME,
+          "its disk lacks " + lacking + " bytes for a kept file; enlarge it",
+          null);
+    }
+  }
+
+  private void end(Transfer ended) {
+    transfer = null;
+    ended.draft().close();
+  }
+
+  private void fail(String why) {
+    if (problem == null) {
+      LOG.warn("cannot fetch a kept file node={} why={}", config.id(), why);
+    }
+    problem = why;
+  }
+}

@@ -1,0 +1,200 @@
+package io.replog.node.kept;
+
+import io.replog.core.Hash;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.node.local.CatalogEntries;
+import io.replog.node.local.LocalLog;
+import io.replog.node.local.NodeLoop;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a node's directory obey the newest offer or keep: saves the entry, lists the missing files,
+ * gives readers the catalog, and deletes the files that the entry does not name. The entry must be
+ * durable in this log first, or a crash could revive a stream whose appends are gone.
+ *
+ * <p>On the node's thread only.
+ */
+final class KeptInventory {
+  private static final Logger LOG = LoggerFactory.getLogger(KeptInventory.class);
+
+  private final LocalLog localLog;
+  private final CatalogEntries entries;
+  private final KeptDirectory directory;
+  private final BackgroundJob job;
+  private final Runnable onChange;
+  private final Map<Hash, Catalog> catalogs = new HashMap<>();
+  private final Map<Hash, MissingFile> missing = new LinkedHashMap<>();
+  private final Set<Hash> complete = new HashSet<>();
+  private @Nullable Hash servedName;
+  private @Nullable Catalog served;
+  private long seenChanges = -1;
+  private boolean needsSweep = true;
+  private boolean isPausing;
+  private @Nullable String problem;
+
+  KeptInventory(LocalLog localLog, NodeLoop loop, Runnable onChange) {
+    this.localLog = localLog;
+    this.entries = localLog.catalogEntries();
+    this.directory = localLog.kept().directory();
+    this.job = new BackgroundJob(loop);
+    this.onChange = onChange;
+    refresh(false);
+  }
+
+  /** Returns the missing files, the catalog in force first. */
+  Map<Hash, MissingFile> missing() {
+    return missing;
+  }
+
+  @Nullable Catalog catalog(Hash name) {
+    return catalogs.get(name);
+  }
+
+  /** Returns whether a catalog of the saved entry and all its local files are durable here. */
+  boolean isComplete(@Nullable Hash catalog) {
+    return catalog == null || complete.contains(catalog);
+  }
+
+  /** Returns whether the newest entry is saved, and no deletion is to come. */
+  boolean isSettled() {
+    return entries.isSaved() && !job.isRunning() && !isSweepDue();
+  }
+
+  @Nullable String problem() {
+    return problem;
+  }
+
+  /** Called at every heartbeat. */
+  void tick() {
+    isPausing = false;
+  }
+
+  /**
+   * Does the next thing that is due.
+   *
+   * @param needsRoom whether the disk is too full for a missing file
+   */
+  void advance(boolean needsRoom) {
+    refresh(needsRoom);
+    CatalogEntry newest = entries.applied();
+    if (job.isRunning() || isPausing || newest == null) {
+      return;
+    }
+    if (entries.isSaved()) {
+      if (isSweepDue()) {
+        sweep();
+      }
+    } else if (newest.sequence() <= localLog.durableSequence()
+        && (entries.saved() != null
+            || localLog.streams().appliedSequence() >= localLog.committedSequence())) {
+      run(
+          () -> directory.saveCurrent(newest),
+          () -> {
+            entries.onSaved(newest);
+            seenChanges = -1;
+            needsSweep = true;
+          });
+    }
+  }
+
+  private void refresh(boolean needsRoom) {
+    CatalogEntry entry = entries.saved();
+    if (entry == null) {
+      return;
+    }
+    if (seenChanges != directory.changes()) {
+      seenChanges = directory.changes();
+      catalogs.keySet().retainAll(entry.catalogs());
+      missing.clear();
+      complete.clear();
+      entry.catalogs().forEach(name -> findMissing(entry, name));
+    }
+    Hash name = entry.catalog();
+    Catalog inForce = name == null ? null : catalogs.get(name);
+    // no step waits for a standby, so it serves the files that it has until it has the next ones
+    boolean mayWait =
+        served != null
+            && served.boundary().sequence() >= localLog.log().firstSequence()
+            && !needsRoom;
+    if (inForce != null && !Objects.equals(name, servedName) && (isComplete(name) || !mayWait)) {
+      servedName = name;
+      served = inForce;
+      needsSweep = true;
+      localLog.kept().publish(inForce, true);
+    }
+  }
+
+  private void findMissing(CatalogEntry entry, Hash name) {
+    if (directory.has(name) && !catalogs.containsKey(name)) {
+      try {
+        catalogs.put(name, directory.readCatalog(name));
+      } catch (StorageException e) {
+        directory.markDamaged(name, e);
+      }
+    }
+    boolean isInForce = name.equals(entry.catalog());
+    Catalog catalog = catalogs.get(name);
+    List<MissingFile> lacking = new ArrayList<>();
+    if (catalog == null || !directory.has(name)) {
+      lacking.add(new MissingFile(name, null, isInForce));
+    }
+    for (Catalog.File file : catalog == null ? List.<Catalog.File>of() : catalog.localFiles()) {
+      if (!directory.has(file.name()) && !entry.lost().contains(file.name())) {
+        lacking.add(new MissingFile(file.name(), file, isInForce));
+      }
+    }
+    lacking.forEach(file -> missing.putIfAbsent(file.name(), file));
+    if (lacking.isEmpty()) {
+      complete.add(name);
+    }
+  }
+
+  /** Without a catalog, the node cannot know which files it names. */
+  private boolean isSweepDue() {
+    CatalogEntry entry = entries.saved();
+    return needsSweep && entry != null && catalogs.keySet().containsAll(entry.catalogs());
+  }
+
+  private void sweep() {
+    Set<Hash> names = new HashSet<>(catalogs.keySet());
+    Stream.concat(catalogs.values().stream(), Stream.ofNullable(served))
+        .forEach(catalog -> catalog.localFiles().forEach(file -> names.add(file.name())));
+    needsSweep = false;
+    run(() -> directory.retain(names), () -> {});
+  }
+
+  private void run(Runnable task, Runnable onDone) {
+    job.run(
+        () -> {
+          task.run();
+          return true;
+        },
+        _ -> {
+          problem = null;
+          onDone.run();
+          onChange.run();
+        },
+        why -> {
+          if (problem == null) {
+            LOG.warn("cannot follow the catalog node={} why={}", localLog.state().node(), why);
+          }
+          problem = why;
+          needsSweep = true;
+          isPausing = true;
+        });
+  }
+}

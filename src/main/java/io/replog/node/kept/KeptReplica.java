@@ -1,0 +1,375 @@
+package io.replog.node.kept;
+
+import io.replog.core.Hash;
+import io.replog.core.NodeRole;
+import io.replog.core.NodeState;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.node.api.CompactionApi;
+import io.replog.node.local.CatalogEntries;
+import io.replog.node.local.LocalLog;
+import io.replog.node.local.NodeConfig;
+import io.replog.node.local.NodeLoop;
+import io.replog.replication.PeerMessage.KeptChunk;
+import io.replog.replication.PeerMessage.KeptMessage;
+import io.replog.replication.PeerMessage.KeptRequest;
+import io.replog.replication.PeerMessage.KeptStatus;
+import io.replog.storage.disk.DiskFailedException;
+import io.replog.storage.disk.DiskFullException;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One node's part in compaction, whatever its role. It exchanges {@link KeptStatus} with its peers,
+ * takes over their format, and serves them its files. A node sends nothing until a master has
+ * switched compaction on. On the node's thread only, unless a method says otherwise.
+ */
+public final class KeptReplica {
+  private static final Logger LOG = LoggerFactory.getLogger(KeptReplica.class);
+
+  private final NodeConfig config;
+  private final NodeLoop loop;
+  private final LocalLog localLog;
+  private final CatalogEntries entries;
+  private final NodeRole role;
+  private final Consumer<KeptStatus> broadcast;
+  private final Map<String, KeptPeer> peers = new TreeMap<>();
+  private final KeptInventory inventory;
+  private final KeptFetcher fetcher;
+  private final BackgroundJob check;
+
+  /** The active master's listener, if this node is that master. */
+  private @Nullable Runnable leader;
+
+  private @Nullable KeptStatus sent;
+  private @Nullable String formatProblem;
+  private @Nullable String oldMaster;
+  private boolean hasWarned;
+
+  /** A log may have restarted after a boundary, and not have reached the keep that tells of it. */
+  private boolean expectsCatalog;
+
+  private boolean hasBeenComplete;
+  private volatile boolean isReady;
+  private volatile CompactionApi.@Nullable Status shown;
+  private CompactionApi.@Nullable Progress progress;
+
+  public KeptReplica(
+      NodeConfig config,
+      NodeLoop loop,
+      LocalLog localLog,
+      NodeRole role,
+      Consumer<KeptStatus> broadcast) {
+    this.config = config;
+    this.loop = loop;
+    this.localLog = localLog;
+    this.entries = localLog.catalogEntries();
+    this.role = role;
+    this.broadcast = broadcast;
+    this.expectsCatalog = isFenced();
+    this.isReady = !expectsCatalog;
+    localLog.kept().publish(null, expectsCatalog);
+    this.inventory = new KeptInventory(localLog, loop, this::onChange);
+    this.fetcher =
+        new KeptFetcher(
+            config, loop, localLog, inventory.missing(), peers.values(), this::onChange);
+    this.check = new BackgroundJob(loop);
+    var _ = localLog.subscribe(this::onLogAdvanced);
+    localLog.onDurable(this::onLogAdvanced);
+  }
+
+  /** Called at every heartbeat. */
+  public void tick() {
+    peers
+        .values()
+        .removeIf(
+            peer -> loop.nanoTime() - peer.heardNanos() > config.detection().unhealthy().toNanos());
+    inventory.tick();
+    fetcher.tick();
+    sent = null;
+    advance();
+  }
+
+  /** Sets a master without kept files that has a link to this secondary; null if none has. */
+  public void setOldMaster(@Nullable String node) {
+    oldMaster = node;
+  }
+
+  /** Tells a peer of the format before that peer copies anything. */
+  public void greet(Consumer<KeptMessage> link) {
+    if (isFenced() && sent != null) {
+      link.accept(sent);
+    }
+  }
+
+  /** Returns whether this node must close a link, because the peer is of an earlier release. */
+  public boolean refuses(@Nullable String node, boolean knowsKeptFiles) {
+    boolean refuses = !knowsKeptFiles && isFenced();
+    if (refuses && node != null && !hasWarned) {
+      hasWarned = true;
+      LOG.warn(
+          "refusing a peer node={} peer={} why=this cluster has used compaction, so every node"
+              + " needs release 0.4.0 or later",
+          config.id(),
+          node);
+      loop.schedule(Duration.ofMinutes(1), () -> hasWarned = false);
+    }
+    return refuses;
+  }
+
+  public void onMessage(String node, KeptMessage message, Consumer<KeptMessage> link) {
+    switch (message) {
+      case KeptStatus status -> {
+        UUID cluster = localLog.state().clusterId();
+        if (cluster == null || cluster.equals(status.clusterId())) {
+          KeptPeer before = peers.put(node, new KeptPeer(node, status, loop.nanoTime(), link));
+          if (before == null || !before.status().equals(status)) {
+            fetcher.tick();
+            onChange();
+          }
+        }
+      }
+      case KeptRequest request when request.isSuspect() -> checkOwnCopy(request.name());
+      case KeptRequest request -> link.accept(chunk(request));
+      case KeptChunk chunk -> {
+        fetcher.onChunk(node, chunk);
+        fetcher.advance();
+      }
+    }
+  }
+
+  /** Returns whether this node has had all files since its start. From any thread. */
+  public boolean isReady() {
+    return isReady;
+  }
+
+  /** Returns null if compaction has never been on. From any thread. */
+  public CompactionApi.@Nullable Status shown() {
+    return shown;
+  }
+
+  // ---- for the active master
+
+  /** Sets what runs when this node or a peer has made progress; null once it no longer leads. */
+  public void lead(@Nullable Runnable listener) {
+    leader = listener;
+    progress = null;
+  }
+
+  public void show(CompactionApi.Progress now) {
+    progress = now;
+  }
+
+  /** Saves the format that earlier releases refuse. A failure shows in {@link #problem}. */
+  public void fence() {
+    if (!isFenced()) {
+      try {
+        localLog.saveState(NodeState::withKeptFiles);
+        formatProblem = null;
+        LOG.info(
+            "compaction begins, so releases up to 0.3.0 no longer open this directory node={}",
+            config.id());
+      } catch (DiskFullException | DiskFailedException e) {
+        formatProblem = e.getMessage();
+      }
+    }
+  }
+
+  /** Returns the status of a peer's store, or null if it has sent none lately. */
+  public @Nullable KeptStatus statusOf(String node, @Nullable UUID store) {
+    KeptPeer peer = peers.get(node);
+    return peer != null && peer.status().store().equals(store) ? peer.status() : null;
+  }
+
+  /** Returns a catalog of the saved entry, or null while this node lacks it. */
+  public @Nullable Catalog catalog(Hash name) {
+    return inventory.catalog(name);
+  }
+
+  public boolean isComplete(@Nullable Hash catalog) {
+    return inventory.isComplete(catalog);
+  }
+
+  /** Returns whether this node has obeyed the newest committed entry, apart from fetching. */
+  public boolean isSettled() {
+    return localLog.streams().advance() && inventory.isSettled();
+  }
+
+  /** Returns what keeps this node from following the catalog, or null. */
+  public @Nullable String problem() {
+    return Stream.of(formatProblem, inventory.problem(), fetcher.problem())
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Returns whether a secondary has all files, which it needs for a seat. */
+  public boolean maySeat(String node, @Nullable UUID store) {
+    if (!isFenced()) {
+      return true;
+    }
+    KeptStatus status = statusOf(node, store);
+    if (status == null || !status.isFenced() || !localLog.streams().advance()) {
+      return false;
+    }
+    CatalogEntry entry = entries.applied();
+    return entry == null || entry.catalogs().stream().allMatch(status::has);
+  }
+
+  /**
+   * Returns whether this master has all files. Until then, a seat may have the last copy of one.
+   */
+  public boolean mayRemoveSeat() {
+    return !isFenced() || (localLog.streams().advance() && isComplete(catalogInForce()));
+  }
+
+  private boolean isFenced() {
+    return localLog.state().usesKeptFiles();
+  }
+
+  private @Nullable Hash catalogInForce() {
+    CatalogEntry entry = entries.applied();
+    return entry == null ? null : entry.catalog();
+  }
+
+  private void onLogAdvanced() {
+    if (!entries.isSaved() || (expectsCatalog && !isFenced())) {
+      advance();
+    }
+  }
+
+  private void onChange() {
+    advance();
+    if (leader != null) {
+      leader.run();
+    }
+  }
+
+  private void advance() {
+    UUID cluster = localLog.state().clusterId();
+    if (cluster != null) {
+      peers.values().removeIf(peer -> !cluster.equals(peer.status().clusterId()));
+      if (anyPeer(KeptStatus::isFenced)) {
+        fence();
+      }
+    }
+    inventory.advance(fetcher.needsRoom());
+    fetcher.advance();
+    publish();
+    boolean isAsked = role == NodeRole.SECONDARY ? !peers.isEmpty() : progress != null;
+    if (cluster != null && (isFenced() || isAsked)) {
+      KeptStatus status = status(cluster);
+      if (!status.equals(sent)) {
+        sent = status;
+        broadcast.accept(status);
+      }
+    }
+  }
+
+  private void publish() {
+    Hash inForce = catalogInForce();
+    boolean knowsAll =
+        leader != null && localLog.streams().appliedSequence() >= localLog.committedSequence();
+    if (inForce != null || knowsAll) {
+      expectsCatalog = inForce != null;
+    } else if (anyPeer(KeptStatus::hasCatalog)) {
+      expectsCatalog = true;
+    } else if (!isFenced() || anyPeer(KeptStatus::knowsOfNoCatalog)) {
+      expectsCatalog = false;
+    }
+    Catalog served = localLog.kept().published();
+    localLog.kept().publish(served, expectsCatalog);
+    long first = localLog.log().firstSequence();
+    hasBeenComplete |=
+        served == null
+            ? entries.applied() != null && !expectsCatalog
+            : isComplete(inForce) && served.boundary().sequence() >= first;
+    isReady = hasBeenComplete || !expectsCatalog;
+    if (isFenced() || progress != null) {
+      List<Hash> missing =
+          inventory.missing().values().stream()
+              .filter(MissingFile::isInForce)
+              .map(MissingFile::name)
+              .toList();
+      CatalogEntry entry = entries.saved();
+      shown =
+          new CompactionApi.Status(
+              served == null ? first : served.boundary().sequence(),
+              missing,
+              entry == null ? List.of() : entry.lost(),
+              progress);
+    } else {
+      shown = null;
+    }
+  }
+
+  private boolean anyPeer(Predicate<KeptStatus> condition) {
+    return peers.values().stream().map(KeptPeer::status).anyMatch(condition);
+  }
+
+  private KeptStatus status(UUID cluster) {
+    CatalogEntry entry = entries.saved();
+    boolean isInformed =
+        leader != null
+            || (role == NodeRole.SECONDARY
+                && localLog.state().membership().votes(localLog.state().store()));
+    return new KeptStatus(
+        cluster,
+        localLog.state().store(),
+        isFenced(),
+        oldMaster,
+        localLog.log().firstSequence(),
+        catalogInForce() != null,
+        isInformed && !expectsCatalog,
+        entry == null ? 0 : entry.sequence(),
+        entry != null && isComplete(entry.catalog()) ? entry.catalog() : null,
+        entry != null && isComplete(entry.next()) ? entry.next() : null,
+        inventory.missing().values().stream().filter(MissingFile::isInForce).count(),
+        problem());
+  }
+
+  private KeptChunk chunk(KeptRequest request) {
+    KeptDirectory directory = localLog.kept().directory();
+    Hash name = request.name();
+    if (directory.has(name) && request.position() >= 0) {
+      try {
+        byte[] bytes = directory.source(name).read(request.position(), config.batchBytes());
+        if (bytes.length == 0) {
+          checkOwnCopy(name);
+        }
+        return new KeptChunk(
+            name, request.position(), directory.size(name), ByteBuffer.wrap(bytes));
+      } catch (IOException e) {
+        directory.markDamaged(name, StorageException.of(KeptDirectory.path(name), e));
+      } catch (StorageException e) {
+        directory.markDamaged(name, e);
+      }
+    }
+    return new KeptChunk(name, request.position(), 0, ByteBuffer.allocate(0));
+  }
+
+  /** Secondaries fetch only from masters, so a master must repair its copy for them. */
+  private void checkOwnCopy(Hash name) {
+    boolean isCatalog = inventory.catalog(name) != null;
+    if (!check.isRunning() && localLog.kept().directory().has(name)) {
+      check.run(
+          () -> localLog.kept().directory().check(name, isCatalog),
+          _ -> onChange(),
+          why -> LOG.warn("cannot check a kept file node={} why={}", config.id(), why));
+    }
+  }
+}

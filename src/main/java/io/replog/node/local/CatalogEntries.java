@@ -1,0 +1,84 @@
+package io.replog.node.local;
+
+import io.replog.core.Frame;
+import io.replog.core.NodeState;
+import io.replog.core.stream.CatalogEntry;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptFileException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The newest offer or keep that a {@link LocalLog} has applied, and the one that the node has saved
+ * and obeys. A replay meets older ones, which have no effect. On the node's thread only.
+ */
+public final class CatalogEntries {
+  private static final Logger LOG = LoggerFactory.getLogger(CatalogEntries.class);
+
+  private final LocalLog localLog;
+  private @Nullable CatalogEntry applied;
+  private @Nullable CatalogEntry saved;
+
+  CatalogEntries(LocalLog localLog) {
+    this.localLog = localLog;
+    try {
+      saved = localLog.kept().directory().readCurrent();
+    } catch (KeptFileException e) {
+      LOG.warn("replaying the whole log to find the catalog reason={}", e.getMessage());
+    }
+    applied = saved;
+  }
+
+  /** Returns the newest committed entry that this node knows. */
+  public @Nullable CatalogEntry applied() {
+    return applied;
+  }
+
+  /** Returns the entry in {@code kept/current}. It is committed, and was durable in this log. */
+  public @Nullable CatalogEntry saved() {
+    return saved;
+  }
+
+  /** Returns whether a restart would know the newest entry without a replay. */
+  public boolean isSaved() {
+    return Objects.equals(applied, saved);
+  }
+
+  public void onSaved(CatalogEntry entry) {
+    saved = entry;
+  }
+
+  /** Returns whether {@code kept/current} may be lost, so that no replay may skip entries. */
+  boolean needsReplay() {
+    return saved == null && localLog.state().usesKeptFiles();
+  }
+
+  /** Keeps earlier releases from a log that needs kept files, even if no peer has told of them. */
+  void beforeAppend(List<Frame> frames) {
+    for (Frame frame : frames) {
+      NodeState state = localLog.state();
+      if (!state.usesKeptFiles() && CatalogEntry.of(frame, state.clusterId()) != null) {
+        localLog.saveState(NodeState::withKeptFiles);
+      }
+    }
+  }
+
+  void onApplied(Frame frame) {
+    CatalogEntry entry = CatalogEntry.of(frame, localLog.state().clusterId());
+    if (entry != null && entry.isNewerThan(applied)) {
+      applied = entry;
+    }
+  }
+
+  /** Returns how far this node may trim its log: to the boundary that its readers know. */
+  long keepFrom() {
+    Catalog catalog = localLog.kept().published();
+    if (catalog != null) {
+      return catalog.boundary().sequence();
+    }
+    return localLog.state().usesKeptFiles() ? 1 : Long.MAX_VALUE;
+  }
+}

@@ -1,0 +1,286 @@
+package io.replog.sim;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.replog.core.Hash;
+import io.replog.core.HashChain;
+import io.replog.core.stream.Links;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.UnreadableStreamException;
+import io.replog.node.api.CompactionApi;
+import io.replog.node.api.MasterApi;
+import io.replog.node.api.StreamApi;
+import io.replog.replication.PeerFeature;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptFileException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Directed runs of compaction. {@link KeptInvariants} checks every turn of them too. */
+class CompactionTest {
+  private final Scenario run = new Scenario(2, 2);
+  private final SimNode master = run.node("master-0");
+  private final SimNode standby = run.node("master-1");
+  private final SimNode secondary = run.node("secondary-0");
+  private final List<String> old = new ArrayList<>();
+
+  @Test
+  void withoutTheSwitchNothingChanges() {
+    run.start();
+    churn(20);
+    run.pass(Duration.ofSeconds(20));
+    for (SimNode node : run.cluster().nodes()) {
+      assertThat(node.state().format()).isOne();
+      assertThat(node.disk().exists("kept")).isFalse();
+      assertThat(node.node().compaction()).isNull();
+    }
+  }
+
+  @Test
+  void theFenceWaitsForOldNodesAndThenKeepsThemOut() {
+    master.setCompacts(true);
+    standby.setFeatures(Set.of());
+    secondary.setFeatures(Set.of());
+    run.start();
+    for (SimNode node : List.of(secondary, standby)) {
+      run.pass(Duration.ofSeconds(3));
+      assertThat(progress().state()).isEqualTo(CompactionApi.State.STARTING);
+      assertThat(progress().heldBy()).startsWith(node.id() + " runs a release without");
+      assertThat(run.cluster().nodes()).noneMatch(any -> any.state().usesKeptFiles());
+      node.kill();
+      node.setFeatures(Set.of(PeerFeature.values()));
+      node.start();
+    }
+    run.await("on", () -> progress().state() == CompactionApi.State.ON);
+    assertThat(master.committed()).isZero();
+
+    master.kill();
+    run.loseDisk(standby);
+    standby.setFeatures(Set.of());
+    standby.start();
+    assertThat(run.becomes(Duration.ofSeconds(20), () -> standby.activeEpoch() > 0)).isFalse();
+  }
+
+  @Test
+  void aStreamSurvivesTheReplacementOfEveryDisk() {
+    compacted();
+    for (SimNode node : run.cluster().nodes()) {
+      run.loseDisk(node);
+      node.joins();
+      node.start();
+      run.converge();
+      run.await(node.id() + " is ready", () -> node.node().isReady());
+      run.pass(Duration.ofSeconds(node.activeEpoch() > 0 ? 3 : 0));
+      assertThat(read(node)).isEqualTo(old);
+      run.awaitSeats(run.active(), 2);
+      churn(10);
+    }
+  }
+
+  @Test
+  void aDamagedOrDeletedFileIsReportedAndRepaired() {
+    compacted();
+    for (String path :
+        secondary.disk().paths().stream().filter(any -> any.startsWith("kept/")).toList()) {
+      byte[] intact = secondary.disk().content(path);
+      secondary.stop();
+      secondary.harmDisk();
+      secondary.disk().remove(path);
+      secondary.start();
+      run.await(path, () -> Arrays.equals(secondary.disk().onMedium(path), intact));
+      run.converge();
+    }
+    secondary
+        .disk()
+        .damage(
+            KeptDirectory.path(firstFile()),
+            secondary.disk().content(KeptDirectory.path(firstFile())).length - 9,
+            1);
+    assertThatThrownBy(() -> read(secondary)).isInstanceOf(KeptFileException.class);
+    run.pass(Duration.ofSeconds(2));
+    assertThat(read(secondary)).isEqualTo(old);
+  }
+
+  @Test
+  void aLearnerMakesTheMastersRepairTheirCopies() {
+    compacted();
+    for (SimNode node : run.cluster().masters()) {
+      node.harmDisk();
+      node.disk().damage(KeptDirectory.path(firstFile()), 5, 1);
+    }
+    run.loseDisk(secondary);
+    secondary.start();
+    run.await("ready", () -> secondary.node().isReady());
+    assertThat(read(secondary)).isEqualTo(old);
+  }
+
+  @Test
+  void aFileThatIsLostEverywhereHoldsStepsAndSeatsUntilItIsGivenUp() {
+    compacted();
+    Hash lost = firstFile();
+    assertThat(giveUp(lost)).isEqualTo(CompactionApi.GiveUpResult.NOT_LOST);
+    assertThat(giveUp(HashChain.ofContent(new byte[1])))
+        .isEqualTo(CompactionApi.GiveUpResult.UNKNOWN_FILE);
+    for (SimNode node : run.cluster().nodes()) {
+      node.kill();
+      node.harmDisk();
+      node.disk().remove(KeptDirectory.path(lost));
+    }
+
+    run.converge();
+    run.awaitMaster(run.active());
+    run.cluster().removeMember(secondary);
+    churn(20);
+    run.pass(Duration.ofSeconds(5));
+    assertThat(progress().heldBy()).contains("no reachable node has kept/" + lost);
+    assertThat(progress().steps()).isZero();
+    assertThat(run.active().state().membership().newest().seats()).hasSize(2);
+
+    assertThat(giveUp(lost)).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    run.awaitSeats(run.active(), 1);
+    run.await("a step", () -> progress().steps() > 0);
+    assertThatThrownBy(() -> read(run.active())).isInstanceOf(KeptFileException.class);
+  }
+
+  @Test
+  void anAbsentSecondaryHoldsTheStepsUntilItIsRemoved() {
+    compacted();
+    secondary.kill();
+    long steps = progress().steps();
+    churn(20);
+    run.pass(Duration.ofSeconds(5));
+    assertThat(progress().heldBy()).contains("secondary-0 is absent", "remove-secondary");
+    assertThat(progress().steps()).isEqualTo(steps);
+    run.cluster().removeMember(secondary);
+    run.await("a step", () -> progress().steps() > steps);
+  }
+
+  @Test
+  void aPausedClusterTakesOnlyTheStepsOfATrim() {
+    compacted();
+    restartMasters(false);
+    churn(20);
+    run.pass(Duration.ofSeconds(15));
+    assertThat(progress().state()).isEqualTo(CompactionApi.State.PAUSED);
+    assertThat(progress().steps()).isZero();
+    assertThat(progress().deadBytes()).isGreaterThan(progress().liveBytes());
+
+    long boundary = run.active().node().compaction().boundary();
+    MasterApi.TrimResult result =
+        answer(then -> run.active().node().trim(run.active().committed(), then));
+    assertThat(((MasterApi.TrimResult.Done) result).firstSequence())
+        .isGreaterThan(boundary)
+        .isEqualTo(run.active().node().log().firstSequence());
+    assertThat(run.active().node().kept().published().files())
+        .allMatch(file -> file.messages() == 0);
+    assertThat(read(run.active())).isEqualTo(old);
+  }
+
+  @Test
+  void theSwitchRescuesUnequalDisksAtTheReserve() {
+    run.start();
+    churn(60);
+    run.converge();
+    for (SimNode node : run.cluster().secondaries()) {
+      node.disk()
+          .setCapacity(
+              Long.MAX_VALUE
+                  - node.disk().usableBytes()
+                  + 2 * 2048
+                  + (node == secondary ? 100 : 200));
+    }
+    run.await("the reserve", () -> !master.node().cluster().readWrite());
+    restartMasters(true);
+    run.await("room", () -> secondary.disk().usableBytes() > 30_000);
+    run.awaitMaster(run.active());
+    churn(5);
+    assertThat(read(secondary)).isEqualTo(old);
+  }
+
+  private void compacted() {
+    run.cluster().masters().forEach(node -> node.setCompacts(true));
+    run.start();
+    churn(40);
+    run.pass(Duration.ofSeconds(20));
+    assertThat(master.node().kept().published().files()).hasSizeGreaterThan(2);
+  }
+
+  private void restartMasters(boolean compacts) {
+    for (SimNode node : run.cluster().masters()) {
+      node.kill();
+      node.setCompacts(compacts);
+    }
+    run.converge();
+    run.pass(Duration.ofSeconds(1));
+  }
+
+  /** Writes short-lived streams between messages and the appends of an old stream. */
+  private void churn(int rounds) {
+    write(new StreamWrite.Create("old", false, null, false, null, null, false));
+    for (int i = 0; i < rounds; i++) {
+      old.add("append " + old.size());
+      write(new StreamWrite.Append("old", false, old.getLast(), false, null, null, null));
+      run.commit(run.active(), "message " + old.size());
+      write(new StreamWrite.Create("brief", false, "x".repeat(600), false, null, null, false));
+      write(new StreamWrite.Delete("brief"));
+    }
+  }
+
+  private void write(StreamWrite write) {
+    StreamOutcome outcome =
+        answer(
+            then ->
+                run.active()
+                    .node()
+                    .streams()
+                    .write(write.request(null), then, Runnable::run, () -> {}, Runnable::run));
+    assertThat(outcome).isNotInstanceOf(StreamOutcome.Failed.class);
+  }
+
+  private List<String> read(SimNode node) {
+    StreamApi.Lookup lookup =
+        answer(then -> node.node().streams().lookUp("old", run.active().committed(), then));
+    try {
+      return Links.page(
+              lookup.row(),
+              Offset.BEGINNING,
+              1000,
+              Links.PAGE_BYTES,
+              StreamInvariants.lookupOf(node))
+          .appends()
+          .stream()
+          .map(body -> new String(body, UTF_8))
+          .toList();
+    } catch (UnreadableStreamException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private CompactionApi.GiveUpResult giveUp(Hash name) {
+    return answer(then -> run.active().node().giveUpFile(name, then));
+  }
+
+  private <T> T answer(Consumer<Consumer<T>> request) {
+    AtomicReference<T> answer = new AtomicReference<>();
+    request.accept(answer::set);
+    run.await("an answer", () -> answer.get() != null);
+    return answer.get();
+  }
+
+  private Hash firstFile() {
+    return run.active().node().kept().published().files().getFirst().name();
+  }
+
+  private CompactionApi.Progress progress() {
+    return run.active().node().compaction().progress();
+  }
+}

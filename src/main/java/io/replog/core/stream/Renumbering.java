@@ -11,8 +11,6 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -22,9 +20,6 @@ import java.util.stream.Collectors;
 public final class Renumbering {
   /** The prefix, the kind and the name. */
   private static final int WORDS_BEFORE_FIELDS = 3;
-
-  private static final Predicate<String> DISTANCE =
-      Pattern.compile("[1-9][0-9]{0,17}").asMatchPredicate();
 
   /** The survivors among 65,536 sequences. */
   private static final class Page {
@@ -118,7 +113,7 @@ public final class Renumbering {
   private static String withDistances(String field, LongUnaryOperator change) {
     int values = field.indexOf('=') + 1;
     List<String> distances = List.of(field.substring(values).split(",", -1));
-    if (!distances.stream().allMatch(DISTANCE)) {
+    if (!distances.stream().allMatch(distance -> distance.matches("[1-9][0-9]{0,17}"))) {
       return field;
     }
     return distances.stream()

@@ -1744,8 +1744,9 @@ components:
       properties:
         name: {type: string}
         from: {type: string, description: The offset at which the page begins}
-        status: {type: integer, enum: [200, 403, 404, 410, 500], description: "What a GET would answer. Unless it is 200, only detail follows"}
+        status: {type: integer, enum: [200, 403, 404, 410, 500], description: "What a GET would answer. Unless it is 200, only detail and resumeOffset follow"}
         detail: {type: string, description: The cause of the error}
+        resumeOffset: {type: string, description: "With 410 for lost appends, the offset after them"}
         next: {type: string, description: Where to continue}
         upToDate: {type: boolean, description: The stream has no more data now}
         closed: {type: boolean, description: The stream will never have more data}

@@ -85,6 +85,9 @@ final class JsonPages {
       case Refused(_, _, Problem problem) -> {
         json.writeNumberField("status", problem.kind().status().getCode());
         json.writeStringField("detail", problem.detail());
+        if (problem.facts().get("resumeOffset") instanceof String resume) {
+          json.writeStringField("resumeOffset", resume);
+        }
       }
     }
     for (Map.Entry<String, Integer> member : more.entrySet()) {

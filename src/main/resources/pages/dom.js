@@ -55,10 +55,43 @@ export function short(given, most) {
 /** How the entries of named streams begin. A message may begin so too; only a stream's frame has the empty key. */
 export const STREAM_PREFIX = '\u001estream ';
 
-/** Shortens the text of an entry. That of a named stream gets a label. */
+/** A name or a text in the head of a stream's entry. An imported entry may be malformed. */
+function decoded(word = '') {
+  try {
+    return decodeURIComponent(word);
+  } catch {
+    return word;
+  }
+}
+
+const KINDS = new Map([['create', 'created'], ['delete', 'deleted'], ['part', 'part of a long append'], ['state', 'description repeated']]);
+
+/** Says what a stream's entry does, apart from its body. */
+function effects(kind, fields) {
+  const field = (name) => fields.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1);
+  if (KINDS.has(kind)) return [KINDS.get(kind)];
+  const [reader, offset] = field('reader')?.split(',') ?? [];
+  const found = [
+    reader && `reader ${decoded(reader)} ${offset ? `at append ${Number.parseInt(offset, 10)}` : 'removed'}`,
+    field('parts') && 'end of a long append',
+    ...['closed', 'base64'].filter((flag) => fields.includes(flag)),
+  ].filter(Boolean);
+  if (kind === 'update') return found.length > 0 ? found : [field('used') ? 'TTL renewed' : 'updated'];
+  return kind === 'append' ? found : [kind, ...found];
+}
+
+/** Shortens the text of an entry. That of a named stream becomes a label, the stream's name and the body. */
 export function entryText(text, isOfStream, most) {
   if (!isOfStream || !text.startsWith(STREAM_PREFIX)) return [short(text, most)];
-  return [h('em', { class: 'mute' }, 'stream'), ` ${short(text.slice(STREAM_PREFIX.length), most)}`];
+  const [head] = text.split('\n', 1);
+  const [kind, name, ...fields] = head.slice(STREAM_PREFIX.length).split(' ');
+  const effect = effects(kind, fields).join(', ');
+  const body = text.slice(head.length + 1);
+  return [
+    h('em', { class: 'mute' }, 'stream'), ' ', h('bdi', { class: 'stream-name' }, short(decoded(name), most)),
+    effect && h('span', { class: 'mute' }, ` ${short(effect, most)}`),
+    body && h('span', { class: 'stream-body' }, ` ${short(body, 2 * most)}`),
+  ];
 }
 
 /** Replaces the children only if their HTML differs, so that focus and selection are kept. */

@@ -34,10 +34,24 @@ function keepOnly(log, first, last) {
   for (const sequence of log.ofStreams) if (!log.entries.has(sequence)) log.ofStreams.delete(sequence);
 }
 
+/** Returns the entries from the beginning of a frame up to this one, if it may be in the middle of a stream's frame. */
+async function frameUpTo(id, entry) {
+  const entries = [entry];
+  try {
+    while (entries.length < ROWS && entries[0].sequence > 1 && entries[0].key !== '' && entries[0].message.startsWith(STREAM_PREFIX)) {
+      entries.unshift((await ask(id, `messages/${entries[0].sequence - 1}`)).body);
+    }
+  } catch (refused) {
+    if (refused.name !== 'trimmed') throw refused;
+  }
+  return entries;
+}
+
 /** Finds the entries of streams in a list. The list has no keys, and only the first entry of a frame has one. */
 async function markStreams(id, log, { from, messages }) {
   if (!messages.some((text) => text.startsWith(STREAM_PREFIX))) return;
   const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}`, { headers: { Accept: 'application/x-ndjson' } });
+  if (body.length > 0 && !log.entries.has(from - 1)) body.splice(0, 1, ...await frameUpTo(id, body[0]));
   for (const { sequence, key, message } of body) {
     if (key === '') log.frameEnd = sequence + Number(/^[^\n]* entries=(\d+)/.exec(message)?.[1] ?? 1);
     if (key === '' || (sequence < log.frameEnd && log.ofStreams.has(sequence - 1))) log.ofStreams.add(sequence);

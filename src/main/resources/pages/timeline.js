@@ -22,6 +22,8 @@ const HEADS = [['appended', 'sequenced'], ['sent', 'sent'], ['stored', 'stored: 
 let shown = null;
 /** The last entry of the active master when this page last looked. */
 let newest = 0;
+/** The width of a label's character at most, in percent of the axis as it was last drawn. */
+let characterWidth = 1;
 
 /** Shows an entry, and updates it until it is durable on every node. */
 export function open(sequence, attempt = null, chosen = true) {
@@ -133,8 +135,43 @@ function ticks(end, x) {
   const step = STEPS.find((one) => one > 0 && end / one <= 5) ?? STEPS.at(-1);
   const at = linear ? Array.from({ length: Math.floor(end / step) + 1 }, (_, i) => i * step) : STEPS.filter((one) => one <= end);
   const kept = [];
-  for (const one of at) if (kept.length === 0 || x(one) - x(kept.at(-1)) > (innerWidth < 620 ? 17 : 9)) kept.push(one);
-  return kept.map((one) => h('span', { class: 'tick', style: { left: `${x(one)}%` } }, one === 0 ? '0' : ms(one).replace('.0', '')));
+  let free = 0;
+  for (const one of at) {
+    const text = one === 0 ? '0' : ms(one).replace('.0', '');
+    const half = ((text.length + 1) * characterWidth) / 2;
+    if (one > 0 && (x(one) - half < free || x(one) + half > 100 + 2 * characterWidth)) continue;
+    free = x(one) + half;
+    kept.push(h('span', { class: 'tick', style: { left: `${x(one)}%` } }, text));
+  }
+  return kept;
+}
+
+/** The label of the write concerns from first to last. Near the end of the axis, it stands left of its line. */
+function concernLabel(first, last, at) {
+  const text = first === last ? `w=${last}` : `w=${first}${last === first + 1 ? ',' : '–'}${last}`;
+  const width = (text.length + 1.5) * characterWidth;
+  const isLate = at + width > 100;
+  return { first, text, at, isLate, left: isLate ? at - width : at, right: isLate ? at : at + width };
+}
+
+/** Marks when each write concern was met. Labels that would overlap become one, at the later time. */
+function concerns(byNode, j, x) {
+  const labels = [];
+  for (let n = 1; metAt(byNode, n, j) !== undefined; n++) {
+    let label = concernLabel(n, n, x(metAt(byNode, n, j)));
+    while (labels.length > 0 && labels.at(-1).right > label.left) label = concernLabel(labels.pop().first, n, label.at);
+    labels.push(label);
+  }
+  return labels.map(({ text, at, isLate }) => h('span', { class: isLate ? 'would late' : 'would', style: { left: `${at}%` } }, text));
+}
+
+/** Draws again if the axis or its type has another size than the labels were placed for. */
+function fitLabels() {
+  const tick = byId('timeline').querySelector('.tick');
+  if (!tick?.parentElement.clientWidth) return;
+  const before = characterWidth;
+  characterWidth = (62 * Number.parseFloat(getComputedStyle(tick).fontSize)) / tick.parentElement.clientWidth;
+  if (characterWidth !== before) draw();
 }
 
 function mark(event, x) {
@@ -244,19 +281,7 @@ export function draw() {
   const x = scale(end);
   const master = one.record.timeline.find((event) => event.event === 'appended')?.node ?? leader();
   const opened = root.querySelector('details')?.open;
-  const counted = [];
-  const j = one.attempt?.j ?? true;
-  for (let n = 1; n <= byNode.size; n++) {
-    const at = metAt(byNode, n, j);
-    if (at === undefined) continue;
-    const beside = counted.at(-1);
-    if (beside && x(at) - x(beside.at) < 9) {
-      beside.names.push(n);
-      beside.at = at;
-    }
-    else counted.push({ at, names: [n] });
-  }
-  const wouldAnswer = counted.map(({ at, names }) => h('span', { class: x(at) > 90 ? 'would late' : 'would', style: { left: `${x(at)}%` } }, `w=${names.join(',')}`));
+  const wouldAnswer = concerns(byNode, one.attempt?.j ?? true, x);
   const flag = answer && answer.at !== null
     ? h('span', { class: 'flag', style: { left: `${x(answer.at)}%` } },
       // shift the label to the left in proportion, so that it stays within the axis
@@ -271,10 +296,12 @@ export function draw() {
     h('ul', { class: 'legend' }, HEADS.map(([kind, text]) => h('li', {}, h('span', { class: `sign ${kind}`, 'aria-hidden': 'true' }, SIGNS[kind]), ` ${text}`)), h('li', {}, h('code', {}, 'w=2'), ' enough copies for w=2')),
     events(one.record));
   if (opened) root.querySelector('details').open = true;
+  fitLabels();
 }
 
 export function start() {
   byId('linear').addEventListener('change', draw);
+  new ResizeObserver(() => requestAnimationFrame(fitLabels)).observe(byId('timeline'));
   setInterval(openNewest, NEWEST_EVERY);
   draw();
 }

@@ -100,7 +100,13 @@ class DashboardStreamsIT {
     assertThat(logCell(message)).containsText("stream delete");
     assertThat(logCell(message).locator("em")).hasCount(0);
     assertThat(logCell(message - 1).locator("em")).hasText("stream");
-    assertThat(logCell(message - 1)).containsText("append chat/42");
+    assertThat(logCell(message - 1)).hasText("stream chat/42 \"fourth\"");
+    assertThat(logCell(message - 2)).hasText("stream chat/42 reader mailer at append 1");
+    assertThat(logCell(message - 6)).hasText("stream chat/42 created");
+    page.click("#open-" + (message - 1));
+    assertThat(page.locator(".headline q")).hasText("stream chat/42 \"fourth\"");
+    page.screenshot(
+        new Page.ScreenshotOptions().setFullPage(true).setPath(Path.of("target/screenshots/streams-log.png")));
     Chromium.assertAccessible(page, "streams");
     takePicture("streams-wide");
   }
@@ -111,7 +117,10 @@ class DashboardStreamsIT {
     for (int i = 10; i < 22; i++) {
       write("PUT", "raw/" + i, "application/octet-stream", "A\n");
     }
+    // the oldest row of the log is now in the middle of a frame
+    long last = cluster.api().append("one more").expect(201).sequence();
     page = chromium.open(cluster.master().url(), 390, ColorScheme.DARK);
+    assertThat(logCell(last - 11)).hasText("stream raw/16 A");
     Locator names = page.locator("#streams button");
 
     page.locator("#stream-prefix").fill("raw/");
@@ -158,6 +167,45 @@ class DashboardStreamsIT {
                 .containsPattern("replog_stream_appended_bytes_total\\S* [1-9]")
                 .containsPattern("replog_streams(\\{.*)? [1-9]")
                 .containsOnlyOnce("stream=\""));
+  }
+
+  /** The node's answer is replaced, because real copies do not arrive at chosen times. */
+  @Test
+  void noLabelsOfTheTimelineOverlap() {
+    page = chromium.open(cluster.master().url(), 1280, ColorScheme.LIGHT);
+    for (int width : new int[] {1280, 800, 360}) {
+      page.setViewportSize(width, 900);
+      Object overlaps =
+          page.evaluate(
+              """
+              async () => {
+                const timeline = await import(new URL('timeline.js', document.querySelector('script[type=module]').src));
+                const real = fetch, found = [];
+                for (let round = 0; round < 40; round++) {
+                  const copies = [...'abcdefg'].slice(round % 5).map((node) => ({ node, stored: true, durable: true }));
+                  const events = copies.flatMap(({ node }, i) => ['sent', 'stored', 'durable'].map(
+                    (event, step) => ({ node, event, ms: step * (1.05 + round / 20) ** i })));
+                  const message = `round ${round}.`;
+                  window.fetch = async (url, options) => String(url).endsWith('messages/1')
+                    ? Response.json({ message, copies, timeline: events }) : real(url, options);
+                  timeline.open(1);
+                  while (!document.querySelector('.headline')?.textContent.includes(message)) await new Promise(requestAnimationFrame);
+                  for (const kind of ['.would', '.tick']) {
+                    const labels = [...document.querySelectorAll(kind)];
+                    if (labels.length === 0) found.push(`${message} no ${kind}`);
+                    labels.slice(1).forEach((label, i) => {
+                      if (label.getBoundingClientRect().left < labels[i].getBoundingClientRect().right) found.push(message + label.textContent);
+                    });
+                  }
+                }
+                window.fetch = real;
+                return found.join();
+              }
+              """);
+      assertThat(overlaps).as("at %d pixels", width).isEqualTo("");
+    }
+    page.locator("#timeline")
+        .screenshot(new Locator.ScreenshotOptions().setPath(Path.of("target/screenshots/timeline-narrow.png")));
   }
 
   /** Returns the stream's end. */

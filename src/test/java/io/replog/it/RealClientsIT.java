@@ -239,7 +239,7 @@ class RealClientsIT {
   @Test
   void aPageAppendsThroughTheNginxOfTheManual() throws IOException {
     String manual = Files.readString(Path.of("docs/proxies.md"));
-    int begin = manual.indexOf("location / {");
+    int begin = manual.indexOf("\nlocation / {");
     int port =
         startNginx(
             manual

@@ -1,0 +1,66 @@
+package io.replog.it;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Relays TCP connections to a port on loopback, and breaks one when a test says so. */
+final class BreakingRelay implements AutoCloseable {
+  private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+
+  /** The bytes that clients still get before the break; negative if no break is due. */
+  private final AtomicLong remaining = new AtomicLong(-1);
+
+  BreakingRelay(int target) throws IOException {
+    Thread.startVirtualThread(
+        () -> {
+          try {
+            while (true) {
+              Socket client = listener.accept();
+              Socket server = new Socket(listener.getInetAddress(), target);
+              Thread.startVirtualThread(() -> copy(client, server, new AtomicLong(-1)));
+              Thread.startVirtualThread(() -> copy(server, client, remaining));
+            }
+          } catch (IOException _) {
+            // the test has closed the relay
+          }
+        });
+  }
+
+  int port() {
+    return listener.getLocalPort();
+  }
+
+  /** With 0, the next request takes effect, but its response is lost. */
+  void breakAfter(long responseBytes) {
+    remaining.set(responseBytes);
+  }
+
+  boolean hasBroken() {
+    return remaining.get() < 0;
+  }
+
+  private static void copy(Socket from, Socket to, AtomicLong allowed) {
+    try (from;
+        to) {
+      to.setTcpNoDelay(true);
+      byte[] bytes = new byte[16384];
+      for (int count; (count = from.getInputStream().read(bytes)) > 0; ) {
+        long before = allowed.getAndAdd(-count);
+        if (before >= 0 && before < count) {
+          return;
+        }
+        to.getOutputStream().write(bytes, 0, count);
+      }
+    } catch (IOException _) {
+      // one side has closed the connection
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    listener.close();
+  }
+}

@@ -1,77 +1,122 @@
-// The whole chat is one stream. Each window appends to it with a producer of its own, and follows it.
-import { DurableStream, IdempotentProducer, createFetchWithBackoff, stream } from "@durable-streams/client";
+// @ts-check
+// The page. It reads the user's inbox and all rooms from the nodes with one poll, and writes through the backend.
+import { Cluster } from "./replog.js";
 
-const form = document.querySelector("form");
-const lines = document.querySelector("#lines");
-const status = document.querySelector("#status");
+/** @typedef {import("./replog.js").Invitation} Invitation */
+/** @typedef {import("./replog.js").Message} Message */
 
-let masters = await (await fetch("masters.json")).json();
-const url = `${masters[0]}/v1/stream/chat/lobby`;
-const backoffOptions = { initialDelay: 100, maxDelay: 1000, multiplier: 1.5 };
+const byId = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
+const report = (/** @type {Error} */ error) => (byId("error").textContent = error.message);
+const element = (/** @type {string} */ tag, textContent = "") => Object.assign(document.createElement(tag), { textContent });
 
-/** Turns to the next master when one fails. Behind a load balancer or a Kubernetes Service, plain fetch will do. */
-async function fetchFromAMaster(target, options) {
-  const [master, ...others] = masters;
-  const { pathname, search } = new URL(target);
-  try {
-    return await fetch(master + pathname + search, options);
-  } catch (failure) {
-    masters = [...others, master];
-    status.textContent = "Reconnecting…";
-    throw failure;
+/** @type {Map<string, {heading: string, button: HTMLElement, lines: HTMLElement}>} */
+const rooms = new Map();
+let current = "";
+/** @type {Promise<unknown>} */
+let submitted = Promise.resolve();
+
+/**
+ * @param {string} path
+ * @param {object} fields
+ */
+async function backend(path, fields = {}) {
+  const response = await fetch(path, { method: "POST", body: new URLSearchParams({ ...fields, session: sessionStorage.session }) });
+  if (!response.ok) throw new Error(await response.text());
+  return response.json();
+}
+
+/** The page holds all offsets, so it continues on any node without a gap or a repetition. */
+async function follow() {
+  const { name, inbox, masters, token } = await backend("/token");
+  const cluster = new Cluster(masters, token, () => (byId("status").textContent = `${name}, reconnecting…`));
+  /** @type {Record<string, string>} */
+  const streams = { [inbox]: "-1" };
+  byId("login").hidden = true;
+  byId("chat").hidden = false;
+  for (let refusals = 0; ; ) {
+    // All tabs share six connections to a node, so a hidden tab pauses.
+    while (document.hidden) await new Promise((resume) => document.addEventListener("visibilitychange", resume, { once: true }));
+    const request = { method: "POST", body: JSON.stringify({ streams }) };
+    const { status, text } = await cluster.call("/poll?wait=10000", request, 401); // 401: the token has expired
+    refusals = status === 401 ? refusals + 1 : 0;
+    if (refusals > 5) throw new Error(JSON.parse(text).detail);
+    byId("status").textContent = `${name}, connected to ${cluster.masters[0]}`;
+    /** @type {import("./replog.js").Page[]} */
+    const pages = JSON.parse(text).pages ?? [];
+    for (const page of pages) {
+      streams[page.name] = page.next;
+      if (page.status !== 200 || page.closed) delete streams[page.name];
+      if (page.status !== 200) report(new Error(page.detail));
+      else if (page.name !== inbox) show(page.name, /** @type {Message[]} */ (page.messages));
+      else {
+        for (const invitation of /** @type {Invitation[]} */ (page.messages)) {
+          streams[invitation.room] = "-1";
+          addRoom(invitation);
+        }
+      }
+    }
+    if (status === 401 || pages.some((page) => page.name === inbox)) cluster.token = (await backend("/token")).token;
   }
 }
 
-function show({ author, text }) {
-  const line = document.createElement("p");
-  const name = document.createElement("bdi");
-  name.textContent = author;
-  line.append(name, String(text));
-  lines.append(line);
+/** @param {Invitation} invitation */
+function addRoom({ room, title, members }) {
+  const button = element("button", title);
+  button.dataset.room = room;
+  button.onclick = () => choose(room);
+  byId("rooms").append(button);
+  rooms.set(room, { heading: `${title} · ${members.join(", ")}`, button, lines: element("div") });
+  choose(current || room);
 }
 
-function stop(error) {
-  status.textContent = `${error.message}. Reload the page.`;
-  form.querySelector("button").disabled = true;
-}
-
-const options = { url, fetch: fetchFromAMaster, backoffOptions, warnOnHttp: false };
-const chat = await DurableStream.create({ ...options, contentType: "application/json" });
-
-// The producer repeats an append until a master has stored it, and the master stores it only once.
-const producer = new IdempotentProducer(chat, crypto.randomUUID(), {
-  fetch: createFetchWithBackoff(fetchFromAMaster, backoffOptions),
-  maxInFlight: 1,
-  onError: stop,
-});
-form.addEventListener("submit", (event) => {
-  event.preventDefault();
-  producer.append(JSON.stringify(Object.fromEntries(new FormData(form))));
-  form.elements.text.value = "";
-});
-form.querySelector("button").disabled = false;
-
-// An offset holds on every node, so the reader continues after a broken connection without a gap.
-for (let offset = "-1"; ; ) {
-  try {
-    const reader = await stream({ ...options, offset, live: "sse" });
-    reader.subscribeJson((batch) => {
-      batch.items.filter((item) => item?.text).forEach(show);
-      offset = batch.offset;
-      lines.scrollTop = lines.scrollHeight;
-      status.textContent = `Connected to ${masters[0]}`;
-    });
-    await reader.closed;
-    if (reader.streamClosed) {
-      stop(new Error("The chat is closed"));
-      break;
-    }
-  } catch (error) {
-    if (error.status) {
-      stop(error); // the node has refused, for example because the stream was deleted
-      break;
-    }
-    status.textContent = "Reconnecting…";
+/** @param {string} chosen */
+function choose(chosen) {
+  current = chosen;
+  for (const [room, { heading, button, lines }] of rooms) {
+    button.ariaCurrent = String(room === chosen);
+    if (room !== chosen) continue;
+    button.classList.remove("unread");
+    byId("heading").textContent = heading;
+    if (!lines.isConnected) byId("lines").replaceChildren(lines);
+    byId("lines").scrollTop = byId("lines").scrollHeight;
   }
-  await new Promise((resume) => setTimeout(resume, 200));
+}
+
+/**
+ * @param {string} room
+ * @param {Message[]} messages
+ */
+function show(room, messages) {
+  for (const { author, text } of messages) rooms.get(room)?.lines.appendChild(element("p")).append(element("bdi", author), text);
+  if (room === current) choose(room);
+  else rooms.get(room)?.button.classList.add("unread");
+}
+
+/**
+ * Sends one form after the other, so that messages keep their order during a takeover.
+ * @param {string} id
+ * @param {(fields: object) => Promise<unknown>} send
+ */
+function onSubmit(id, send) {
+  const form = /** @type {HTMLFormElement} */ (byId(id));
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    const fields = { ...Object.fromEntries(new FormData(form)), room: current };
+    form.reset();
+    byId("error").textContent = "";
+    submitted = submitted.then(() => send(fields)).catch(report);
+  };
+}
+
+onSubmit("say", (fields) => backend("/messages", fields));
+onSubmit("open", async (fields) => choose((await backend("/rooms", fields)).room));
+onSubmit("login", async (fields) => {
+  sessionStorage.session = (await backend("/login", fields)).session;
+  location.reload();
+});
+if (sessionStorage.session) {
+  follow().catch((error) => {
+    byId("status").textContent = "Not connected";
+    report(error);
+  });
 }

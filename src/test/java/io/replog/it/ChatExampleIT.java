@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ChatExampleIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  private final List<String> said = new ArrayList<>();
+  private static final int ROOMS = 10;
+  private static final String MARKUP = "<img src=x onerror=alert(1)>";
+  private static final String ANSWER = "the answer of a bot";
+
   @TempDir Path directory;
   private Process example;
 
@@ -44,39 +46,78 @@ class ChatExampleIT {
   }
 
   @Test
-  void twoWindowsGoOnChattingWhenTheMasterIsKilled() throws IOException {
-    assumeTrue(
-        Files.exists(Path.of("examples/chat/node_modules")),
-        "src/build/outside-clients has not installed the example");
+  void aUserFollowsTenRoomsOverATakeoverAndAnExpiryAndReadsNoOtherRoom() throws IOException {
+    assumeTrue(Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients has not found Node.js");
     try (Chromium browser = Chromium.start()) {
       int port = Ports.free(5);
       long master = start(port);
-      Page ada = browser.open(TestNode.url(port), 800, ColorScheme.LIGHT);
-      Page bob = browser.open(TestNode.url(port), 360, ColorScheme.DARK);
-      say(ada, "Ada", "Is anybody there? 👋");
-      assertShown(ada, bob);
-      say(bob, "<b>Bob</b>", "<img src=x onerror=alert(1)>");
-      assertShown(ada, bob);
-      assertThat(browser.newErrors()).isEmpty();
+      Page ada = signIn(browser.open(TestNode.url(port), 800, ColorScheme.LIGHT), "Ada");
+      Page bob = signIn(browser.open(TestNode.url(port), 360, ColorScheme.DARK), "bob");
+      say(bob, 0, "Only for me");
+      assertShown(bob, 0, "bobOnly for me");
+      for (int room = 1; room <= ROOMS; room++) {
+        bob.fill("[name=title]", "<b>Room " + room);
+        bob.fill("[name=guests]", "ada");
+        bob.press("[name=guests]", "Enter");
+        bob.waitForSelector("#heading:text('Room " + room + " ')");
+        say(bob, room, MARKUP);
+      }
+      assertShown(ada, ROOMS, "bob" + MARKUP);
+      assertCannotReach(ada, bob.getAttribute("nav button", "data-room"), port);
+      assertThat(browser.newErrors()).allMatch(error -> error.matches(".*status of 40[013].*"));
 
       assertThat(ProcessHandle.of(master).orElseThrow().destroyForcibly()).isTrue();
-      for (int i = 1; i <= 5; i++) {
-        say(ada, "Ada", "Message " + i + " during the takeover");
+      for (int room = 1; room <= ROOMS; room++) {
+        say(bob, room, "@bot during the takeover 👋");
       }
-      assertShown(ada, bob);
-      say(bob, "Bob", "I have all five");
-      assertShown(ada, bob);
+      String[] before = {"bob" + MARKUP, "bob@bot during the takeover 👋", ANSWER};
+      for (int room = 1; room <= ROOMS; room++) {
+        assertShown(ada, room, before);
+      }
+      ada.waitForResponse(answer -> answer.url().contains("/poll") && answer.status() == 401, () -> {});
+      for (int room = 1; room <= ROOMS; room++) {
+        say(ada, room, "With a new token in " + room);
+        assertShown(ada, room, before[0], before[1], ANSWER, "adaWith a new token in " + room);
+      }
       bob.reload();
-      assertShown(ada, bob);
+      assertShown(bob, 3, before[0], before[1], ANSWER, "adaWith a new token in 3");
 
-      assertThat(ada.textContent("#status")).isEqualTo("Connected to " + TestNode.url(port + 2));
+      assertThat(ada.locator("nav button").count()).isEqualTo(1 + ROOMS);
+      assertThat(ada.textContent("#status")).isEqualTo("ada, connected to " + TestNode.url(port + 2));
+      assertThat(directory.resolve("output")).content().doesNotContain("eyJ");
       for (Page page : List.of(ada, bob)) {
+        assertThat(page.textContent("#error")).isEmpty();
         Chromium.assertAccessible(page, "the chat");
         page.screenshot(
             new Page.ScreenshotOptions()
                 .setPath(Path.of("target/screenshots/chat-" + page.viewportSize().width + ".png")));
       }
     }
+  }
+
+  /** Asks each node, and the backend, for another user's room. */
+  private static void assertCannotReach(Page page, String room, int port) {
+    Object answers =
+        page.evaluate(
+            """
+            async ([room, port]) => {
+              const post = (path, fields) => fetch(path, { method: 'POST', body: new URLSearchParams({ ...fields, session: sessionStorage.session }) });
+              const answers = [];
+              for (const node of [1, 2, 3, 4]) {
+                const ask = async (path, options) => fetch(`http://127.0.0.1:${port + node}${path}`, { ...options, headers: {
+                  'Content-Type': 'application/json', Authorization: `Bearer ${(await (await post('/token')).json()).token}` } });
+                const poll = await ask('/v1/poll', { method: 'POST', body: JSON.stringify({ streams: { [room]: '-1' } }) });
+                answers.push((await poll.json()).pages[0].status);
+                for (const path of [`/v1/stream/${room}`, '/v1/streams', '/messages']) answers.push((await ask(path)).status);
+              }
+              answers.push(await (await post('/messages', { room, text: 'x' })).text());
+              answers.push(await (await post('/login', { name: 'bob', password: 'a guess' })).text());
+              return answers.join();
+            }
+            """,
+            List.of(room, port));
+    assertThat(answers)
+        .isEqualTo("403,".repeat(16) + "You are not a member of this room,This name has another password");
   }
 
   /** Starts the example with the jar under test. Returns the process id that it says to kill. */
@@ -91,7 +132,7 @@ class ChatExampleIT {
     example =
         ReplogProcess.builder(
                 List.of("node", "examples/chat/start.js"),
-                Map.of("PORT", Integer.toString(port), "REPLOG", replog.toString()))
+                Map.of("PORT", Integer.toString(port), "REPLOG", replog.toString(), "TOKEN_SECONDS", "6"))
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
@@ -103,19 +144,27 @@ class ChatExampleIT {
         Files.readString(output).replaceFirst("(?s).*chatting: +kill -9 (\\d+).*", "$1"));
   }
 
-  private void say(Page page, String author, String text) {
-    page.fill("[name=author]", author);
-    page.fill("[name=text]", text);
-    page.click("button");
-    said.add(author + text);
+  private static Page signIn(Page page, String name) {
+    page.setDefaultTimeout((double) PATIENCE.toMillis());
+    page.fill("[name=name]", name);
+    page.fill("[name=password]", "password of " + name);
+    page.click("#login button");
+    page.waitForSelector("nav button");
+    return page;
   }
 
-  private void assertShown(Page... pages) {
-    for (Page page : pages) {
-      page.locator("#lines p")
-          .nth(said.size() - 1)
-          .waitFor(new Locator.WaitForOptions().setTimeout((double) PATIENCE.toMillis()));
-      assertThat(page.locator("#lines p").allTextContents()).isEqualTo(said);
-    }
+  private static void say(Page page, int room, String text) {
+    page.locator("nav button").nth(room).click();
+    page.fill("[name=text]", text);
+    page.press("[name=text]", "Enter");
+  }
+
+  private static void assertShown(Page page, int room, String... expected) {
+    page.locator("nav button").nth(room).click();
+    Locator lines = page.locator("#lines p");
+    lines.nth(expected.length - 1).waitFor();
+    assertThat(lines.allTextContents())
+        .map(line -> line.replaceFirst("^Bot [12]bob rolls a [1-6]$", ANSWER))
+        .containsExactly(expected);
   }
 }

@@ -85,7 +85,10 @@ class SignedTokenTest {
       Set<String> allowed = Set.of("GET /v1/stream/{name}", "POST /v1/poll");
       for (AccessTable.Rule rule : AccessTable.RULES) {
         if (rule.permission() != Permission.OPEN && !allowed.contains(rule.name())) {
-          String path = rule.path().replace("{name}", "chats/4").replaceAll("\\{[^}]*}", "1");
+          String path =
+              rule.path()
+                  .replaceFirst("^(/v1/.*)\\{name}", "$1chats/4")
+                  .replaceAll("\\{[^}]*}", "1");
           Answer answer = send(rule.method(), path + "?prefix=users/ann/");
           assertThat(answer.status()).as(rule.name()).isEqualTo(403);
           assertThat(answer.body()).contains("replog.read");

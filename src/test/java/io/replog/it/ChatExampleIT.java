@@ -47,7 +47,8 @@ class ChatExampleIT {
 
   @Test
   void aUserFollowsTenRoomsOverATakeoverAndAnExpiryAndReadsNoOtherRoom() throws IOException {
-    assumeTrue(Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients has not found Node.js");
+    assumeTrue(
+        Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients has not found Node.js");
     try (Chromium browser = Chromium.start()) {
       int port = Ports.free(5);
       long master = start(port);
@@ -74,7 +75,8 @@ class ChatExampleIT {
       for (int room = 1; room <= ROOMS; room++) {
         assertShown(ada, room, before);
       }
-      ada.waitForResponse(answer -> answer.url().contains("/poll") && answer.status() == 401, () -> {});
+      ada.waitForResponse(
+          answer -> answer.url().contains("/poll") && answer.status() == 401, () -> {});
       for (int room = 1; room <= ROOMS; room++) {
         say(ada, room, "With a new token in " + room);
         assertShown(ada, room, before[0], before[1], ANSWER, "adaWith a new token in " + room);
@@ -83,7 +85,8 @@ class ChatExampleIT {
       assertShown(bob, 3, before[0], before[1], ANSWER, "adaWith a new token in 3");
 
       assertThat(ada.locator("nav button").count()).isEqualTo(1 + ROOMS);
-      assertThat(ada.textContent("#status")).isEqualTo("ada, connected to " + TestNode.url(port + 2));
+      assertThat(ada.textContent("#status"))
+          .isEqualTo("ada, connected to " + TestNode.url(port + 2));
       assertThat(directory.resolve("output")).content().doesNotContain("eyJ");
       for (Page page : List.of(ada, bob)) {
         assertThat(page.textContent("#error")).isEmpty();
@@ -117,7 +120,8 @@ class ChatExampleIT {
             """,
             List.of(room, port));
     assertThat(answers)
-        .isEqualTo("403,".repeat(16) + "You are not a member of this room,This name has another password");
+        .isEqualTo(
+            "403,".repeat(16) + "You are not a member of this room,This name has another password");
   }
 
   /** Starts the example with the jar under test. Returns the process id that it says to kill. */
@@ -132,7 +136,13 @@ class ChatExampleIT {
     example =
         ReplogProcess.builder(
                 List.of("node", "examples/chat/start.js"),
-                Map.of("PORT", Integer.toString(port), "REPLOG", replog.toString(), "TOKEN_SECONDS", "6"))
+                Map.of(
+                    "PORT",
+                    Integer.toString(port),
+                    "REPLOG",
+                    replog.toString(),
+                    "TOKEN_SECONDS",
+                    "6"))
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();

@@ -60,7 +60,8 @@ class ClientsPageIT {
   @BeforeAll
   static void start() throws IOException {
     assumeTrue(
-        Files.exists(PrintedPrograms.LIBRARIES.resolve("venv")) && Files.exists(Path.of("/usr/sbin/nginx")),
+        Files.exists(PrintedPrograms.LIBRARIES.resolve("venv"))
+            && Files.exists(Path.of("/usr/sbin/nginx")),
         "needs nginx, and what src/build/outside-clients installs");
     chromium = Chromium.start("--ignore-certificate-errors");
     cluster = TestCluster.with(processes).masters(2).make().start();
@@ -185,8 +186,12 @@ class ClientsPageIT {
             .secondaries(0)
             .registering()
             .setting("REPLOG_AUTH_JWT_SECRET_FILE", "" + secret)
-            .setting("REPLOG_AUTH_TOKENS_FILE", "" + Files.writeString(files.resolve("tokens"), "app append " + token))
-            .setting("REPLOG_CLUSTER_SECRET_FILE", "" + Files.writeString(files.resolve("secret"), "s".repeat(40)))
+            .setting(
+                "REPLOG_AUTH_TOKENS_FILE",
+                "" + Files.writeString(files.resolve("tokens"), "app append " + token))
+            .setting(
+                "REPLOG_CLUSTER_SECRET_FILE",
+                "" + Files.writeString(files.resolve("secret"), "s".repeat(40)))
             .setting("REPLOG_TLS_REQUIRED", "false")
             .make()
             .master();
@@ -198,10 +203,16 @@ class ClientsPageIT {
         .containsExactly("{ author: 'bob', text: 'Hello, Ann' }");
 
     TestCertificates.write(secret, "s".repeat(40));
-    Wait.until("the node refuses the cluster secret", PATIENCE, () -> node.process().output().contains("must differ from the cluster secret"));
+    Wait.until(
+        "the node refuses the cluster secret",
+        PATIENCE,
+        () -> node.process().output().contains("must differ from the cluster secret"));
     TestCertificates.write(secret, "n".repeat(40));
     String[] old = {"Authorization", "Bearer " + TestJwt.sign("{}")};
-    Wait.until("the old secret is gone", PATIENCE, () -> node.api().get(CHAT, old).body().contains("wrong signature"));
+    Wait.until(
+        "the old secret is gone",
+        PATIENCE,
+        () -> node.api().get(CHAT, old).body().contains("wrong signature"));
     node.process().kill();
   }
 
@@ -225,17 +236,29 @@ class ClientsPageIT {
       all.add(
           programs.start(
               "chat.mts",
-              blocks("clients.md", "TypeScript", "ts").get(reads ? 1 : 0).replace(PRINTED, relay(reads)),
-              "node_modules/.bin/tsc --noCheck --noResolve --lib es5 --module nodenext chat.mts >&2; exec node chat.mjs"));
-      all.add(programs.start("chat.py", client("Python", "python", relay(reads)), "exec venv/bin/python chat.py " + job));
+              blocks("clients.md", "TypeScript", "ts")
+                  .get(reads ? 1 : 0)
+                  .replace(PRINTED, relay(reads)),
+              "node_modules/.bin/tsc --noCheck --noResolve --lib es5 --module nodenext chat.mts"
+                  + " >&2; exec node chat.mjs"));
+      all.add(
+          programs.start(
+              "chat.py",
+              client("Python", "python", relay(reads)),
+              "exec venv/bin/python chat.py " + job));
       if (Files.exists(PrintedPrograms.LIBRARIES.resolve("go-client"))) {
-        all.add(programs.start("chat.go", client("Go", "go", relay(reads)), "go build chat.go; exec ./chat " + job));
+        all.add(
+            programs.start(
+                "chat.go",
+                client("Go", "go", relay(reads)),
+                "go build chat.go; exec ./chat " + job));
       }
     }
     writingPage = openModule(relay(false));
     readingPage = openModule(relay(true));
     readingPage.evaluate(
-        "() => { window.lines = []; window.done = chat.follow((value) => lines.push(JSON.stringify(value))); }");
+        "() => { window.lines = []; window.done = chat.follow((value) =>"
+            + " lines.push(JSON.stringify(value))); }");
   }
 
   private void write() throws IOException {
@@ -249,7 +272,9 @@ class ClientsPageIT {
   }
 
   private static List<String> values(int writer, int from, int to) {
-    return IntStream.range(from, to).mapToObj(n -> "\"%d: Grüße\\n👋 %d\"".formatted(writer, n)).toList();
+    return IntStream.range(from, to)
+        .mapToObj(n -> "\"%d: Grüße\\n👋 %d\"".formatted(writer, n))
+        .toList();
   }
 
   private int total() {
@@ -267,15 +292,19 @@ class ClientsPageIT {
   }
 
   private void assertAllHaveReadEachValueOnce(List<String> history) throws Exception {
-    List<String> lines = readingPage.evaluate("done.then(() => lines.join('\\n'))").toString().lines().toList();
+    List<String> lines =
+        readingPage.evaluate("done.then(() => lines.join('\\n'))").toString().lines().toList();
     assertThat(lines.size()).isEqualTo(total());
     assertThat(lines.subList(0, LONG_VALUES).equals(history)).as("the long values").isTrue();
     for (int writer = 0; writer <= writers.size(); writer++) {
       String prefix = "\"" + writer + ":";
-      assertThat(lines.stream().filter(line -> line.startsWith(prefix))).isEqualTo(values(writer, 0, written));
+      assertThat(lines.stream().filter(line -> line.startsWith(prefix)))
+          .isEqualTo(values(writer, 0, written));
     }
     for (Program reader : readers) {
-      assertThat(reader.finish().equals(lines)).as("%s equals the browser", reader.directory()).isTrue();
+      assertThat(reader.finish().equals(lines))
+          .as("%s equals the browser", reader.directory())
+          .isTrue();
     }
   }
 
@@ -294,7 +323,8 @@ class ClientsPageIT {
           assertThat(mailer.lines()).contains("sending " + item);
           assertThat(Stream.concat(pool.get(0).lines().stream(), pool.get(1).lines().stream()))
               .containsAll(expected);
-          assertThat(api().get("/v1/readers/shipper/orders/%23" + item + 4).expect(200).body()).isNotEqualTo("-1");
+          assertThat(api().get("/v1/readers/shipper/orders/%23" + item + 4).expect(200).body())
+              .isNotEqualTo("-1");
         });
   }
 
@@ -306,7 +336,8 @@ class ClientsPageIT {
     String source =
         blocks("stream-recipes.md", "Recipes for streams", "js").getFirst()
             + String.join("\n", blocks("stream-recipes.md", heading, "js"));
-    return programs.start("recipe.mjs", source.replace(PRINTED, url), setup + "exec node recipe.mjs");
+    return programs.start(
+        "recipe.mjs", source.replace(PRINTED, url), setup + "exec node recipe.mjs");
   }
 
   private static String client(String heading, String language, String url) throws IOException {
@@ -325,7 +356,8 @@ class ClientsPageIT {
   private static Page openModule(String url) throws IOException {
     Page page = open(url);
     page.evaluate(
-        "async (source) => { window.chat = await import(URL.createObjectURL(new Blob([source], { type: 'text/javascript' }))); }",
+        "async (source) => { window.chat = await import(URL.createObjectURL(new Blob([source], {"
+            + " type: 'text/javascript' }))); }",
         client("Browser", "js", url));
     return page;
   }
@@ -337,7 +369,8 @@ class ClientsPageIT {
   }
 
   private static void create(String name, String body) {
-    assertThat(api().send("PUT", "/v1/stream/" + name, JSON, body.getBytes(UTF_8)).status()).isIn(200, 201);
+    assertThat(api().send("PUT", "/v1/stream/" + name, JSON, body.getBytes(UTF_8)).status())
+        .isIn(200, 201);
   }
 
   private static NodeApi api() {

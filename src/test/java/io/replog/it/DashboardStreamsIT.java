@@ -106,7 +106,9 @@ class DashboardStreamsIT {
     page.click("#open-" + (message - 1));
     assertThat(page.locator(".headline q")).hasText("stream chat/42 \"fourth\"");
     page.screenshot(
-        new Page.ScreenshotOptions().setFullPage(true).setPath(Path.of("target/screenshots/streams-log.png")));
+        new Page.ScreenshotOptions()
+            .setFullPage(true)
+            .setPath(Path.of("target/screenshots/streams-log.png")));
     Chromium.assertAccessible(page, "streams");
     takePicture("streams-wide");
   }
@@ -205,7 +207,9 @@ class DashboardStreamsIT {
       assertThat(overlaps).as("at %d pixels", width).isEqualTo("");
     }
     page.locator("#timeline")
-        .screenshot(new Locator.ScreenshotOptions().setPath(Path.of("target/screenshots/timeline-narrow.png")));
+        .screenshot(
+            new Locator.ScreenshotOptions()
+                .setPath(Path.of("target/screenshots/timeline-narrow.png")));
   }
 
   /** Returns the stream's end. */

@@ -54,7 +54,9 @@ final class PrintedPrograms implements AutoCloseable {
   /** Returns the code blocks of a language between a heading and the next one. */
   static List<String> blocks(String page, String heading, String language) throws IOException {
     String section =
-        Files.readString(Path.of("docs", page)).split("# " + heading + "\n", 2)[1].split("\n## ", 2)[0];
+        Files.readString(Path.of("docs", page))
+            .split("# " + heading + "\n", 2)[1]
+            .split("\n## ", 2)[0];
     return Pattern.compile("(?ms)^```" + language + "\n(.*?)^```")
         .matcher(section)
         .results()
@@ -70,7 +72,13 @@ final class PrintedPrograms implements AutoCloseable {
       Files.createSymbolicLink(directory.resolve(name), LIBRARIES.resolve(name));
     }
     var environment =
-        Map.of("NODE_EXTRA_CA_CERTS", "" + authority, "SSL_CERT_FILE", "" + authority, "no_proxy", "*");
+        Map.of(
+            "NODE_EXTRA_CA_CERTS",
+            "" + authority,
+            "SSL_CERT_FILE",
+            "" + authority,
+            "no_proxy",
+            "*");
     started.add(
         ReplogProcess.builder(List.of("bash", "-euc", line), environment)
             .directory(directory.toFile())

@@ -88,6 +88,10 @@ public final class ArchiveLifecycle {
       if (marker != null) {
         archiver.markStreams(marker.at(), marker.from());
       }
+      CatalogEntry newest = localLog.catalogEntries().saved();
+      if (newest != null) {
+        archiver.follow(newest);
+      }
       archiver.tick(localLog.committedSequence(), loop.nanoTime(), loop.currentTimeMillis());
     }
     secondariesStart = latestStart(reported);

@@ -953,6 +953,19 @@ paths:
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
         "503": {$ref: "#/components/responses/NotNow"}
+    delete:
+      tags: [operating]
+      operationId: giveUpFile
+      summary: Gives up a kept file that no node and no archive has, so that compaction and new seats go on
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string, pattern: "^[0-9a-fA-F]{64}$"}}
+      responses:
+        "204": {description: The loss is committed}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "503": {$ref: "#/components/responses/NotNow"}
   /cluster:
     get:
       tags: [cluster]
@@ -1982,6 +1995,10 @@ components:
           format: int64
           description: How many of them the master has confirmed to a client, with w met
         readOnly: {type: boolean, description: Whether the other nodes could take no appends}
+        missingFiles:
+          type: object
+          description: How many kept files each node still has to fetch or repair; only if a node lacks any
+          additionalProperties: {type: integer, format: int64}
       additionalProperties: false
     Proof:
       type: object

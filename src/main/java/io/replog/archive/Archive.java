@@ -6,6 +6,7 @@ import io.replog.core.Era;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
+import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.LogRead;
@@ -148,6 +149,11 @@ public final class Archive {
   /** Returns a reader of the archive's kept files, with a cache of its own. */
   public KeptLog.Remote keptFiles() {
     return new KeptObjects(this::directoryForReads);
+  }
+
+  /** Downloads a kept file, and returns whether the store has it without damage. */
+  public boolean hasIntact(Catalog.File file) {
+    return new KeptObjects(this::directoryForReads).damageOf(file).isEmpty();
   }
 
   /** Waits for the uploads that have been started, before the process ends. */

@@ -1,5 +1,6 @@
 package io.replog.archive;
 
+import io.replog.storage.kept.KeptLog;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -97,6 +98,11 @@ public final class ArchivedCluster {
                       .collect(Collectors.joining(", "))));
     }
     return era;
+  }
+
+  /** Returns a reader of the kept files of all eras. */
+  public KeptLog.Remote keptFiles() {
+    return new KeptObjects(directories::getLast);
   }
 
   /** Returns the log of an {@link #era}. */

@@ -21,6 +21,7 @@ import io.replog.cli.echo.EchoServerCommand;
 import io.replog.cli.keys.CaCommand;
 import io.replog.cli.keys.KeygenCommand;
 import io.replog.cli.keys.VerifyReceiptCommand;
+import io.replog.cli.recover.GiveUpFileCommand;
 import io.replog.cli.recover.RecoverCommand;
 import io.replog.cli.recover.VerifyCommand;
 import io.replog.cli.scenario.DemoCommand;
@@ -151,6 +152,8 @@ public final class Commands {
             new Listed("restore", "Restore a log from its archive", RestoreCommand::new),
             new Listed("archive", "List, check or prune an archive", ArchiveCommand::new),
             new Listed("trim", "Delete old entries on all nodes", TrimCommand::new),
+            new Listed(
+                "give-up-file", "Go on without a kept file that is lost", GiveUpFileCommand::new),
             new Listed(
                 "remove-secondary",
                 "Take a secondary out of the cluster",

@@ -1,7 +1,12 @@
 package io.replog.client;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +32,24 @@ public record AtRisk(
   /** Returns the entries that the archive lacks, unless an operator has accepted their loss. */
   public List<Range> archiveGaps() {
     return ArchiveStatus.gapsIn(json);
+  }
+
+  /** Returns how many kept files each node lacks, without the nodes that have them all. */
+  public Map<String, Long> missingFiles() {
+    Json counts;
+    try {
+      counts = json.isEmpty() ? null : Json.read(json).object("missingFiles");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    Map<String, Long> missing = new TreeMap<>();
+    if (counts != null) {
+      counts
+          .membersExcept()
+          .keySet()
+          .forEach(node -> missing.put(node, Objects.requireNonNullElse(counts.number(node), 0L)));
+    }
+    return missing;
   }
 
   /** Parses the response. */

@@ -394,6 +394,18 @@ public final class ReplogClient implements AutoCloseable {
         });
   }
 
+  /**
+   * Gives up a kept file that is lost everywhere, so that compaction and new secondaries go on.
+   *
+   * @throws ProblemException with status 409 if a node or the archive has the file
+   */
+  public void giveUpFile(String name) throws ClientException {
+    String path = "/kept/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
+    retries.send(
+        Kind.REPEATABLE_WRITE,
+        node -> node.body(node.expect(204, node.request(path, JSON).DELETE())));
+  }
+
   /** Returns the secondaries that this node knows. */
   public List<Secondary> secondaries() throws ClientException {
     return get(

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks and repairs the log of a running node on a thread of its own. It reads the closed segments
- * again and again at a limited rate, and repairs damage that it or another reader finds.
+ * and the kept files again and again at a limited rate, and repairs damage that it or another
+ * reader finds.
  *
  * <p>While damage is being repaired, the node has withdrawn from all quorums, as if it had stopped;
  * the undamaged part of its log can still be read. Damage that cannot be repaired while the node
@@ -122,13 +123,21 @@ public final class LogScrubber implements AutoCloseable {
               "cannot check a segment, the next round retries: {} node={}", describe(e), node.id());
           read = true;
         }
-        DamagedLogException report = reports.poll();
-        if (report != null) {
-          onReport(report);
-        }
+        takeReport();
       }
     }
+    KeptScrubber kept = new KeptScrubber(node.kept(), this::pace);
+    while (!closed && kept.checkNext()) {
+      takeReport();
+    }
     sealedSegments.recordRound(System.currentTimeMillis());
+  }
+
+  private void takeReport() throws InterruptedException {
+    DamagedLogException report = reports.poll();
+    if (report != null) {
+      onReport(report);
+    }
   }
 
   /**

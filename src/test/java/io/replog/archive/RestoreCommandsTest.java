@@ -8,6 +8,7 @@ import io.replog.core.Era;
 import io.replog.core.FrameCodec;
 import io.replog.core.HashChain;
 import io.replog.storage.disk.FileDisk;
+import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.recovery.OfflineLog;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -72,6 +73,52 @@ class RestoreCommandsTest {
     assertThat(replog(0, "restore URL DIR --accept-data-loss --skip-lost-files"))
         .contains("Warning", "Restored entries 9 to 10");
     assertThat(directory.resolve("data/kept/" + master.catalog.files().getFirst().name())).exists();
+  }
+
+  @Test
+  void verifyFindsBadKeptFilesAndRecoverFetchesThemOrRefuses() throws IOException {
+    CompactedLog master = new CompactedLog(new SourceLog(store));
+    master.addFile();
+    master.addFile();
+    replog(0, "restore URL DIR --accept-data-loss");
+    assertThat(replog(0, "verify DIR")).contains("2 kept files before entry 9, 0 of them");
+
+    Path kept = directory.resolve("data/kept");
+    Path first = kept.resolve(master.catalog.files().getFirst().name().toString());
+    Files.writeString(first, "damaged");
+    Files.delete(kept.resolve(master.catalog.files().getLast().name().toString()));
+    assertThat(replog(1, "verify DIR")).contains("is damaged", "is missing", "the node fetches");
+    assertThat(replog(1, "recover DIR --archive none --accept-data-loss"))
+        .contains("entries 1 to 3 in kept/", "entries 4 to 8 in kept/", "refused");
+
+    Files.delete(kept.resolve("current"));
+    Files.delete(kept.resolve(master.newest.catalog().toString()));
+    assertThat(replog(1, "verify DIR")).contains("the catalog kept/");
+    assertThat(replog(1, "recover DIR --archive URL")).contains("fetches first: 2");
+    assertThat(first).hasContent("damaged");
+
+    byte[] state = Files.readAllBytes(directory.resolve("data/state"));
+    Files.writeString(file(master.keyOfFile(1)), "damaged");
+    assertThat(replog(1, "recover DIR --archive URL --accept-data-loss"))
+        .contains("would lose entries 4 to 8");
+    assertThat(directory.resolve("data/state")).hasBinaryContent(state);
+    assertThat(replog(0, "recover DIR --archive URL --accept-data-loss --even-if-behind"))
+        .contains("loses entries 4 to 8");
+    master.tick();
+    replog(0, "recover DIR --archive URL --accept-data-loss");
+    replog(0, "verify DIR");
+  }
+
+  @Test
+  void recoverRefusesALogThatEndsBeforeItsCatalog() throws IOException {
+    CompactedLog master = new CompactedLog(new SourceLog(store));
+    master.addFile();
+    replog(0, "restore URL DIR --accept-data-loss");
+    master.keep(master.catalog);
+    new KeptDirectory(new FileDisk(directory.resolve("data"))).saveCurrent(master.newest);
+
+    assertThat(replog(1, "recover DIR --archive none --accept-data-loss"))
+        .contains("need the log up to entry 6, but it ends with entry 5", "refused");
   }
 
   @Test

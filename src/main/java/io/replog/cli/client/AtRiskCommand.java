@@ -49,6 +49,13 @@ public final class AtRiskCommand extends ReplogCommand {
               : TerminalWriter.escapeLineFeeds(
                   sentence(String.join(" and ", atRisk.without()), outcome(atRisk))));
       if (output == OutputFormat.text) {
+        atRisk
+            .missingFiles()
+            .forEach(
+                (id, count) ->
+                    out.printf(
+                        "%s lacks %d kept file%s.%n",
+                        TerminalWriter.escapeLineFeeds(id), count, count == 1 ? "" : "s"));
         printArchive(atRisk.archive(), atRisk.archiveGaps(), out);
       }
     }

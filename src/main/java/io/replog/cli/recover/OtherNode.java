@@ -57,9 +57,7 @@ record OtherNode(
    *     only if the user trusts certain certificates: the directory may come from somebody else
    */
   static OtherNode ask(URI url, boolean isNamed, OfflineLog chosen) {
-    Credentials credentials = ConnectionOptions.credentialsFromEnvironment();
-    try (ReplogClient client =
-        new ReplogClient(url, isNamed ? credentials : credentials.forUnproven(url))) {
+    try (ReplogClient client = connect(url, isNamed)) {
       ClusterView view = client.cluster();
       long last = Objects.requireNonNullElse(view.lastSequence(), 0L);
       long committed = Objects.requireNonNullElse(view.committedSequence(), 0L);
@@ -81,6 +79,12 @@ record OtherNode(
       String finding = what + e.getMessage();
       return new OtherNode(url, null, null, null, null, finding, Verdict.UNKNOWN);
     }
+  }
+
+  /** See {@link #ask} for the parameters. */
+  static ReplogClient connect(URI url, boolean isNamed) {
+    Credentials credentials = ConnectionOptions.credentialsFromEnvironment();
+    return new ReplogClient(url, isNamed ? credentials : credentials.forUnproven(url));
   }
 
   private static OtherNode compare(

@@ -1,5 +1,7 @@
 package io.replog.cli.recover;
 
+import io.replog.archive.ArchivedCluster;
+import io.replog.archive.ObjectStore;
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
@@ -17,7 +19,9 @@ import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.LogOptions;
+import io.replog.storage.recovery.OfflineKeptFiles;
 import io.replog.storage.recovery.OfflineLog;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
 import java.nio.file.Files;
@@ -74,7 +78,7 @@ public final class RecoverCommand extends ReplogCommand {
       names = "--even-if-behind",
       description =
           "Recover even if another node or the archive may have more entries, or a node of --url"
-              + " did not respond.")
+              + " did not respond, or kept files are missing.")
   private boolean evenIfBehind;
 
   @Option(
@@ -105,21 +109,15 @@ public final class RecoverCommand extends ReplogCommand {
             ? Settings.of(NodeKind.MASTER, Map.of()).find(Property.ARCHIVE_URL).orElse(null)
             : Property.ARCHIVE_URL.type().require("--archive", archive);
     OfflineLog offlineLog = read(data);
-    RecoverReport report =
-        new RecoverReport(
-            data,
-            offlineLog,
-            others(offlineLog, urlsFromOption),
-            ArchivedCopy.compare(archiveUrl, new FileDisk(data), offlineLog),
-            urlsFromOption,
-            evenIfBehind);
+    RecoverReport report = report(data, offlineLog, urlsFromOption, archiveUrl);
     PrintWriter out = escapingOut();
     PrintWriter err = escapingErr();
     if (output == OutputFormat.text) {
       report.print(out);
     }
     boolean recovers = accepted && report.refusals().isEmpty();
-    NodeState forced = recovers ? force(data, offlineLog, report.knownEpoch()) : null;
+    NodeState forced =
+        recovers ? force(data, offlineLog, report.kept(), report.knownEpoch()) : null;
     if (output == OutputFormat.json) {
       out.println(report.json(accepted, forced));
     }
@@ -155,6 +153,54 @@ public final class RecoverCommand extends ReplogCommand {
     return offlineLog;
   }
 
+  private RecoverReport report(
+      Path data, OfflineLog offlineLog, Set<URI> urlsFromOption, @Nullable URI archiveUrl) {
+    List<OtherNode> others = others(offlineLog, urlsFromOption);
+    ArchivedCopy archived = ArchivedCopy.compare(archiveUrl, new FileDisk(data), offlineLog);
+    List<KeptSource> sources = new ArrayList<>();
+    others.stream()
+        .filter(other -> other.node() != null && other.verdict() != OtherNode.Verdict.FOREIGN)
+        .map(OtherNode::url)
+        .forEach(
+            url ->
+                sources.add(
+                    new KeptSource.OfNode(
+                        () -> OtherNode.connect(url, urlsFromOption.contains(url)))));
+    if (offlineLog.state().usesKeptFiles()
+        && archiveUrl != null
+        && archived != null
+        && archived.verdict() != OtherNode.Verdict.UNKNOWN) {
+      var cluster = new ArchivedCluster(ObjectStore.of(archiveUrl), offlineLog.state().clusterId());
+      sources.add(new KeptSource.OfArchive(cluster.keptFiles()));
+    }
+    return new RecoverReport(
+        data,
+        offlineLog,
+        others,
+        archived,
+        keptCopy(data, offlineLog, sources),
+        urlsFromOption,
+        evenIfBehind);
+  }
+
+  private static KeptCopy keptCopy(Path data, OfflineLog log, List<KeptSource> sources) {
+    try {
+      return new KeptCopy(log, OfflineKeptFiles.read(new FileDisk(data), log.state()), sources);
+    } catch (IOException | StorageException e) {
+      throw new CommandFailedException(
+          "cannot read the kept files in %s: %s; nothing was changed"
+              .formatted(data, e.getMessage()));
+    }
+  }
+
+  private void onLostFile(String loss) {
+    if (!evenIfBehind) {
+      throw new CommandFailedException(
+          "the recovery would lose " + loss + RecoverReport.ADVICE_FOR_FILES);
+    }
+    escapingErr().println("Warning: the recovery loses " + loss);
+  }
+
   /**
    * Requests the status of the nodes of {@code --url} and of all other nodes that have a seat in
    * the log's cluster configuration.
@@ -177,7 +223,7 @@ public final class RecoverCommand extends ReplogCommand {
    * @param shown the log as the report described it; must not have changed since
    * @param knownEpoch highest known epoch; the new master uses a higher one
    */
-  private NodeState force(Path data, OfflineLog shown, long knownEpoch) {
+  private NodeState force(Path data, OfflineLog shown, KeptCopy kept, long knownEpoch) {
     SecureRandom random = new SecureRandom();
     String defaultId = shown.role() == NodeRole.MASTER ? shown.state().node() : "master-0";
     try (DataDirectory opened =
@@ -192,6 +238,7 @@ public final class RecoverCommand extends ReplogCommand {
                 + " changed during this command because a node was running on it; stop the node and"
                 + " try again");
       }
+      kept.complete(opened.kept().directory(), this::onLostFile);
       // The new epoch skips a random number of eras. If two data directories are recovered by
       // mistake, one of the two masters then outranks the other (docs/internals/adr/0008).
       NodeState forced =

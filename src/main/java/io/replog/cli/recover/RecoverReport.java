@@ -39,8 +39,12 @@ record RecoverReport(
     OfflineLog copy,
     List<OtherNode> others,
     @Nullable ArchivedCopy archive,
+    KeptCopy kept,
     Set<URI> named,
     boolean evenIfBehind) {
+  static final String ADVICE_FOR_FILES =
+      "; name a running node that has the files with --url, copy them from another data directory,"
+          + " recover another node, or use --even-if-behind";
 
   /** Returns the reasons to refuse the recovery; empty if it is allowed. */
   List<String> refusals() {
@@ -76,6 +80,10 @@ record RecoverReport(
                       ? "use 'replog restore' instead"
                       : "name it with --archive URL"));
     }
+    if (!kept.losses().isEmpty() && !evenIfBehind) {
+      refusals.add(
+          "this directory lacks kept files, or the log that belongs to them" + ADVICE_FOR_FILES);
+    }
     return refusals;
   }
 
@@ -96,7 +104,7 @@ record RecoverReport(
 
   /** Describes the entries that may be lost. */
   List<String> mayBeLost() {
-    List<String> lost = new ArrayList<>();
+    List<String> lost = new ArrayList<>(kept.losses());
     long last = copy.lastSequence();
     long committed = copy.mark().committedSequence();
     if (committed > last) {
@@ -177,6 +185,9 @@ record RecoverReport(
     }
     if (archive != null) {
       out.println("The archive " + archive.finding());
+    }
+    if (kept.filesToFetch() > 0) {
+      out.println("Kept files that the recovery fetches first: " + kept.filesToFetch());
     }
     out.println("May be lost:");
     mayBeLost().forEach(loss -> out.println("  " + loss));

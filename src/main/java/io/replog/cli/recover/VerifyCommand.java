@@ -14,6 +14,7 @@ import io.replog.client.ReplogClient;
 import io.replog.core.Hash;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.recovery.LogVerifier;
 import io.replog.storage.recovery.VerifyReport;
 import java.io.PrintWriter;
@@ -128,7 +129,12 @@ public final class VerifyCommand extends ReplogCommand {
       out.println("The log is intact");
       return ExitCodes.DONE;
     }
-    err.println("replog: the log is damaged; it is intact up to sequence " + report.lastSequence());
+    String kept = new FileDisk(data).describe(KeptDirectory.NAME);
+    err.println(
+        report.damages().stream().allMatch(damage -> damage.file().equals(kept))
+            ? "replog: the kept files are incomplete; delete the damaged ones, and the node fetches"
+                  + " them at its next start"
+            : "replog: the log is damaged; it is intact up to sequence " + report.lastSequence());
     return ExitCodes.FAILED;
   }
 

@@ -95,6 +95,7 @@ public final class AccessTable {
           rule("POST", "/secondaries", Permission.JOIN),
           rule("DELETE", "/secondaries/{id}", Permission.OPERATE),
           rule("POST", "/trim", Permission.OPERATE),
+          rule("DELETE", "/kept/{name}", Permission.OPERATE),
           rule("PUT", "/nodes/{id}/faults", Permission.OPERATE),
           rule("DELETE", "/nodes/{id}/faults", Permission.OPERATE),
           rule("PUT", "/faults", Permission.OPERATE),

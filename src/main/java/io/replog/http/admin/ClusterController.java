@@ -19,6 +19,7 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.response.Permits;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.KeptForecast;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.node.api.Node;
@@ -119,7 +120,10 @@ final class ClusterController {
     List<String> unknown = lost.stream().filter(id -> !known.contains(id)).toList();
     return unknown.isEmpty()
         ? HttpResponse.ok(
-            ClusterDocument.AtRisk.of(forecast.ifLost(lost), ClusterDocument.ArchiveState.of(node)))
+            ClusterDocument.AtRisk.of(
+                forecast.ifLost(lost),
+                KeptForecast.of(node, forecast),
+                ClusterDocument.ArchiveState.of(node)))
         : Problem.invalid(
                 "parameter \"without\" names unknown nodes: %s; the nodes are %s"
                     .formatted(String.join(", ", unknown), String.join(", ", known)))

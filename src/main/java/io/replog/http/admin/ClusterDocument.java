@@ -16,12 +16,15 @@ import io.replog.evidence.Equivocation;
 import io.replog.http.problem.Json;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
+import io.replog.node.api.KeptForecast;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.Node;
 import io.replog.node.api.StreamApi;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -69,14 +72,25 @@ record ClusterDocument(
       List<Range> lost,
       long answered,
       boolean readOnly,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ArchiveState archive) {
-    static AtRisk of(LossForecast.Loss loss, @Nullable ArchiveState archive) {
-      return new AtRisk(
-          loss.without(),
-          loss.firstLost() == 0 ? List.of() : List.of(new Range(loss.firstLost(), loss.lastLost())),
-          loss.confirmed(),
-          loss.readOnly(),
-          archive);
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ArchiveState archive,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Map<String, Long> missingFiles) {
+    static AtRisk of(
+        LossForecast.Loss loss, @Nullable KeptForecast kept, @Nullable ArchiveState archive) {
+      List<Range> lost = new ArrayList<>();
+      long answered = loss.confirmed();
+      if (kept != null && kept.isLostWithout(Set.copyOf(loss.without()))) {
+        long last =
+            loss.firstLost() == 0 ? kept.last() : Math.min(kept.last(), loss.firstLost() - 1);
+        if (kept.first() <= last) {
+          lost.add(new Range(kept.first(), last));
+          answered += last - kept.first() + 1;
+        }
+      }
+      if (loss.firstLost() > 0) {
+        lost.add(new Range(loss.firstLost(), loss.lastLost()));
+      }
+      var missing = kept == null || kept.missingFiles().isEmpty() ? null : kept.missingFiles();
+      return new AtRisk(loss.without(), lost, answered, loss.readOnly(), archive, missing);
     }
   }
 
@@ -218,16 +232,17 @@ record ClusterDocument(
         view.masters().isEmpty() ? null : view.masters(),
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
-        atRisk(view.lossForecast()),
+        atRisk(view.lossForecast(), node),
         ArchiveState.of(node),
         Streams.of(node.streams().stats()));
   }
 
-  private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast) {
+  private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast, Node master) {
+    KeptForecast kept = forecast == null ? null : KeptForecast.of(master, forecast);
     return forecast == null
         ? null
         : forecast.consideredNodes().stream()
-            .map(node -> AtRisk.of(forecast.ifLost(Set.of(node)), null))
+            .map(node -> AtRisk.of(forecast.ifLost(Set.of(node)), kept, null))
             .toList();
   }
 

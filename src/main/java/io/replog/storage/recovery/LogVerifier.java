@@ -1,5 +1,7 @@
 package io.replog.storage.recovery;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Frame;
 import io.replog.core.FrameChecker;
@@ -11,6 +13,9 @@ import io.replog.storage.disk.DirectoryInUseException;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.Mark;
@@ -27,14 +32,15 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies a data directory that no node uses, for {@code replog verify DIR}: framing, CRCs, hash
- * chain, gaps, headers, index files, durable mark, state file and rollback files. Changes nothing.
- * Continues after the first damage to find the rest. An invalid end above the durable mark ({@link
- * Mark}) is a torn tail, not damage.
+ * chain, gaps, headers, index files, durable mark, state file, kept files and rollback files.
+ * Changes nothing. Continues after the first damage to find the rest. An invalid end above the
+ * durable mark ({@link Mark}) is a torn tail, not damage.
  */
 public final class LogVerifier {
   /** Maximum number of damages, and of notes, in the report. */
@@ -108,6 +114,9 @@ public final class LogVerifier {
               .formatted(mark.durableSequence(), checker.sequence()));
     }
     checkRollbackFiles();
+    if (state != null && state.usesKeptFiles()) {
+      checkKeptFiles(OfflineKeptFiles.read(disk, state));
+    }
     return new VerifyReport(
         intactUpTo,
         intactHash,
@@ -186,6 +195,37 @@ public final class LogVerifier {
           addDamage(name, problem.offset(), problem.what());
         }
       }
+    }
+  }
+
+  private void checkKeptFiles(OfflineKeptFiles kept) {
+    if (kept.damageOfCurrent() != null) {
+      addDamage(KeptDirectory.NAME, 0, kept.damageOfCurrent());
+    }
+    Hash name = kept.catalogName();
+    if (name == null) {
+      return;
+    }
+    try {
+      Catalog catalog = kept.directory().readCatalog(name);
+      Map<Catalog.File, String> bad = kept.badFiles(catalog);
+      bad.values().forEach(why -> addDamage(KeptDirectory.NAME, 0, why));
+      long boundary = catalog.boundary().sequence();
+      if (boundary < mark.firstSequence()) {
+        addDamage(
+            KeptDirectory.NAME,
+            0,
+            "the kept files end before entry %d, but the log begins with entry %d"
+                .formatted(boundary, mark.firstSequence()));
+      }
+      addNote(
+          "%d kept files before entry %d, %d of them missing or damaged"
+              .formatted(catalog.localFiles().size(), boundary, bad.size()));
+      requireNonNull(kept.newest())
+          .lost()
+          .forEach(lost -> addNote(KeptDirectory.path(lost) + " has been given up"));
+    } catch (KeptFileException e) {
+      addDamage(KeptDirectory.NAME, 0, "the catalog " + e.getMessage());
     }
   }
 

@@ -1,0 +1,85 @@
+package io.replog.http.admin;
+
+import io.micronaut.http.HttpRequest;
+import io.micronaut.http.HttpResponse;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Delete;
+import io.replog.archive.Archive;
+import io.replog.core.Hash;
+import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
+import io.replog.http.request.QueryParameters;
+import io.replog.http.response.AsyncResponse;
+import io.replog.http.response.ClientConnection;
+import io.replog.node.api.CompactionApi.GiveUpResult;
+import io.replog.node.api.Node;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Handles {@code DELETE /kept/SHA256}, which gives up a kept file that is lost everywhere. */
+@Controller("/kept")
+final class GiveUpController {
+  private final Node node;
+
+  GiveUpController(Node node) {
+    this.node = node;
+  }
+
+  @Delete("/{name}")
+  CompletableFuture<HttpResponse<?>> giveUp(HttpRequest<?> request, String name) {
+    QueryParameters.of(request, List.of());
+    if (!name.matches("\\p{XDigit}{64}")) {
+      throw ProblemException.invalid("the name of a kept file is 64 hexadecimal digits");
+    }
+    Hash file = Hash.parse(name);
+    ClientConnection client = ClientConnection.of(request);
+    return isInArchive(file, client)
+        .thenComposeAsync(
+            isArchived -> {
+              if (isArchived) {
+                throw new ProblemException(notLost("the archive", file));
+              }
+              AsyncResponse pending = new AsyncResponse(client);
+              node.giveUpFile(file, result -> pending.answer(() -> response(file, result)));
+              return pending.response();
+            },
+            client::execute);
+  }
+
+  /** The master knows only the copies on disks. */
+  private CompletableFuture<Boolean> isInArchive(Hash name, ClientConnection client) {
+    Archive archive = node.archive();
+    Catalog catalog = node.kept().published();
+    if (archive == null || catalog == null) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return client.supply(
+        archive.readers(),
+        () ->
+            catalog.files().stream()
+                .anyMatch(file -> file.name().equals(name) && archive.hasIntact(file)));
+  }
+
+  private HttpResponse<?> response(Hash file, GiveUpResult result) {
+    var active = node.cluster().active();
+    return switch (result) {
+      case DONE -> HttpResponse.noContent();
+      case UNKNOWN_FILE -> Problem.notFound("the catalog lists no kept file " + file).response();
+      case NOT_LOST -> notLost("a node", file).response();
+      case TRY_AGAIN ->
+          new Problem(
+                  Problem.Kind.NOT_ACTIVE,
+                  "the master cannot record the loss now; 'replog status' says why")
+              .response();
+      case NOT_MASTER -> Problem.notMaster(active == null ? null : active.url()).response();
+    };
+  }
+
+  private static Problem notLost(String holder, Hash file) {
+    return new Problem(
+        Problem.Kind.CONFLICT,
+        holder + " has a copy of " + KeptDirectory.path(file) + ", so the file is not lost");
+  }
+}

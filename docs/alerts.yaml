@@ -136,7 +136,7 @@ groups:
           severity: warning
         annotations:
           summary: The stream {{ $labels.stream }} holds the retention of replog back
-          description: The log grows beyond its retention while this stream needs its oldest entries.
+          description: The log grows beyond its retention while this stream needs its oldest entries. replog.compaction.enabled ends that.
           runbook: docs/operations.md#a-stream-holds-retention-back
       - alert: ReplogDiskNearsReserve
         expr: replog_streams_disk_free_bytes < replog_streams_disk_warning_bytes
@@ -144,7 +144,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The disk of node {{ $labels.instance }} nears its reserve
+          summary: The disk of {{ $labels.instance }} nears its reserve
           description: At the reserve, appends get 507. Enlarge the disk, or delete the oldest streams and trim the log.
           runbook: docs/operations.md#a-disk-nears-its-reserve
       - alert: ReplogStreamTableFillsUp
@@ -156,6 +156,24 @@ groups:
           summary: The table of streams of replog is almost full
           description: At the limit, new streams, producers and readers get 507.
           runbook: docs/operations.md#the-table-of-streams-fills-up
+      - alert: ReplogCompactionWaits
+        expr: max(replog_compaction_held) > 0 and (max(replog_compaction_dead_bytes) > 2^30 or max(replog_compaction_state) == 1)
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: The compaction of replog waits
+          description: It cannot start, or cannot free over 1 GiB. replog status names the cause.
+          runbook: docs/operations.md#compaction-waits
+      - alert: ReplogKeptFileMissing
+        expr: max(replog_compaction_missing_files) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: A node of replog lacks kept files
+          description: These files have fewer copies, and compaction may wait for them.
+          runbook: docs/operations.md#a-kept-file-is-missing
       - alert: ReplogManyTakeovers
         expr: sum(increase(replog_takeovers_total[1h])) > 3
         for: 0m

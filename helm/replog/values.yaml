@@ -131,6 +131,10 @@ retention:
   # -- The master trims segments that are this much older than the newest entry: `7d`. Empty: no trimming by age
   age: ""
 
+compaction:
+  # -- Free the disk space of deleted streams, even behind older live data. Once this has been on, the release cannot return to 0.3.0: upgrade first, and switch it on separately
+  enabled: false
+
 restore:
   # -- Archive from which a new release with one master takes its log, with the endpoint and credentials of `archive`. Entries that the archive lacks are lost. Has no effect once the cluster exists
   url: ""

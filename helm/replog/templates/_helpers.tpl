@@ -116,6 +116,11 @@ default
 {{- if and .Values.rbac.create (not .Values.serviceAccount.create) (eq (.Values.serviceAccount.name | default "default") "default") -}}
 {{- fail "serviceAccount.name: name the masters' ServiceAccount, because serviceAccount.create is false. Its Role would otherwise apply to all pods of the namespace that name no account" -}}
 {{- end -}}
+{{- range .Values.extraEnv -}}
+{{- if and ($.Values.compaction).enabled (eq .name "REPLOG_COMPACTION_ENABLED") -}}
+{{- fail "compaction.enabled: extraEnv also sets REPLOG_COMPACTION_ENABLED; remove one of them" -}}
+{{- end -}}
+{{- end -}}
 {{- range $name, $value := .Values.retention -}}
 {{- range $.Values.extraEnv -}}
 {{- if and $value (eq .name (printf "REPLOG_RETENTION_%s" (upper $name))) -}}
@@ -437,6 +442,10 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
   value: {{ .Values.quorumAppend.enabled | quote }}
 - name: REPLOG_FAULTS_ENABLED
   value: {{ .Values.faults.enabled | quote }}
+{{- if (.Values.compaction).enabled }}
+- name: REPLOG_COMPACTION_ENABLED
+  value: "true"
+{{- end }}
 {{- with (.Values.retention).bytes }}
 - name: REPLOG_RETENTION_BYTES
   value: {{ include "replog.size" . | quote }}

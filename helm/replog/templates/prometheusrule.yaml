@@ -174,7 +174,7 @@ spec:
             severity: warning
           annotations:
             summary: The stream {{ "{{ $labels.stream }}" }} holds the retention of {{ include "replog.fullname" $ }} back
-            description: The log grows beyond its retention while this stream needs its oldest entries.
+            description: The log grows beyond its retention while this stream needs its oldest entries. replog.compaction.enabled ends that.
             runbook: docs/operations.md#a-stream-holds-retention-back
         - alert: ReplogDiskNearsReserve
           expr: replog_streams_disk_free_bytes{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"} < replog_streams_disk_warning_bytes{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}
@@ -194,6 +194,24 @@ spec:
             summary: The table of streams of {{ include "replog.fullname" $ }} is almost full
             description: At the limit, new streams, producers and readers get 507.
             runbook: docs/operations.md#the-table-of-streams-fills-up
+        - alert: ReplogCompactionWaits
+          expr: max(replog_compaction_held{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0 and (max(replog_compaction_dead_bytes{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 2^30 or max(replog_compaction_state{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) == 1)
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: The compaction of {{ include "replog.fullname" $ }} waits
+            description: It cannot start, or cannot free over 1 GiB. replog status names the cause.
+            runbook: docs/operations.md#compaction-waits
+        - alert: ReplogKeptFileMissing
+          expr: max(replog_compaction_missing_files{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: A node of {{ include "replog.fullname" $ }} lacks kept files
+            description: These files have fewer copies, and compaction may wait for them.
+            runbook: docs/operations.md#a-kept-file-is-missing
         - alert: ReplogManyTakeovers
           expr: sum(increase(replog_takeovers_total{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1h])) > 3
           for: 0m

@@ -1924,6 +1924,18 @@ components:
           description: What the loss of each node would cost; only of the active master
           items: {$ref: "#/components/schemas/AtRisk"}
         archive: {$ref: "#/components/schemas/Archive"}
+        compaction:
+          type: object
+          description: Absent if compaction has never been on. Only the active master reports the members that are not required
+          required: [boundary, missingFiles, lostFiles]
+          properties:
+            state: {type: string, enum: [starting, "on", paused]}
+            boundary: {type: integer, format: int64, description: The first sequence after the kept files}
+            liveBytes: {type: integer, format: int64, description: An estimate for the master's disk}
+            deadBytes: {type: integer, format: int64, description: An estimate for the master's disk}
+            heldBy: {type: string, description: Why no step is possible}
+            missingFiles: {type: integer, description: Kept files that this node still has to fetch or repair}
+            lostFiles: {type: integer, description: Kept files that an operator has given up}
         streams:
           type: object
           description: The table of named streams on this node; absent while it is empty

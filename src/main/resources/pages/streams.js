@@ -158,7 +158,17 @@ function drawSummary() {
   show(byId('streams-summary'),
     own ? `${count(own.count, 'stream')}, using ${size(own.memoryBytes)} of ${size(own.memoryLimitBytes)} of memory` : 'No streams');
   byId('streams-hold').hidden = !hold;
-  if (hold) show(byId('streams-hold'), 'Retention waits: the stream ', h('strong', {}, short(hold.stream, 80)), ` needs the log from entry ${hold.sequence} on.`);
+  if (hold) show(byId('streams-hold'), 'Retention waits: the stream ', h('strong', {}, short(hold.stream, 80)), ` needs the log from entry ${hold.sequence} on. The setting replog.compaction.enabled ends that.`);
+}
+
+function drawCompaction() {
+  const { state, liveBytes, deadBytes, heldBy } = cluster.lead?.compaction ?? {};
+  const line = byId('compaction');
+  line.hidden = !state;
+  if (!state) return;
+  byId('streams-panel').hidden = false;
+  line.className = heldBy ? 'warn' : 'hint';
+  show(line, `Compaction is ${state}: ${size(liveBytes)} live, ${size(deadBytes)} dead.${heldBy ? ` It waits: ${heldBy}.` : ''}`);
 }
 
 export function start() {
@@ -170,6 +180,7 @@ export function start() {
   byId('streams-next').addEventListener('click', () => next !== null && turnTo([...pages, next]));
   byId('streams-before').addEventListener('click', () => pages.length > 1 && turnTo(pages.slice(0, -1)));
   onCluster(drawSummary);
+  onCluster(drawCompaction);
   drawLive();
   followList();
 }

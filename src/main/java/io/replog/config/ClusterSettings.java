@@ -20,7 +20,8 @@ public record ClusterSettings(
     String host,
     int port,
     Path data,
-    boolean faultsEnabled) {
+    boolean faultsEnabled,
+    boolean compacts) {
   public int secondaries() {
     return delays.size();
   }

@@ -48,6 +48,7 @@ public record NodeSettings(
     Storage storage,
     Retention retention,
     Archive archive,
+    boolean compacts,
     boolean faultsEnabled,
     Diagnostics diagnostics,
     @Nullable Kubernetes kubernetes,

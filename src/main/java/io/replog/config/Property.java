@@ -147,6 +147,13 @@ public record Property<T>(
           .flag("--supervised-by PID", Scope.NODES_HIDDEN)
           .describedAs(
               "The node stops when the process with this id ends. `replog cluster` sets it.");
+  public static final Property<Boolean> COMPACTION =
+      NODE.setting("compaction.enabled", bool(), "false")
+          .flag("--compaction", Scope.MASTER)
+          .describedAs(
+              "The active master frees the disk space of deleted streams, even behind older live"
+                  + " data. Once this has been on, no node can return to release 0.3.0, and"
+                  + " `/messages` has holes. `false` then pauses it.");
   public static final Property<Boolean> FAULTS =
       NODE.setting("faults.enabled", bool(), "false")
           .describedAs(

@@ -179,6 +179,7 @@ public final class Settings {
         group(NodeSettings.Storage.class),
         group(NodeSettings.Retention.class),
         group(NodeSettings.Archive.class, find(Property.ARCHIVE_URL).orElse(null)),
+        get(Property.COMPACTION),
         get(Property.FAULTS),
         group(NodeSettings.Diagnostics.class),
         KubernetesProperty.settings(this, kind, declared() != null),
@@ -278,7 +279,8 @@ public final class Settings {
         get(Property.HOST),
         port,
         clusterData(),
-        !isSet(Property.FAULTS) || get(Property.FAULTS));
+        !isSet(Property.FAULTS) || get(Property.FAULTS),
+        get(Property.COMPACTION));
   }
 
   /** Returns the directory that contains the data directories of {@code replog cluster}. */

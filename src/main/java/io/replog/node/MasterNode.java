@@ -92,6 +92,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   private volatile Load load = new Load(0, Map.of(), 0);
   private volatile boolean stopped;
   private StreamApi.@Nullable Hold streamHold;
+  private CompactionApi.@Nullable Status shownCompaction;
 
   /** Load of the current phase at the last heartbeat. */
   private record Load(int appendsWaiting, Map<String, Long> inFlightBytes, long takeovers) {}
@@ -196,6 +197,8 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     boolean changed = !now.equalsIgnoringContact(view) || !Objects.equals(hold, streamHold);
     view = now;
     streamHold = hold;
+    changed |= !Objects.equals(compaction(), shownCompaction);
+    shownCompaction = compaction();
     if (changed) {
       clusterChanged();
     }

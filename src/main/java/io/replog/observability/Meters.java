@@ -52,6 +52,13 @@ public final class Meters {
   public static final String CLAIMS_EXPIRED = "replog.claims.expired";
   public static final String CLAIMS_QUEUED = "replog.claims.queued.streams";
   public static final String STREAM_HOLD = "replog.stream.holds.retention";
+  public static final String COMPACTION_STATE = "replog.compaction.state";
+  public static final String COMPACTION_BOUNDARY = "replog.compaction.boundary";
+  public static final String COMPACTION_LIVE = "replog.compaction.live.bytes";
+  public static final String COMPACTION_DEAD = "replog.compaction.dead.bytes";
+  public static final String COMPACTION_STEPS = "replog.compaction.steps";
+  public static final String COMPACTION_HELD = "replog.compaction.held";
+  public static final String COMPACTION_MISSING = "replog.compaction.missing.files";
   public static final String ARCHIVE_SEQUENCE = "replog.archive.sequence";
   public static final String ARCHIVE_LAG = "replog.archive.lag.seconds";
   public static final String ARCHIVE_MISSING = "replog.archive.missing.entries";
@@ -62,6 +69,8 @@ public final class Meters {
 
   /** Tag: the node id of the secondary. */
   public static final String STREAM = "stream";
+
+  public static final String HELD_BY = "held_by";
 
   public static final String READER = "reader";
 

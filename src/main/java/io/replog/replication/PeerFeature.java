@@ -25,7 +25,7 @@ public enum PeerFeature {
   public static final String HEADER = "Replog-Features";
 
   /** The features that this node names. */
-  public static final Set<PeerFeature> ALL = Set.of(ARCHIVE_STATE, FREE_SPACE);
+  public static final Set<PeerFeature> ALL = Set.of(values());
 
   private final String token;
 

@@ -290,7 +290,7 @@ public final class NodeServer {
         settings.appends(),
         settings.retention(),
         settings.streams(),
-        false);
+        settings.compacts());
   }
 
   private BootstrapMode bootstrap(String id) {

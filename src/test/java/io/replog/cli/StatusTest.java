@@ -63,6 +63,8 @@ class StatusTest {
         {"clusterId":"c1","node":"master-0","role":"MASTER","mode":"READ_WRITE","epoch":1,
          "archive":{"url":"s3://b","archivedSequence":200,"lagMs":0,
           "gaps":[{"from":2,"to":2},{"from":41,"to":160}]},
+         "compaction":{"state":"on","boundary":9,"liveBytes":3145728,"deadBytes":0,
+          "heldBy":"secondary-1 is absent","missingFiles":2,"lostFiles":0},
          "streams":{"count":7,"memoryBytes":30,"memoryLimitBytes":120,
           "lowDisks":[{"node":"secondary-1","freeBytes":3145728,"reserveBytes":2097152}],
           "retentionHeldBy":{"stream":"chat\\n42","sequence":5}}}\
@@ -72,6 +74,9 @@ class StatusTest {
         .contains(
             "has the log up to entry 200 except for 2, 41 to 160, and is 0 s behind",
             "Streams: 7, using 25 % of replog.streams.memory.",
+            "Compaction: on, 3 MiB live and 0 MiB dead, up to entry 8.",
+            "Compaction waits: secondary-1 is absent.",
+            "Kept files: 2 still to fetch",
             "Low disk: secondary-1 has 3 MiB free, and keeps 2 MiB",
             "Enlarge the disk, or delete the oldest streams",
             "the stream chat" + '\\' + "u000a42 needs the log from entry 5 on");

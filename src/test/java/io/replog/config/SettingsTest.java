@@ -147,6 +147,7 @@ class SettingsTest {
           Map.entry("replog.log.format", "json"),
           Map.entry("replog.tracing.endpoint", "http://c:4318"),
           Map.entry("replog.streams.enabled", "false"),
+          Map.entry("replog.compaction.enabled", "true"),
           Map.entry("replog.streams.memory", "3MiB"),
           Map.entry("replog.faults.enabled", "true"),
           Map.entry("replog.cluster.shared-data", "true"),

@@ -15,6 +15,7 @@ import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.evidence.Equivocation;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Faults;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.Node;
@@ -91,6 +92,7 @@ final class FakeNode implements Node, AutoCloseable {
   volatile TrimResult trimming = new TrimResult.Done(1, null);
   volatile VerifyReport report;
   private volatile Archive archive;
+  volatile CompactionApi.Status compaction;
   private final ArchiveNote archiveNote = new ArchiveNote(new SimDisk("note"));
   volatile EntryTimeline trace;
   volatile boolean acceptsManualEntries;
@@ -272,6 +274,11 @@ final class FakeNode implements Node, AutoCloseable {
   @Override
   public NodeRole role() {
     return view.role();
+  }
+
+  @Override
+  public CompactionApi.Status compaction() {
+    return compaction;
   }
 
   @Override

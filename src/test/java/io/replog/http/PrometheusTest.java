@@ -12,6 +12,7 @@ import io.replog.core.NodeStatus;
 import io.replog.core.Refusal;
 import io.replog.core.ReplicationState;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.CompactionApi;
 import io.replog.node.api.NodeStats;
 import io.replog.node.api.StreamApi;
 import io.replog.observability.Meters;
@@ -166,6 +167,16 @@ class PrometheusTest {
   @Test
   void everyMeterIsDocumented() throws Exception {
     ((RecordedStreams) api.node.streams()).hold = new StreamApi.Hold("chat/42", 1);
+    api.node.compaction =
+        new CompactionApi.Status(
+            9,
+            List.of(),
+            List.of(),
+            new CompactionApi.Progress(
+                CompactionApi.State.ON, 5, 7, 1, "s-0 lacks 12 bytes", Map.of()));
+    assertThat(api.get("/cluster").body())
+        .contains(
+            "\"compaction\":{\"state\":\"on\",\"boundary\":9,\"liveBytes\":5,\"deadBytes\":7,\"heldBy\":\"s-0");
     api.post("/v1/claims/mailer?prefix=chat/&wait=0", "");
     api.node.changeCluster(
         FakeNode.view(NodeRole.MASTER, List.of(secondary("s0", NodeStatus.HEALTHY, 0))));
@@ -173,6 +184,7 @@ class PrometheusTest {
     Awaitility.await()
         .untilAsserted(
             () -> {
+              assertThat(scrape()).contains("held_by=\"s-0 lacks * bytes\"");
               shown.clear();
               NAME.matcher(scrape())
                   .results()

@@ -160,6 +160,7 @@ class CompactionTest {
     run.pass(Duration.ofSeconds(5));
     assertThat(progress().heldBy()).contains("secondary-0 is absent", "remove-secondary");
     assertThat(progress().steps()).isEqualTo(steps);
+    assertThat(progress().deadBytes()).isGreaterThan(20 * 600);
     run.cluster().removeMember(secondary);
     run.await("a step", () -> progress().steps() > steps);
   }

@@ -75,7 +75,7 @@ final class SimNode {
   private final PlantedPortBug portBug;
   private final ClusterEnvironment outside;
   private final EvidenceKeys keys;
-  private Set<PeerFeature> features = Set.of(PeerFeature.values());
+  private Set<PeerFeature> features = PeerFeature.ALL;
   private @Nullable Boolean compacts;
   private long skewMillis;
   private SimDisk disk;

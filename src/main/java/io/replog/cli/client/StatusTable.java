@@ -6,6 +6,7 @@ import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.AtRisk;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
+import io.replog.client.CompactionStatus;
 import io.replog.client.ReplogClient;
 import io.replog.client.StreamsStatus;
 import io.replog.client.StreamsStatus.LowDisk;
@@ -132,11 +133,38 @@ final class StatusTable {
     ClusterView best = activeView == null ? view : activeView;
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
     printStreams(StreamsStatus.of(best), out);
+    printCompaction(CompactionStatus.of(best), out);
     Map<String, LowDisk> lowDisks = new TreeMap<>();
     Stream.concat(Stream.of(view, best), masters.stream())
         .flatMap(one -> StreamsStatus.lowDisks(one).stream())
         .forEach(disk -> lowDisks.put(disk.node(), disk));
     lowDisks.values().forEach(disk -> printLowDisk(disk, out));
+  }
+
+  private static void printCompaction(@Nullable CompactionStatus status, PrintWriter out) {
+    if (status == null) {
+      return;
+    }
+    String state = status.state();
+    if (state != null) {
+      out.printf(
+          "Compaction: %s, %d MiB live and %d MiB dead, up to entry %d.%n",
+          TerminalWriter.escapeLine(out, state),
+          status.liveBytes() >> 20,
+          status.deadBytes() >> 20,
+          status.boundary() - 1);
+    }
+    String heldBy = status.heldBy();
+    if (heldBy != null) {
+      out.printf(
+          "Compaction waits: %s.%n",
+          TerminalWriter.escapeLine(out, TerminalWriter.escapeLineFeeds(heldBy)));
+    }
+    if (status.missingFiles() + status.lostFiles() > 0) {
+      out.printf(
+          "Kept files: %d still to fetch, %d given up.%n",
+          status.missingFiles(), status.lostFiles());
+    }
   }
 
   private static void printLowDisk(LowDisk disk, PrintWriter out) {
@@ -159,7 +187,7 @@ final class StatusTable {
     if (name != null) {
       out.printf(
           "Retention waits: the stream %s needs the log from entry %d on. Delete the stream, or"
-              + " turn on the archive.%n",
+              + " turn on the archive or replog.compaction.enabled.%n",
           TerminalWriter.escapeLine(out, TerminalWriter.escapeLineFeeds(name)), streams.heldFrom());
     }
   }

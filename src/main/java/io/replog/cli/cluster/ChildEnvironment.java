@@ -39,6 +39,7 @@ public record ChildEnvironment(
     removed.addAll(Property.clusterProperties());
     // nodes do not need the client's token, and the printed commands would contain it
     removed.add(AccessProperty.TOKEN);
+    removed.add(Property.COMPACTION); // the masters' flag decides
     Set<String> variables =
         removed.stream().flatMap(p -> p.allVariables().stream()).collect(toUnmodifiableSet());
     Set<String> properties =

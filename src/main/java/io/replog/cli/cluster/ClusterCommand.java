@@ -14,6 +14,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -92,6 +93,7 @@ public final class ClusterCommand extends ReplogCommand {
   @Spec
   void addFlags(CommandSpec command) {
     flags.addTo(command, Property.clusterProperties());
+    flags.addTo(command, List.of(Property.COMPACTION));
   }
 
   @Override

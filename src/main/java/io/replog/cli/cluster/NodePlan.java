@@ -78,6 +78,9 @@ public record NodePlan(
     if (!settings.host().equals("127.0.0.1")) {
       arguments.addAll(List.of("--host", settings.host()));
     }
+    if (kind == NodeKind.MASTER && settings.compacts()) {
+      arguments.add("--compaction");
+    }
     arguments.addAll(further);
     return new NodePlan(
         id, kind, port, url(settings, port), data.resolve(id + ".log"), List.copyOf(arguments));

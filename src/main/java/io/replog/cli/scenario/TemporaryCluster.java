@@ -73,7 +73,8 @@ final class TemporaryCluster implements ScenarioCluster, ScenarioCluster.Process
                 "127.0.0.1",
                 first,
                 directory,
-                true),
+                true,
+                false),
             directory);
     this.members =
         plans.stream()

@@ -16,6 +16,7 @@ import io.replog.evidence.Equivocation;
 import io.replog.http.problem.Json;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
+import io.replog.node.api.CompactionApi;
 import io.replog.node.api.KeptForecast;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.Node;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -57,7 +59,8 @@ record ClusterDocument(
     @Nullable List<JsonNode> evidence,
     @Nullable List<AtRisk> atRisk,
     @Nullable ArchiveState archive,
-    @Nullable Streams streams) {
+    @Nullable Streams streams,
+    @Nullable Compaction compaction) {
 
   /**
    * The JSON of {@code GET /cluster/at-risk}.
@@ -126,6 +129,33 @@ record ClusterDocument(
           status.lagMs(),
           status.lastError(),
           gaps.isEmpty() ? null : gaps);
+    }
+  }
+
+  /** See {@link CompactionApi.Status}. */
+  @Serdeable.Serializable
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Compaction(
+      @Nullable String state,
+      long boundary,
+      @Nullable Long liveBytes,
+      @Nullable Long deadBytes,
+      @Nullable String heldBy,
+      int missingFiles,
+      int lostFiles) {
+    static @Nullable Compaction of(CompactionApi.@Nullable Status status) {
+      if (status == null) {
+        return null;
+      }
+      CompactionApi.Progress led = status.progress();
+      return new Compaction(
+          led == null ? null : led.state().name().toLowerCase(Locale.ROOT),
+          status.boundary(),
+          led == null ? null : led.liveBytes(),
+          led == null ? null : led.deadBytes(),
+          led == null ? null : led.heldBy(),
+          status.missing().size(),
+          status.lost().size());
     }
   }
 
@@ -234,7 +264,8 @@ record ClusterDocument(
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
         atRisk(view.lossForecast(), node),
         ArchiveState.of(node),
-        Streams.of(node.streams().stats()));
+        Streams.of(node.streams().stats()),
+        Compaction.of(node.compaction()));
   }
 
   private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast, Node master) {

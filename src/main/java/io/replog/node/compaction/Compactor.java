@@ -223,6 +223,9 @@ public final class Compactor {
     List<Hash> lost = keep == null ? List.of() : keep.lost();
     String why = holders.lacking(inForce, keep == null ? 0 : keep.sequence());
     if (why != null) {
+      if (own.isComplete(inForce) && context.loop().nanoTime() - freeNanos >= PATIENCE.toNanos()) {
+        search.run(inForce == null ? null : own.catalog(inForce), lost, null);
+      }
       return why;
     }
     if (search.isWindowInTheWay()

@@ -20,10 +20,15 @@ import org.jspecify.annotations.Nullable;
  * @param isFinal whether another round in the same situation would find nothing either
  */
 record Round(
-    StepPlanner.Plan plan, @Nullable Hash next, long liveBytes, long deadBytes, boolean isFinal) {
+    StepPlanner.Plan plan,
+    @Nullable Hash next,
+    long liveBytes,
+    long deadBytes,
+    boolean isFinal,
+    boolean lacksRoom) {
 
   /** Blocks, so it belongs on a background thread. */
-  static Round run(SegmentedLog log, KeptLog kept, Survey survey, Situation now) {
+  static Round run(SegmentedLog log, KeptLog kept, Survey survey, Situation now, boolean mayBuild) {
     KeptLookup lookup = kept.lookup(false);
     Liveness liveness =
         new Liveness(now.table(), sequence -> payloadAt(sequence, log, lookup, now));
@@ -41,17 +46,13 @@ record Round(
     Step step = plan.step();
     try {
       Hash next =
-          step == null
+          step == null || !mayBuild
               ? null
               : kept.directory().save(new StepBuilder(log, kept, now, liveness).build(step));
-      return new Round(plan, next, live, dead, step == null && survey.isComplete());
+      return new Round(plan, next, live, dead, step == null && survey.isComplete(), false);
     } catch (StepBuilder.NoRoomException e) {
-      return new Round(plan, null, live, dead, false);
+      return new Round(plan, null, live, dead, false, true);
     }
-  }
-
-  boolean lacksRoom() {
-    return plan.step() != null && next == null;
   }
 
   /** Never reads the archive: what only the archive has precedes all entries that a step judges. */

@@ -13,6 +13,7 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -101,9 +102,9 @@ final class StepSearch {
    * Begins a round, if one is due. The table must have all committed entries.
    *
    * @param inForce null before the first step
-   * @param onBuilt receives the next catalog
+   * @param onBuilt receives the next catalog; null to renew only the estimates
    */
-  void run(@Nullable Catalog inForce, List<Hash> lost, Consumer<Hash> onBuilt) {
+  void run(@Nullable Catalog inForce, List<Hash> lost, @Nullable Consumer<Hash> onBuilt) {
     long began = context.loop().nanoTime();
     if (job.isRunning() || began - nextNanos < 0) {
       return;
@@ -117,20 +118,21 @@ final class StepSearch {
     }
     Situation now = situation(catalog, lost, inputs, disk);
     job.run(
-        () -> Round.run(log, localLog.kept(), survey, now),
+        () -> Round.run(log, localLog.kept(), survey, now, onBuilt != null),
         round -> {
-          if (!hasEnded) {
+          liveBytes = round.liveBytes();
+          deadBytes = round.deadBytes();
+          Hash next = round.next();
+          if (next == null) {
+            nextNanos =
+                began
+                    + Math.max(
+                        (round.lacksRoom() ? RETRY : PAUSE).toNanos(),
+                        10 * (context.loop().nanoTime() - began));
+          }
+          if (!hasEnded && onBuilt != null) {
             onRound(round, now, inputs, disk);
-            Hash next = round.next();
-            if (next != null) {
-              onBuilt.accept(next);
-            } else {
-              nextNanos =
-                  began
-                      + Math.max(
-                          (round.lacksRoom() ? RETRY : PAUSE).toNanos(),
-                          10 * (context.loop().nanoTime() - began));
-            }
+            Optional.ofNullable(next).ifPresent(onBuilt);
           }
         },
         this::onFailure);
@@ -185,8 +187,6 @@ final class StepSearch {
   }
 
   private void onRound(Round round, Situation now, Inputs inputs, Holders.Fullest disk) {
-    liveBytes = round.liveBytes();
-    deadBytes = round.deadBytes();
     exhausted = round.isFinal() ? inputs : null;
     wantedBoundary = round.plan().wantedBoundary();
     moveAnchors();

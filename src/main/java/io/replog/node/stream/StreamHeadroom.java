@@ -165,8 +165,14 @@ public final class StreamHeadroom {
   private Refusal diskFull() {
     return new Refusal.DiskFull(
         ("the disk of %s has %d bytes free, and keeps %d for deletions of streams; enlarge it, or"
-                + " delete the oldest streams and trim the log")
-            .formatted(limit().node(), Math.max(0, freeBytes()), reserveBytes() + owedBytes));
+                + " delete the oldest streams and trim the log%s")
+            .formatted(
+                limit().node(),
+                Math.max(0, freeBytes()),
+                reserveBytes() + owedBytes,
+                context.config().compacts()
+                    ? "; replog status shows what holds compaction"
+                    : "; replog.compaction.enabled frees the space of all deleted streams"));
   }
 
   private Limit limit() {

@@ -73,7 +73,10 @@ public final class StreamRetention {
     if (beginnings != null && beginnings.keepFrom() < wanted) {
       return new Limit(
           Math.min(anchors.keepFrom(), beginnings.keepFrom()),
-          why(beginnings, "the stream %s needs the entries from %d on; delete it to free them"));
+          why(
+              beginnings,
+              "the stream %s needs the entries from %d on; delete it to free them, or set"
+                  + " replog.compaction.enabled"));
     }
     return new Limit(
         anchors.keepFrom(),

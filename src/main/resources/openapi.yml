@@ -272,6 +272,10 @@ paths:
           in: query
           description: Answer only once this node has this sequence
           schema: {type: integer, format: int64, minimum: 1}
+        - name: sparse
+          in: query
+          description: Pass over the stream entries that compaction has removed
+          schema: {type: boolean, default: false}
         - name: Last-Event-ID
           in: header
           description: Resumes a tail behind this cursor, or behind this sequence
@@ -1639,7 +1643,9 @@ components:
                   unknown member "wait"; allowed are message, msg, messages, key, w, j, timeoutMs, expectedSequence,
                   write_concern, writeConcern, wc
     Trimmed:
-      description: It was trimmed, or lies in an accepted gap of the archive; the log goes on with firstSequence
+      description: >-
+        It was trimmed, or lies in a hole or an accepted gap of the archive; the log goes on with firstSequence.
+        A list that would run into a hole gets the type compacted, with the limit that fits
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -1805,6 +1811,7 @@ components:
       required: [messages, from, next, cursor, last, committed]
       properties:
         messages: {type: array, items: {type: string}}
+        sequences: {type: array, items: {type: integer, format: int64}, description: "With sparse, the sequence of each message"}
         from: {type: integer, format: int64}
         next: {type: integer, format: int64}
         cursor:
@@ -2122,6 +2129,7 @@ components:
             - urn:replog:problem:not-acceptable
             - urn:replog:problem:not-committed
             - urn:replog:problem:trimmed
+            - urn:replog:problem:compacted
             - urn:replog:problem:gone
             - urn:replog:problem:offset-mismatch
             - urn:replog:problem:stream-exists

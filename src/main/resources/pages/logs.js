@@ -5,10 +5,11 @@ import { ask, isSelf, pause, seen } from './nodes.js';
 
 const ROWS = 12;
 const EVERY = 250;
+const SPARSE = '&sparse=true';
 /** Time in ms after which the page has read an entry from every node that has it. */
 const NEW = 1500;
 
-/** Node id -> {entries: Map(sequence -> text), ofStreams: Set(sequence), frameEnd, last, committed, failed} */
+/** Node id -> {entries: Map(sequence -> text), ofStreams: Set(sequence), frameEnd, sparse, last, committed, failed} */
 const logs = new Map();
 const followed = new Set();
 const seenAt = new Map();
@@ -50,7 +51,7 @@ async function frameUpTo(id, entry) {
 /** Finds the entries of streams in a list. The list has no keys, and only the first entry of a frame has one. */
 async function markStreams(id, log, { from, messages }) {
   if (!messages.some((text) => text.startsWith(STREAM_PREFIX))) return;
-  const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}`, { headers: { Accept: 'application/x-ndjson' } });
+  const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}${log.sparse}`, { headers: { Accept: 'application/x-ndjson' } });
   if (body.length > 0 && !log.entries.has(from - 1)) body.splice(0, 1, ...await frameUpTo(id, body[0]));
   for (const { sequence, key, message } of body) {
     if (key === '') log.frameEnd = sequence + Number(/^[^\n]* entries=(\d+)/.exec(message)?.[1] ?? 1);
@@ -59,21 +60,22 @@ async function markStreams(id, log, { from, messages }) {
 }
 
 async function follow(id) {
-  const log = { entries: new Map(), ofStreams: new Set(), frameEnd: 0, last: null, committed: 0, failed: null };
+  const log = { entries: new Map(), ofStreams: new Set(), frameEnd: 0, sparse: SPARSE, last: null, committed: 0, failed: null };
   logs.set(id, log);
   let at = ''; // empty: from the first entry, whose sequence is above 1 in a trimmed log
   while (nodes().some((node) => node.id === id)) {
     await seen();
     try {
-      const { body } = await ask(id, `messages?${at}limit=${ROWS}`);
+      const { body } = await ask(id, `messages?${at}limit=${ROWS}${log.sparse}`);
       await markStreams(id, log, body);
       const before = log.last;
       for (const [entry, time] of seenAt) {
         if (performance.now() - time > NEW) seenAt.delete(entry);
       }
       body.messages.forEach((text, i) => {
-        log.entries.set(body.from + i, text);
-        if (before !== null) seenAt.set(`${id} ${body.from + i}`, performance.now());
+        const sequence = body.sequences?.[i] ?? body.from + i;
+        log.entries.set(sequence, text);
+        if (before !== null) seenAt.set(`${id} ${sequence}`, performance.now());
       });
       at = position(body);
       log.last = body.last;
@@ -87,6 +89,13 @@ async function follow(id) {
       if (body.next <= body.last) continue;
       await pause(Math.max(EVERY, 60 * nodes().length));
     } catch (refused) {
+      // a node up to release 0.3.0 rejects the parameter, and can be upgraded later
+      if (log.sparse ? refused.status === 400 : refused.name === 'compacted') {
+        log.sparse = log.sparse ? '' : SPARSE;
+        continue;
+      }
+      // the newest entries do not need the oldest kept file
+      if (at === '' && log.sparse) at = `last=${ROWS}&`;
       if (refused.name === 'trimmed') {
         at = `from=${refused.problem.firstSequence}&`;
         continue;

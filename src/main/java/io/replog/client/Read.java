@@ -29,7 +29,7 @@ public record Read(
   }
 
   /** The time applies only while this read has neither a cursor nor a sequence. */
-  String pathAndQuery(@Nullable Instant since) {
+  String pathAndQuery(@Nullable Instant since, boolean isSparse) {
     List<String> query = new ArrayList<>();
     if (after != null) {
       query.add("after=" + after);
@@ -43,6 +43,9 @@ public record Read(
     }
     if (concern != null) {
       query.add("concern=" + concern);
+    }
+    if (isSparse) {
+      query.add("sparse=true");
     }
     return query.isEmpty() ? "/messages" : "/messages?" + String.join("&", query);
   }

@@ -3,9 +3,7 @@ package io.replog.client;
 import io.replog.client.Retries.Kind;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
-import java.io.Reader;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
@@ -37,8 +35,6 @@ import org.jspecify.annotations.Nullable;
  * <p>This class is thread-safe.
  */
 public final class ReplogClient implements AutoCloseable {
-  private static final int COPIED_AT_ONCE = 1 << 13;
-
   private static final String JSON = "application/json";
 
   private final Credentials credentials;
@@ -201,16 +197,7 @@ public final class ReplogClient implements AutoCloseable {
    * @param concern as in {@link Read}
    */
   public long startOfLast(long count, @Nullable String concern) throws ClientException {
-    String path =
-        "/messages?last=" + count + "&limit=1" + (concern == null ? "" : "&concern=" + concern);
-    return retries.send(
-        Kind.READ,
-        node -> {
-          try (RecordStream records = RecordStream.lines(node, path)) {
-            LogRecord first = records.nextLine();
-            return first == null ? 0L : first.sequence();
-          }
-        });
+    return log().startOfLast(count, concern);
   }
 
   Appended appendOnce(Transport node, String path, Append append) throws ClientException {
@@ -233,6 +220,11 @@ public final class ReplogClient implements AutoCloseable {
         (json, text) -> Appended.of(json, status == 201, replayed, text));
   }
 
+  /** Returns the reads of this client, which {@link LogReader#sparse} lets pass over holes. */
+  public LogReader log() {
+    return new LogReader(this, retries, false);
+  }
+
   /**
    * Reads entries and passes each to the consumer as soon as it arrives. If the connection is lost,
    * the client reconnects and continues after the last received entry.
@@ -250,25 +242,7 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void read(Read wanted, @Nullable Instant since, Consumer<LogRecord> each)
       throws ClientException {
-    Read[] rest = {wanted};
-    Retries.Call call = retries.call(Kind.READ);
-    call.send(
-        node -> {
-          try (RecordStream records = RecordStream.lines(node, rest[0].pathAndQuery(since))) {
-            for (LogRecord record = records.nextLine();
-                record != null;
-                record = records.nextLine()) {
-              each.accept(record);
-              call.onProgress(Kind.READ);
-              Read remaining = rest[0].remainingAfter(record);
-              if (remaining == null) {
-                break; // another program could send more entries than the limit
-              }
-              rest[0] = remaining;
-            }
-            return true;
-          }
-        });
+    log().read(wanted, since, each);
   }
 
   /**
@@ -284,18 +258,7 @@ public final class ReplogClient implements AutoCloseable {
    * Consumer)}.
    */
   public void copyTo(Read read, @Nullable Instant since, PrintWriter out) throws ClientException {
-    record Opened(Transport node, HttpResponse<InputStream> response) {}
-    Opened opened =
-        retries.send(Kind.READ, node -> new Opened(node, node.get(read.pathAndQuery(since), JSON)));
-    try (Reader body =
-        new InputStreamReader(opened.node.stream(opened.response), StandardCharsets.UTF_8)) {
-      char[] part = new char[COPIED_AT_ONCE];
-      for (int n = body.read(part); n >= 0 && !out.checkError(); n = body.read(part)) {
-        out.write(part, 0, n);
-      }
-    } catch (IOException e) {
-      throw opened.node.lostAnswer(e);
-    }
+    log().copyTo(read, since, out);
   }
 
   /**
@@ -310,13 +273,13 @@ public final class ReplogClient implements AutoCloseable {
    */
   public void tail(long from, @Nullable String concern, TailListener listener)
       throws ClientException {
-    new LogFollower(this, retries, from, null, concern, listener).run();
+    log().tail(from, concern, listener);
   }
 
   /** Like {@link #tail}, from the first entry whose timestamp is not before a time. */
   public void tailSince(Instant since, @Nullable String concern, TailListener listener)
       throws ClientException {
-    new LogFollower(this, retries, 0, since, concern, listener).run();
+    log().tailSince(since, concern, listener);
   }
 
   /** Returns the state of the cluster as this node knows it. */

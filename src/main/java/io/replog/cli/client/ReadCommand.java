@@ -7,6 +7,7 @@ import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
+import io.replog.client.LogReader;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import java.io.PrintWriter;
@@ -67,17 +68,18 @@ public final class ReadCommand extends ReplogCommand {
     Instant since = start.since(this);
     Long last = start.last(this);
     try (ReplogClient client = node.client()) {
+      LogReader log = start.reader(client);
       if (last != null) {
         long count = limit == null ? last : Math.min(limit, last);
-        read = new Read(client.startOfLast(last, read.concern()), count, read.concern());
+        read = new Read(log.startOfLast(last, read.concern()), count, read.concern());
       }
       if (output == OutputFormat.json) {
-        client.copyTo(read, since, TerminalWriter.escaping(out));
+        log.copyTo(read, since, TerminalWriter.escaping(out));
         out.println();
       } else {
         long[] printed = {0};
         EntryLabels labels = new EntryLabels();
-        client.read(
+        log.read(
             read,
             since,
             record -> {

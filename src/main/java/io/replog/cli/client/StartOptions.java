@@ -1,6 +1,8 @@
 package io.replog.cli.client;
 
 import io.replog.cli.terminal.ReplogCommand;
+import io.replog.client.LogReader;
+import io.replog.client.ReplogClient;
 import io.replog.config.SettingType;
 import io.replog.config.Spelling;
 import java.time.Duration;
@@ -8,7 +10,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code read} and {@code tail} that say where in the log they begin. */
+/** The options of {@code read} and {@code tail} that say where they begin, and what they skip. */
 final class StartOptions {
   private static final SettingType<Duration> AGE =
       SettingType.duration(Duration.ZERO, Duration.ofDays(36_500));
@@ -30,6 +32,16 @@ final class StartOptions {
 
   @Option(names = "--last", paramLabel = "N", description = "Begin with the last N messages.")
   private @Nullable Long last;
+
+  @Option(
+      names = "--sparse",
+      description =
+          "Pass over the stream entries that compaction has removed. Default: fail there.")
+  private boolean isSparse;
+
+  LogReader reader(ReplogClient client) {
+    return isSparse ? client.log().sparse() : client.log();
+  }
 
   /** Returns the number of last messages; null if the user gave none. */
   @Nullable Long last(ReplogCommand command) {

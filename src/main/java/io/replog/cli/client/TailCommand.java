@@ -7,6 +7,7 @@ import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
+import io.replog.client.LogReader;
 import io.replog.client.LogRecord;
 import io.replog.client.ReplogClient;
 import io.replog.client.TailListener;
@@ -55,13 +56,14 @@ public final class TailCommand extends ReplogCommand {
     Printer printer = new Printer(out(), escapingErr(), output, new EntryLabels());
     Long last = start.last(this);
     try (ReplogClient client = node.client()) {
+      LogReader log = start.reader(client);
       if (last != null) {
-        from = client.startOfLast(last, concern.name());
+        from = log.startOfLast(last, concern.name());
       }
       if (since == null) {
-        client.tail(from, concern.name(), printer);
+        log.tail(from, concern.name(), printer);
       } else {
-        client.tailSince(since, concern.name(), printer);
+        log.tailSince(since, concern.name(), printer);
       }
     }
     return ExitCodes.DONE;

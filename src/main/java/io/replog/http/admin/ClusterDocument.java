@@ -250,7 +250,7 @@ record ClusterDocument(
         view.readOnlyReason(),
         view.readOnlyDetail(),
         view.epoch(),
-        view.firstSequence(),
+        node.kept().isExpected() ? node.kept().firstSequence() : view.firstSequence(),
         view.lastSequence(),
         view.committedSequence(),
         view.active(),

@@ -8,6 +8,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.PathVariable;
 import io.replog.evidence.Receipt;
 import io.replog.http.problem.Json;
+import io.replog.http.problem.KeptFileHandler;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -117,6 +118,7 @@ final class ReceiptController {
               .with("committed", committed)
               .response();
       case ReceiptResult.Trimmed(long first) -> Problem.trimmed(sequence, first).response();
+      case ReceiptResult.Unreadable(var cause) -> KeptFileHandler.problem(cause).response();
       case ReceiptResult.NoQuorum(int needed, int signed, List<String> missing) ->
           new Problem(
                   Kind.NOT_CERTIFIED,

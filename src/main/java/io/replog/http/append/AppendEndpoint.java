@@ -193,6 +193,10 @@ public final class AppendEndpoint {
    */
   private CompletableFuture<MutableHttpResponse<?>> responseWithList(
       AppendOutcome.Appended appended, ClientConnection connection) {
+    long first = node.log().firstSequence();
+    if (node.kept().mayHaveLocalMessagesBefore(first)) {
+      return CompletableFuture.completedFuture(OutcomeMapper.response(appended));
+    }
     long last = node.watermarks().lastSequence();
     var head =
         OutcomeMapper.response(appended)
@@ -200,8 +204,7 @@ public final class AppendEndpoint {
     Function<Share, EntryListSource> list =
         share ->
             new EntryListSource(
-                new EntryReader(
-                    node.log(), node.log().firstSequence(), EntryReader.BULK_READ_BYTES),
+                new EntryReader(node.log(), first, EntryReader.BULK_READ_BYTES),
                 new EntryListFormat.AfterAppend(appended),
                 last,
                 last,

@@ -132,7 +132,7 @@ final class TailSource implements ChunkSource {
 
   private void readDiskAfter(long sequence, @Nullable Hash hash) {
     int readBytes = client.hasSmallBuffers() ? SMALL_CHUNK_BYTES : EntryReader.BULK_READ_BYTES;
-    EntryReader reader = log.entries(sequence + 1, hash, readBytes);
+    EntryReader reader = log.entries(sequence + 1, hash, readBytes).sparse(query.isSparse());
     if (skipsOlderEntries()) {
       reader.skipUntil(requireNonNull(query.since()));
     }
@@ -241,6 +241,10 @@ final class TailSource implements ChunkSource {
       Cursor last = chunker.position(upTo);
       if (chunker.isInsideEntry() || repeated != null || last == null) {
         return null; // an event was sent only partially, or the position has been trimmed
+      }
+      if (!e.isRollback()) {
+        remaining = 0;
+        return out.size() > 0 ? out.take() : null;
       }
       lastRead = last;
       entries = null;

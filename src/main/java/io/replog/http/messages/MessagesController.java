@@ -22,6 +22,7 @@ import io.replog.http.read.ReadBarrier;
 import io.replog.http.read.ReadBarrier.Bounds;
 import io.replog.http.read.ReadQuery;
 import io.replog.http.read.ReadableLog;
+import io.replog.http.read.SparsePage;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.api.Node;
 import java.time.Duration;
@@ -200,20 +201,22 @@ final class MessagesController {
       ClientConnection connection) {
     long from = query.from();
     long end = query.end(bounds.last());
-    EntryListFormat listFormat =
-        format == MessageFormat.JSON
-            ? new EntryListFormat.Page(
-                from, Math.max(from, end + 1), bounds.last(), bounds.committed())
-            : new EntryListFormat.Lines();
+    var page =
+        new EntryListFormat.Page(from, Math.max(from, end + 1), bounds.last(), bounds.committed());
+    EntryListFormat json = query.isSparse() ? new SparsePage(page) : page;
+    EntryListFormat listFormat = format == MessageFormat.JSON ? json : new EntryListFormat.Lines();
     MutableHttpResponse<?> response = HttpResponse.ok().contentType(format.mediaType());
     if (!bounds.manualEntries().isEmpty()) {
       return lists.ofManual(response, connection, bounds.manualEntries(), listFormat, from, end);
     }
     int readBytes = from == end ? EntryReader.SINGLE_READ_BYTES : EntryReader.BULK_READ_BYTES;
-    EntryReader entries = log.entries(from, hash, readBytes);
-    return lists.of(
-        response,
-        connection,
-        share -> new EntryListSource(entries, listFormat, end, bounds.last(), share));
+    EntryReader entries = log.entries(from, hash, readBytes).sparse(query.isSparse());
+    return log.requireNoHole(query, end, connection)
+        .thenCompose(
+            _ ->
+                lists.of(
+                    response,
+                    connection,
+                    share -> new EntryListSource(entries, listFormat, end, bounds.last(), share)));
   }
 }

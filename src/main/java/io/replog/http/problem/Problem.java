@@ -42,6 +42,7 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     NOT_ACCEPTABLE(HttpStatus.NOT_ACCEPTABLE, "None of the accepted media types can be served"),
     NOT_COMMITTED(HttpStatus.CONFLICT, "The entry is not committed yet"),
     TRIMMED(HttpStatus.GONE, "The entry has been trimmed"),
+    COMPACTED(HttpStatus.GONE, "The list would run into a hole of the compacted log"),
     GONE(HttpStatus.GONE, "The stream or its data is gone"),
     LOG_TRUNCATED(HttpStatus.CONFLICT, "The log does not have the entry at this cursor"),
     CONFLICT(HttpStatus.CONFLICT, "The request conflicts with the current state"),

@@ -22,6 +22,7 @@ public final class EntryChunker {
   static final int MAX_READ_BYTES = 4 * EntryReader.BULK_READ_BYTES;
 
   private final EntryReader entries;
+  private final EntryFormat format;
   private final EntryJsonWriter entryWriter;
   private final int maxChunkBytes;
   private final Share memory;
@@ -36,6 +37,7 @@ public final class EntryChunker {
    */
   public EntryChunker(EntryReader entries, EntryFormat format, int maxChunkBytes, Share memory) {
     this.entries = entries;
+    this.format = format;
     this.entryWriter = new EntryJsonWriter(format);
     this.maxChunkBytes = maxChunkBytes;
     this.memory = memory;
@@ -60,10 +62,15 @@ public final class EntryChunker {
 
   /** Begins a chunk. The client has taken the previous one. */
   public Utf8JsonWriter beginChunk() {
-    memory.setUsed(entries.bufferedBytes());
+    memory.setUsed(entries.bufferedBytes() + format.memoryBytes());
     chunkBytes = Math.min(maxChunkBytes, memory.maxChunkBytes());
     readBefore = entries.bytesRead();
     return Utf8JsonWriter.ofThread();
+  }
+
+  /** Returns the target length of the current chunk. */
+  int chunkBytes() {
+    return chunkBytes;
   }
 
   /** Returns whether the current chunk has room for more entries. */
@@ -118,7 +125,7 @@ public final class EntryChunker {
         || !(mayKeepBuffer || memory.mayCache(lastChunkBytes + entries.bufferedBytes()))) {
       entries.releaseBuffer(entryWriter.isInsideEntry());
     }
-    memory.setUsed(lastChunkBytes + entries.bufferedBytes());
+    memory.setUsed(lastChunkBytes + entries.bufferedBytes() + format.memoryBytes());
   }
 
   /** Releases the memory of the stream. */

@@ -16,4 +16,9 @@ public interface EntryFormat {
 
   /** Writes the text after the message. */
   void afterMessage(Utf8JsonWriter out, EntryCursor entry);
+
+  /** Returns the memory that this format holds for the rest of its response. */
+  default int memoryBytes() {
+    return 0;
+  }
 }

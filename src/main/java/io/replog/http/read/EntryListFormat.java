@@ -25,6 +25,14 @@ public interface EntryListFormat extends EntryFormat {
   void manualEntry(Utf8JsonWriter out, long sequence, byte[] message, boolean isFirst);
 
   /**
+   * Writes or continues a long text between the last entry and the {@link #end}, until {@code out}
+   * has about {@code maxBytes}. Returns whether that text is complete.
+   */
+  default boolean beforeEnd(Utf8JsonWriter out, int maxBytes) {
+    return true;
+  }
+
+  /**
    * Writes the text after the last entry.
    *
    * @param cursor the position after the last entry; null if it is not known, see {@link

@@ -15,15 +15,17 @@ import org.jspecify.annotations.Nullable;
 public final class EntryListSource implements ChunkSource {
   private final EntryListFormat format;
   private final EntryChunker entries;
-  private final long end;
+  private final long last;
   private final long visibleUpTo;
   private @Nullable GzipChunks gzip;
+  private long remaining;
   private boolean started;
   private boolean done;
 
   /**
    * @param entries positioned at the first entry
-   * @param end sequence of the last entry; less than the first sequence for an empty list
+   * @param end sequence of the last entry, less than the first sequence for an empty list. Each
+   *     hole that the reader passes over moves the end, at most to {@code visibleUpTo}
    * @param visibleUpTo last sequence of the log that the client may see. It is always the end of an
    *     append, so that a reader never sees an append that is incomplete. {@code end} may be lower
    *     and inside an append, if the client asked for a limited range
@@ -33,7 +35,8 @@ public final class EntryListSource implements ChunkSource {
       EntryReader entries, EntryListFormat format, long end, long visibleUpTo, Share memory) {
     this.format = format;
     this.entries = new EntryChunker(entries, format, MemoryBudget.MAX_CHUNK_BYTES, memory);
-    this.end = end;
+    this.remaining = end - entries.sequence() + 1;
+    this.last = Math.max(end, visibleUpTo);
     this.visibleUpTo = visibleUpTo;
   }
 
@@ -69,13 +72,14 @@ public final class EntryListSource implements ChunkSource {
     }
     while (hasMore() && entries.hasRoom(out)) {
       if (!entries.write(out, visibleUpTo)) {
-        if (entries.needsLongRead()) {
+        if (entries.needsLongRead() || !hasMore()) {
           break;
         }
         throw LogTruncatedException.rolledBack(entries.sequence());
       }
+      remaining -= entries.isInsideEntry() ? 0 : 1;
     }
-    if (!hasMore()) {
+    if (!hasMore() && format.beforeEnd(out, entries.chunkBytes())) {
       done = true;
       format.end(out, entries.position(visibleUpTo));
     }
@@ -84,7 +88,7 @@ public final class EntryListSource implements ChunkSource {
   }
 
   private boolean hasMore() {
-    return entries.isInsideEntry() || entries.sequence() <= end;
+    return entries.isInsideEntry() || (remaining > 0 && entries.sequence() <= last);
   }
 
   @Override

@@ -51,8 +51,12 @@ public final class EntryReader {
   private int maxFrameBytes = Integer.MAX_VALUE;
   private boolean needsLongRead;
   private @Nullable ReadableLog whole;
-  private boolean isInArchive;
-  private boolean mayReadArchive;
+  private boolean isInHistory;
+  private boolean mayReadHistory;
+  private boolean isSparse;
+
+  /** The entry after the last frames from the history, which no rollback can have replaced. */
+  private long afterHistory;
 
   /**
    * @param from sequence of the first entry
@@ -98,17 +102,23 @@ public final class EntryReader {
   }
 
   /**
-   * Makes this reader take the entries before the local log from the archive, if there is one. Such
-   * a read counts as a long read, and belongs on {@link #executor}.
+   * Makes this reader take the entries before the local log from the {@link History}. Such a read
+   * counts as a long read, and belongs on {@link #executor}.
    */
   EntryReader through(ReadableLog wholeLog) {
     whole = wholeLog;
     return this;
   }
 
-  /** Returns the archive's threads while the reader is in the archive, otherwise null. */
+  /** Sets whether the reader passes over the holes of a compacted log. */
+  public EntryReader sparse(boolean passesHoles) {
+    isSparse = passesHoles;
+    return this;
+  }
+
+  /** Returns the archive's threads, if any, while the reader is in the history, otherwise null. */
   @Nullable Executor executor() {
-    return isInArchive && whole != null ? whole.archiveReaders() : null;
+    return isInHistory && whole != null ? whole.archiveReaders() : null;
   }
 
   /** Skips the entries before the first one whose timestamp is at least {@code millis}. */
@@ -129,7 +139,7 @@ public final class EntryReader {
   /** Allows or forbids reads of frames that are longer than {@link #BULK_READ_BYTES}. */
   public void allowLongReads(boolean allowed) {
     maxFrameBytes = allowed ? Integer.MAX_VALUE : BULK_READ_BYTES;
-    mayReadArchive = allowed && isInArchive;
+    mayReadHistory = allowed && isInHistory;
   }
 
   /** Returns whether the last call returned null because it may not read a long frame. */
@@ -230,12 +240,19 @@ public final class EntryReader {
 
   private boolean read(long visibleUpTo) throws IOException {
     LogRead result = cursor.next(readBytes, maxFrameBytes, visibleUpTo);
-    isInArchive = result instanceof LogRead.Trimmed;
-    if (whole != null && executor() != null && result instanceof LogRead.Trimmed(long first)) {
-      result =
-          mayReadArchive
-              ? readArchive(whole, Math.min(first - 1, visibleUpTo))
-              : new LogRead.TooLong();
+    isInHistory = result instanceof LogRead.Trimmed;
+    if (whole != null
+        && result instanceof LogRead.Trimmed(long first)
+        && (executor() != null || whole.history().isCompacted())) {
+      if (!mayReadHistory) {
+        result = new LogRead.TooLong();
+      } else if (cursor.nextSequence() > visibleUpTo) {
+        result = new LogRead.AtEnd();
+      } else {
+        needsLongRead = false;
+        readHistory(whole.history(), Math.min(first - 1, visibleUpTo));
+        return true;
+      }
     }
     needsLongRead = result instanceof LogRead.TooLong;
     return switch (result) {
@@ -248,19 +265,32 @@ public final class EntryReader {
       case LogRead.Truncated cut -> throw LogTruncatedException.rolledBack(sequence);
       case LogRead.Trimmed(long first) ->
           throw new LogTruncatedException(
-              whole == null ? Problem.trimmed(sequence, first) : whole.missing(sequence, first));
+              whole == null
+                  ? Problem.trimmed(sequence, first)
+                  : whole.history().missing(sequence, first));
     };
   }
 
-  private LogRead readArchive(ReadableLog from, long upTo) {
-    if (cursor.nextSequence() > upTo) {
-      return new LogRead.AtEnd();
+  /** Fills the buffer, or passes over a hole. */
+  private void readHistory(History history, long upTo) throws LogTruncatedException {
+    long wanted = cursor.nextSequence();
+    switch (history.read(wanted, cursor.previousHash(), wanted == afterHistory, upTo)) {
+      case History.Frames(LogRead.Frames read) -> {
+        bytesRead += read.bytes().remaining();
+        entries.reset(read.bytes());
+        afterHistory = read.lastSequence() + 1;
+        cursor = log.cursor(afterHistory).expectPreviousHash(read.lastHash());
+      }
+      case History.Hole(long next) -> {
+        if (!isSparse || expectedHash != null) {
+          throw new LogTruncatedException(history.inHole(wanted, next));
+        }
+        sequence = Math.min(next, upTo + 1);
+        hasHashPrefix = false;
+        cursor = log.cursor(sequence);
+      }
+      case History.Missing(Problem problem) -> throw new LogTruncatedException(problem);
     }
-    LogRead result = from.readArchive(cursor.nextSequence(), cursor.previousHash(), upTo);
-    if (result instanceof LogRead.Frames read) {
-      cursor = log.cursor(read.lastSequence() + 1).expectPreviousHash(read.lastHash());
-    }
-    return result;
   }
 
   private boolean advance() throws IOException {

@@ -80,6 +80,7 @@ public final class ListResponses {
             byte[] message = messages.get((int) sequence - 1).getBytes(StandardCharsets.UTF_8);
             format.manualEntry(out, sequence, message, sequence == from);
           }
+          var _ = format.beforeEnd(out, Integer.MAX_VALUE);
           format.end(out, null);
           return buffered.of(uncached(response), out.take(), connection);
         });

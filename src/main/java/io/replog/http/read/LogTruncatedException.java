@@ -23,6 +23,11 @@ public final class LogTruncatedException extends IOException {
             .with("sequence", sequence));
   }
 
+  /** Returns false if the next entry is gone, so that the reader cannot continue anywhere. */
+  public boolean isRollback() {
+    return problem.kind() == Problem.Kind.ROLLED_BACK;
+  }
+
   Problem problem() {
     return problem;
   }

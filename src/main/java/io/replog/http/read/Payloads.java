@@ -127,7 +127,7 @@ public final class Payloads implements Links.Lookup<RuntimeException> {
         throw new OutOfReach(Reach.ARCHIVE);
       }
       try {
-        result = whole.readArchive(sequence, null, Long.MAX_VALUE);
+        result = whole.history().readPacks(sequence, null, Long.MAX_VALUE);
       } catch (EntriesLostException acceptedGap) {
         return null; // as final as a trim
       }
@@ -136,7 +136,7 @@ public final class Payloads implements Links.Lookup<RuntimeException> {
       case LogRead.Frames frames -> frames;
       case LogRead.TooLong _ -> throw new OutOfReach(Reach.LONG_FRAMES);
       case LogRead.Trimmed(long first) -> {
-        Problem missing = whole.missing(sequence, first);
+        Problem missing = whole.history().missing(sequence, first);
         if (missing.kind() != Problem.Kind.TRIMMED) {
           throw new ProblemException(missing);
         }

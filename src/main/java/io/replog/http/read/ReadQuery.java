@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param after cursor to continue after; null if the client named a sequence
  * @param since time of the first entry, in milliseconds since 1970 UTC; null for none
  * @param last number of entries before the end with which to begin; null for another start
+ * @param isSparse whether the read passes over the holes of a compacted log
  */
 public record ReadQuery(
     long from,
@@ -33,12 +34,13 @@ public record ReadQuery(
     @Nullable Long atLeast,
     @Nullable Cursor after,
     @Nullable Long since,
-    @Nullable Long last) {
+    @Nullable Long last,
+    boolean isSparse) {
   private static final long FROM_START = 0;
   private static final List<String> PARAMETERS =
-      List.of("from", "after", "since", "last", "limit", "concern", "wait", "atLeast");
+      List.of("from", "after", "since", "last", "limit", "concern", "wait", "atLeast", "sparse");
   private static final List<String> TAIL_PARAMETERS =
-      List.of("from", "after", "since", "last", "limit", "concern");
+      List.of("from", "after", "since", "last", "limit", "concern", "sparse");
   private static final String LAST_EVENT_ID = "Last-Event-ID";
 
   /** Parses the query of a list. */
@@ -53,7 +55,8 @@ public record ReadQuery(
         query.has("atLeast") ? query.wholeNumber("atLeast", 1, Long.MAX_VALUE, 1) : null,
         after,
         since(query),
-        last(query));
+        last(query),
+        isSparse(query));
   }
 
   /**
@@ -85,7 +88,12 @@ public record ReadQuery(
         null,
         after,
         since,
-        last);
+        last,
+        isSparse(query));
+  }
+
+  private static boolean isSparse(QueryParameters query) {
+    return query.has("sparse") && query.bool("sparse");
   }
 
   private static long from(QueryParameters query) {
@@ -124,6 +132,10 @@ public record ReadQuery(
     return query.wholeNumber("last", 0, Long.MAX_VALUE, 0);
   }
 
+  boolean lacksStart() {
+    return from == FROM_START && since == null;
+  }
+
   /** Returns this query with the actual first sequence instead of 0. */
   ReadQuery startingAt(LogStart start) {
     return at(Math.max(from, start.sequence()), maxWait);
@@ -140,14 +152,22 @@ public record ReadQuery(
   /** Returns a query that waits until an entry with the cursor's sequence is committed. */
   public ReadQuery waitingForCommit(Cursor cursor) {
     return new ReadQuery(
-        cursor.sequence(), limit, ReadConcern.MAJORITY, maxWait, null, cursor, since, last);
+        cursor.sequence(),
+        limit,
+        ReadConcern.MAJORITY,
+        maxWait,
+        null,
+        cursor,
+        since,
+        last,
+        isSparse);
   }
 
   /**
    * Returns this query with the sequence that a search has found, and the rest of its waiting time.
    */
   public ReadQuery at(long sequence, Duration wait) {
-    return new ReadQuery(sequence, limit, concern, wait, atLeast, after, since, last);
+    return new ReadQuery(sequence, limit, concern, wait, atLeast, after, since, last, isSparse);
   }
 
   /** Returns this query without a waiting time. */

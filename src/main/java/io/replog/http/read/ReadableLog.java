@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.replog.archive.Archive;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
-import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.Payloads.Reach;
 import io.replog.http.response.ClientConnection;
@@ -16,7 +15,6 @@ import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -26,14 +24,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as readers see it: the entries of the archive, followed by those of the local log. Every
- * route that reads asks this class, which chooses the source and the threads. A slow store must
- * delay no read of the local log, so the archive has threads of its own. A read that begins before
- * the log fails with a {@link ProblemException}. Thread-safe.
+ * The log as readers see it: its {@link History}, followed by the local log. Every route that reads
+ * asks this class, which chooses the source and the threads. A slow store must delay no read of the
+ * local log, so the archive has threads of its own. A read that begins before the log fails with a
+ * {@link ProblemException}. Thread-safe.
  */
 @Singleton
 public final class ReadableLog {
   private final Node node;
+  private final History history;
   private final Executor readers;
   private final Executor longReaders;
 
@@ -42,6 +41,7 @@ public final class ReadableLog {
       @Named(ReaderThreads.READERS) Executor readers,
       @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
     this.node = node;
+    this.history = new History(node);
     this.readers = readers;
     this.longReaders = longReaders;
   }
@@ -49,21 +49,26 @@ public final class ReadableLog {
   /** Returns the query with its actual first sequence, on the client's event loop. */
   public CompletableFuture<ReadQuery> start(ReadQuery query, ClientConnection client) {
     LogStart local = node.log().start();
-    if (!query.beginsBefore(local)) {
+    if (query.lacksStart() && local.sequence() > 1 && history.isCompacted()) {
+      return beforeLocalLog(client, () -> query.at(history.firstLocalSequence(), query.maxWait()));
+    } else if (!query.beginsBefore(local)) {
       return completedFuture(query.startingAt(local));
     }
     return query.since() == null
-        ? require(query.from(), client).thenApply(_ -> query)
-        : beforeLocalLog(client, () -> startSince(query));
+        ? beforeLocalLog(client, () -> history.require(query.from(), query.isSparse()))
+            .thenApply(_ -> query)
+        : beforeLocalLog(client, () -> query.startingAt(history.startSince(query)));
   }
 
-  /** Like {@link #start}, at a sequence, or at the first entry if the log begins after it. */
+  /** Like {@link #start}, for the last entries; see {@link History#startOfLast}. */
   public CompletableFuture<ReadQuery> startNear(
       long sequence, ReadQuery query, ClientConnection client) {
+    long local = node.log().firstSequence();
     CompletableFuture<Long> first =
-        sequence >= node.log().firstSequence() ? completedFuture(sequence) : firstSequence(client);
-    return first.thenCompose(
-        at -> start(query.at(Math.max(sequence, at), query.maxWait()), client));
+        sequence >= local || local == 1
+            ? completedFuture(Math.max(sequence, local))
+            : beforeLocalLog(client, () -> history.startOfLast(sequence, query.isSparse()));
+    return first.thenCompose(at -> start(query.at(at, query.maxWait()), client));
   }
 
   /**
@@ -73,23 +78,26 @@ public final class ReadableLog {
   public CompletableFuture<?> require(long sequence, ClientConnection client) {
     return sequence >= node.log().firstSequence()
         ? completedFuture(sequence)
-        : beforeLocalLog(
-            client,
-            () -> {
-              if (readArchive(sequence, null, Long.MAX_VALUE) instanceof LogRead.Trimmed(long at)) {
-                throw new ProblemException(missing(sequence, at));
-              }
-              return sequence;
-            });
+        : beforeLocalLog(client, () -> history.require(sequence, false));
+  }
+
+  /** Completes unless a list that is not sparse would run into a hole before its last entry. */
+  public CompletableFuture<?> requireNoHole(ReadQuery query, long last, ClientConnection client) {
+    return query.isSparse() || !isCompacted(query.from())
+        ? completedFuture(last)
+        : beforeLocalLog(client, () -> history.requireNoHole(query.from(), last));
   }
 
   /** Finds the first sequence of the query's time. The search may read long frames. */
   public CompletableFuture<Long> search(ReadQuery query, ClientConnection client) {
-    long since = requireNonNull(query.since());
-    Archive archive = node.archive();
-    return archive != null && query.beginsBefore(node.log().start())
-        ? client.supply(archive.readers(), () -> archive.firstSince(since))
-        : client.supply(longReaders, () -> node.log().firstSince(since));
+    // a step or a trim can overtake the search of the log, so the start is checked after it
+    return client
+        .supply(longReaders, () -> node.log().firstSince(requireNonNull(query.since())))
+        .thenCompose(
+            found ->
+                history.mayBeginBefore(query, node.log().start())
+                    ? beforeLocalLog(client, () -> history.firstSince(query))
+                    : completedFuture(found));
   }
 
   /**
@@ -120,9 +128,12 @@ public final class ReadableLog {
 
   /**
    * Looks up an entry of a long frame, so that the log has its hash and epoch in memory when the
-   * node's thread needs them.
+   * node's thread needs them. Fails for an entry in a hole.
    */
   public CompletableFuture<?> prefetch(long sequence, ClientConnection client) {
+    if (isCompacted(sequence)) {
+      return require(sequence, client);
+    }
     return hasNoLocalHash(sequence)
         ? completedFuture(false)
         : lookUp(sequence, client, () -> node.log().hashAt(sequence));
@@ -168,9 +179,7 @@ public final class ReadableLog {
   /** Returns the first sequence that this node serves. */
   public CompletableFuture<Long> firstSequence(ClientConnection client) {
     long local = node.log().firstSequence();
-    return local == 1
-        ? completedFuture(local)
-        : beforeLocalLog(client, () -> firstSequenceOf(node.archive()));
+    return local == 1 ? completedFuture(local) : beforeLocalLog(client, history::firstSequence);
   }
 
   /**
@@ -203,26 +212,17 @@ public final class ReadableLog {
     if (local.isPresent() || !hasNoLocalHash(sequence)) {
       return local;
     }
-    Archive archive = node.archive();
-    Optional<Hash> archived = archive == null ? Optional.empty() : archive.hashAt(sequence);
-    if (archived.isEmpty()) {
-      throw new ProblemException(missing(wanted, firstSequenceOf(archive)));
-    }
-    return archived;
+    return Optional.of(history.hashAt(sequence, wanted));
   }
 
-  /** Returns the threads for {@link #readArchive}; null if this node has no archive. */
+  History history() {
+    return history;
+  }
+
+  /** Returns the threads that may read the archive; null if this node has no archive. */
   @Nullable Executor archiveReaders() {
     Archive archive = node.archive();
     return archive == null ? null : archive.readers();
-  }
-
-  /** See {@link Archive#read}. Without an archive, every entry before the local log is trimmed. */
-  LogRead readArchive(long sequence, @Nullable Hash hashBefore, long upTo) {
-    Archive archive = node.archive();
-    return archive == null
-        ? new LogRead.Trimmed(node.log().firstSequence())
-        : archive.read(sequence, hashBefore, upTo);
   }
 
   /** See {@link Archive#readAhead}. */
@@ -230,44 +230,17 @@ public final class ReadableLog {
     return requireNonNull(node.archive()).readAhead(sequence);
   }
 
-  /** Returns the response for an entry before the first one that this node serves. */
-  Problem missing(long sequence, long first) {
-    return unlessArchived(Problem.trimmed(sequence, first));
-  }
-
-  /** A node that lacks the archive of its cluster cannot know what has been trimmed. */
-  private Problem unlessArchived(Problem trimmed) {
-    return node.archive() != null || !node.archiveNote().hasArchive()
-        ? trimmed
-        : new Problem(
-            Problem.Kind.ARCHIVE_UNAVAILABLE,
-            "this node's log begins with entry %d, and it lacks replog.archive.url to read earlier entries from the cluster's archive"
-                .formatted(node.log().firstSequence()));
-  }
-
-  private ReadQuery startSince(ReadQuery query) {
-    Archive archive = node.archive();
-    LogStart start = archive == null ? node.log().start() : archive.start();
-    if (query.beginsBefore(start)) {
-      String detail =
-          "entries up to %s have been trimmed; the log begins with entry %d"
-              .formatted(Instant.ofEpochMilli(start.timestampBefore()), start.sequence());
-      Problem trimmed = new Problem(Problem.Kind.TRIMMED, detail);
-      throw new ProblemException(unlessArchived(trimmed.with("firstSequence", start.sequence())));
-    }
-    return query.startingAt(start);
-  }
-
   /** Runs work that may read the archive, and completes on the client's event loop. */
   private <T> CompletableFuture<T> beforeLocalLog(ClientConnection client, Supplier<T> work) {
     Executor threads = archiveReaders();
+    Executor local = history.isCompacted() ? longReaders : readers;
     return client
-        .supply(threads == null ? readers : threads, work)
+        .supply(threads == null ? local : threads, work)
         .thenApplyAsync(result -> result, client::execute);
   }
 
-  private long firstSequenceOf(@Nullable Archive archive) {
-    return archive == null ? node.log().firstSequence() : archive.firstSequence();
+  private boolean isCompacted(long sequence) {
+    return sequence < node.log().firstSequence() && history.isCompacted();
   }
 
   private boolean hasNoLocalHash(long sequence) {

@@ -3,6 +3,7 @@ package io.replog.node.api;
 import io.replog.core.AppendOutcome;
 import io.replog.evidence.Receipt;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.storage.kept.KeptFileException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -143,6 +144,9 @@ public interface MasterApi {
 
     /** The entry is trimmed. The log begins with {@code firstSequence}. */
     record Trimmed(long firstSequence) implements ReceiptResult {}
+
+    /** The master lacks an intact copy of the entry's kept file. */
+    record Unreadable(KeptFileException cause) implements ReceiptResult {}
 
     /** Too few nodes have signed in time. {@code missing} lists the others. */
     record NoQuorum(int needed, int signed, List<String> missing) implements ReceiptResult {

@@ -7,6 +7,7 @@ import io.replog.evidence.Signed;
 import io.replog.node.local.LocalLog;
 import io.replog.replication.PeerMessage.CertifyRequest;
 import io.replog.replication.PeerMessage.Mastership;
+import io.replog.storage.kept.KeptFileException;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -104,7 +105,10 @@ public final class Attestor {
     for (Iterator<LogHead> heads = waiting.values().iterator(); heads.hasNext(); ) {
       LogHead head = heads.next();
       long sequence = head.sequence();
-      if (localLog.isHashTrimmed(sequence) || differs(head)) {
+      if (sequence < localLog.log().firstSequence() && localLog.kept().isExpected()) {
+        heads.remove();
+        attest(key, head, epochOfKept(head));
+      } else if (localLog.isHashTrimmed(sequence) || differs(head)) {
         heads.remove();
       } else if (sequence <= localLog.durableSequence()) {
         // the master's head says that this entry is committed
@@ -113,7 +117,7 @@ public final class Attestor {
           markMissing = true;
         } else {
           heads.remove();
-          attest(key, head);
+          attest(key, head, localLog.log().epochAt(sequence));
         }
       }
     }
@@ -142,8 +146,22 @@ public final class Attestor {
     return differs;
   }
 
-  private void attest(NodeSigner key, LogHead head) {
-    long epoch = localLog.log().epochAt(head.sequence());
+  /** Returns 0 unless a kept file has the head's entry, which is then committed and durable. */
+  private long epochOfKept(LogHead head) {
+    try {
+      return localLog
+          .kept()
+          .localMessage(head.sequence())
+          .filter(kept -> kept.entry().hash().equals(head.hash()))
+          .map(kept -> kept.entry().epoch())
+          .orElse(0L);
+    } catch (KeptFileException e) {
+      LOG.debug("not signing before the repair of a kept file sequence={}", head.sequence(), e);
+      return 0;
+    }
+  }
+
+  private void attest(NodeSigner key, LogHead head, long epoch) {
     if (epoch != 0) {
       out.accept(
           key.sign(

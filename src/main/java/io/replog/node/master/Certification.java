@@ -20,6 +20,8 @@ import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.CertifyRequest;
 import io.replog.replication.PeerMessage.Heads;
 import io.replog.replication.PeerMessage.Mastership;
+import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.kept.KeptMessages.Message;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -271,7 +273,7 @@ final class Certification {
     LocalLog localLog = context.localLog();
     if (missing != null) {
       return new ReceiptResult.NoEvidence(missing);
-    } else if (sequence < localLog.log().firstSequence()) {
+    } else if (sequence < localLog.log().firstSequence() && !localLog.kept().isExpected()) {
       return new ReceiptResult.Trimmed(localLog.log().firstSequence());
     } else if (sequence > localLog.lastSequence()) {
       return new ReceiptResult.NotFound(localLog.lastSequence());
@@ -290,18 +292,33 @@ final class Certification {
       return;
     }
     long epoch = context.localLog().log().epochAt(sequence);
-    if (epoch == 0) {
-      if (requests.containsKey(sequence)) {
-        answerAll(sequence, new ReceiptResult.Trimmed(context.localLog().log().firstSequence()));
-        scheduleEvaluation.run(); // starts the next receipt
-      }
+    if (epoch != 0) {
+      start(signHead(signer, sequence, context.localLog().hashAt(sequence)), epoch);
       return;
     }
-    Signed<LogHead> head = signHead(signer, sequence);
-    Round round = new Round(head, epoch);
-    rounds.put(sequence, round);
+    try {
+      Message kept = context.localLog().kept().localMessage(sequence).orElse(null);
+      if (kept == null) {
+        refuse(sequence, new ReceiptResult.Trimmed(context.localLog().log().firstSequence()));
+      } else {
+        start(signHead(signer, sequence, kept.entry().hash()), kept.entry().epoch());
+      }
+    } catch (KeptFileException e) {
+      refuse(sequence, new ReceiptResult.Unreadable(e));
+    }
+  }
+
+  private void start(Signed<LogHead> head, long epoch) {
+    rounds.put(head.statement().sequence(), new Round(head, epoch));
     requestSignatures();
     localAttestor.signWhenCommitted(head.statement());
+  }
+
+  private void refuse(long sequence, ReceiptResult why) {
+    if (requests.containsKey(sequence)) {
+      answerAll(sequence, why);
+      scheduleEvaluation.run(); // starts the next receipt
+    }
   }
 
   /**
@@ -329,15 +346,10 @@ final class Certification {
   }
 
   /** Signs the next head of this epoch. Each head gets a number of its own. */
-  private Signed<LogHead> signHead(NodeSigner signer, long sequence) {
+  private Signed<LogHead> signHead(NodeSigner signer, long sequence, Hash hash) {
     LogHead head =
         new LogHead(
-            signer.node(),
-            mastership.clusterId(),
-            mastership.epoch(),
-            ++number,
-            sequence,
-            context.localLog().hashAt(sequence));
+            signer.node(), mastership.clusterId(), mastership.epoch(), ++number, sequence, hash);
     Signed<LogHead> signed = signer.sign(head);
     context.equivocationDetector().onOwnHead(signed);
     return signed;
@@ -346,14 +358,18 @@ final class Certification {
   private ReceiptResult buildReceipt(long sequence, List<Signed<Attestation>> signatures) {
     KeyRing ring = Objects.requireNonNull(context.keys().ring());
     var log = context.localLog().log();
+    var kept = context.localLog().kept();
     return new ReceiptResult.Given(
         () -> {
           Optional<Hash> previous = log.hashAt(sequence - 1);
           Optional<Entry> entry = log.entryAt(sequence);
-          return previous.flatMap(
-              hash ->
-                  entry.map(
-                      one -> Receipt.of(mastership.clusterId(), one, hash, ring, signatures)));
+          return previous
+              .flatMap(hash -> entry.map(one -> new Message(hash, one)))
+              .or(() -> kept.localMessage(sequence))
+              .map(
+                  one ->
+                      Receipt.of(
+                          mastership.clusterId(), one.entry(), one.hashBefore(), ring, signatures));
         });
   }
 
@@ -403,7 +419,8 @@ final class Certification {
     long committed = context.localLog().committedSequence();
     if (committed > announcedSequence) {
       announcedSequence = committed;
-      Heads heads = new Heads(List.of(signHead(signer, committed)));
+      Heads heads =
+          new Heads(List.of(signHead(signer, committed, context.localLog().hashAt(committed))));
       replicators.stream()
           .filter(SecondaryReplicator::isStreaming)
           .forEach(replicator -> replicator.session().send(heads));

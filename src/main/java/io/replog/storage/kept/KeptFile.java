@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -124,6 +125,42 @@ public final class KeptFile {
     return samples;
   }
 
+  /** Returns the first entry from a sequence on that is no message of this file. */
+  long afterMessages(long sequence) {
+    long next = sequence;
+    for (Block.Slot slot : slots) {
+      if (slot.kind() == Block.Kind.MESSAGES && slot.first() <= next && next <= slot.last()) {
+        if (slot.entries() == slot.last() - slot.first() + 1) {
+          next = slot.last() + 1;
+        } else {
+          LogRead.Frames run = Objects.requireNonNull(runFrom(next)).frames();
+          next = run.firstSequence() <= next ? run.lastSequence() + 1 : next;
+        }
+      }
+    }
+    return next;
+  }
+
+  /** Returns the first message of a time or later, from a sequence on; else the highest long. */
+  long firstMessageSince(long millis, long sequence) {
+    for (Block.Slot slot : slots) {
+      long next = Math.max(sequence, slot.first());
+      while (slot.kind() == Block.Kind.MESSAGES
+          && slot.maxMillis() >= millis
+          && next <= slot.last()) {
+        Run run = Objects.requireNonNull(runFrom(next));
+        for (ByteBuffer in = run.frames().bytes(); in.hasRemaining(); ) {
+          FrameHeader frame = header(in);
+          if (frame.lastSequence() >= next && frame.timestamp() >= millis) {
+            return Math.max(next, frame.firstSequence());
+          }
+        }
+        next = run.frames().lastSequence() + 1;
+      }
+    }
+    return Long.MAX_VALUE;
+  }
+
   /** Returns the block that has a stream entry; null if this file lacks the entry. */
   @Nullable Block blockWith(long sequence) {
     for (Block.Slot slot : slots.reversed()) {
@@ -188,6 +225,14 @@ public final class KeptFile {
           new LogRead.Frames(frames, block.sequence(index), last.lastSequence(), last.lastHash()));
     } catch (DamagedFrameException | BufferUnderflowException e) {
       throw damaged("the messages from " + block.sequence(index) + " on are malformed", e);
+    }
+  }
+
+  private FrameHeader header(ByteBuffer frames) {
+    try {
+      return FrameCodec.header(frames);
+    } catch (DamagedFrameException e) {
+      throw damaged("a frame is malformed", e);
     }
   }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.replog.core.Hash;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -163,6 +164,33 @@ public final class KeptLog {
   /** Returns the file that a reader has missed last, which the node fetches first. */
   public @Nullable Hash lastMissed() {
     return lastMissed;
+  }
+
+  /** Returns whether the cluster has a catalog, or may have one. */
+  public boolean isExpected() {
+    return view.isExpected();
+  }
+
+  /** Runs a read of the kept messages as in {@link #retrying}; empty without a catalog. */
+  public <T> Optional<T> messages(boolean mayUseArchive, Function<KeptMessages, Optional<T>> read) {
+    Catalog catalog = catalog();
+    return catalog == null
+        ? Optional.empty()
+        : retrying(catalog, now -> read.apply(new KeptMessages(this, now, mayUseArchive)));
+  }
+
+  /** Returns a message of the files that belong on this node's disk. */
+  public Optional<KeptMessages.Message> localMessage(long sequence) {
+    return messages(false, kept -> kept.messageAt(sequence));
+  }
+
+  /** Returns whether {@link #localMessage} may find one before a sequence. Reads no file. */
+  public boolean mayHaveLocalMessagesBefore(long sequence) {
+    try {
+      return messages(false, kept -> Optional.of(kept.mayHaveBefore(sequence))).orElse(false);
+    } catch (KeptFileException unknownCatalog) {
+      return true;
+    }
   }
 
   /** Returns a lookup for the entries of one read of a stream. */

@@ -1,0 +1,118 @@
+package io.replog.client;
+
+import io.replog.client.Retries.Kind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and follows the log. At a hole that compaction has left, a read throws {@link
+ * ProblemException} with status 410, unless the reader is {@link #sparse}. Thread-safe.
+ */
+public final class LogReader {
+  private static final int COPIED_AT_ONCE = 1 << 13;
+
+  private final ReplogClient client;
+  private final Retries retries;
+  private final boolean isSparse;
+
+  LogReader(ReplogClient client, Retries retries, boolean isSparse) {
+    this.client = client;
+    this.retries = retries;
+    this.isSparse = isSparse;
+  }
+
+  /**
+   * Returns a reader that passes over the stream entries that compaction has removed. It never
+   * passes over a message. Nodes up to release 0.3.0 reject its requests with status 400.
+   */
+  public LogReader sparse() {
+    return new LogReader(client, retries, true);
+  }
+
+  /** See {@link ReplogClient#read(Read, Consumer)}. */
+  public void read(Read wanted, Consumer<LogRecord> each) throws ClientException {
+    read(wanted, null, each);
+  }
+
+  /** See {@link ReplogClient#read(Read, Instant, Consumer)}. */
+  public void read(Read wanted, @Nullable Instant since, Consumer<LogRecord> each)
+      throws ClientException {
+    Read[] rest = {wanted};
+    Retries.Call call = retries.call(Kind.READ);
+    call.send(
+        node -> {
+          try (RecordStream records =
+              RecordStream.lines(node, rest[0].pathAndQuery(since, isSparse))) {
+            for (LogRecord record = records.nextLine();
+                record != null;
+                record = records.nextLine()) {
+              each.accept(record);
+              call.onProgress(Kind.READ);
+              Read remaining = rest[0].remainingAfter(record);
+              if (remaining == null) {
+                break; // another program could send more entries than the limit
+              }
+              rest[0] = remaining;
+            }
+            return true;
+          }
+        });
+  }
+
+  /** See {@link ReplogClient#copyTo(Read, Instant, PrintWriter)}. */
+  public void copyTo(Read read, @Nullable Instant since, PrintWriter out) throws ClientException {
+    record Opened(Transport node, HttpResponse<InputStream> response) {}
+    Opened opened =
+        retries.send(
+            Kind.READ,
+            node ->
+                new Opened(node, node.get(read.pathAndQuery(since, isSparse), "application/json")));
+    try (Reader body =
+        new InputStreamReader(opened.node.stream(opened.response), StandardCharsets.UTF_8)) {
+      char[] part = new char[COPIED_AT_ONCE];
+      for (int n = body.read(part); n >= 0 && !out.checkError(); n = body.read(part)) {
+        out.write(part, 0, n);
+      }
+    } catch (IOException e) {
+      throw opened.node.lostAnswer(e);
+    }
+  }
+
+  /** See {@link ReplogClient#tail}. */
+  public void tail(long from, @Nullable String concern, TailListener listener)
+      throws ClientException {
+    new LogFollower(client, retries, from, null, concern, isSparse, listener).run();
+  }
+
+  /** See {@link ReplogClient#tailSince}. */
+  public void tailSince(Instant since, @Nullable String concern, TailListener listener)
+      throws ClientException {
+    new LogFollower(client, retries, 0, since, concern, isSparse, listener).run();
+  }
+
+  /** See {@link ReplogClient#startOfLast}. */
+  public long startOfLast(long count, @Nullable String concern) throws ClientException {
+    String path =
+        "/messages?last="
+            + count
+            + "&limit=1"
+            + (isSparse ? "&sparse=true" : "")
+            + (concern == null ? "" : "&concern=" + concern);
+    return retries.send(
+        Kind.READ,
+        node -> {
+          try (RecordStream records = RecordStream.lines(node, path)) {
+            LogRecord first = records.nextLine();
+            return first == null ? 0L : first.sequence();
+          }
+        });
+  }
+}

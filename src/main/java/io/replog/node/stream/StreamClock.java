@@ -14,14 +14,21 @@ final class StreamClock {
   /** A shorter silence is no outage, however short the heartbeats are. */
   private static final long MIN_SILENCE_MILLIS = 600;
 
-  private static final long MAX_GRACE_MILLIS = 60_000;
+  /** A node's report of uses may wait 3 s for the unreachable master before the node repeats it. */
+private static final long MIN_GRACE_MILLIS = 4_000;
+
+private static final long MAX_GRACE_MILLIS = 60_000;
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final MasterContext context;
   private final long silenceMillis;
   private long startMillis;
   private long resumedMillis;
-  private long countedNanos;
+  
+/** The end of the log in the last outage. */
+private long outageSequence;
+
+private long countedNanos;
   private long tickNanos;
   private boolean wasUsable;
 
@@ -34,18 +41,18 @@ final class StreamClock {
   /** Continues the clock of earlier masters. */
   void start(long latestUseMillis) {
     startMillis = latestUseMillis;
-    resumedMillis = latestUseMillis;
+    resumedMillis = latestUseMillis; outageSequence = context.localLog().lastSequence();
     tickNanos = context.loop().nanoTime();
     wasUsable = true;
   }
 
   /** Called at every heartbeat after the start. */
   void tick(boolean mayWrite) {
-    boolean wasRunning = isRunning();
+    boolean wasRunning = isRunning(); boolean wasPaused = wasUsable && !wasRunning;
     countedNanos += nanosSinceTick();
     tickNanos = context.loop().nanoTime();
     wasUsable = mayWrite && context.state().membership().writeQuorum(this::isInContact);
-    if (!wasRunning) {
+    if (wasPaused || !wasUsable) { outageSequence = context.localLog().lastSequence(); } if (!wasRunning) {
       resumedMillis = millis();
     }
   }
@@ -63,12 +70,14 @@ final class StreamClock {
    * Adds a grace to the time that a TTL has left. A request during an outage may have reached no
    * node, so its client gets the time to come back. An outage within the grace does not extend it,
    * or a master that often pauses would expire nothing.
+   *
+   * @param anchor of the stream; no report of a stream from after the outage is stuck
    */
-  long withGrace(long leftMillis, long ttlSeconds) {
+  long withGrace(long leftMillis, long ttlSeconds, long anchor) {
     long now = millis();
     long noticed = now + leftMillis + 2 * silenceMillis; // the clock stops this late
     long from = Math.min(resumedMillis, Math.max(noticed, startMillis));
-    return Math.max(leftMillis, from + Math.min(ttlSeconds * 1000, MAX_GRACE_MILLIS) - now);
+    long least = anchor <= outageSequence ? MIN_GRACE_MILLIS : 0; return Math.max(leftMillis, from + Math.clamp(ttlSeconds * 1000, least, MAX_GRACE_MILLIS) - now);
   }
 
   private long nanosSinceTick() {

@@ -215,7 +215,7 @@ final class StreamUpkeep {
     Long ttl = row.settings().ttlSeconds();
     return ttl == null || row.gone()
         ? left
-        : clock.withGrace(left + uses.millisAfterRecorded(row), ttl);
+        : clock.withGrace(left + uses.millisAfterRecorded(row), ttl, row.anchor());
   }
 
   /** The row is from a snapshot, so it must not replace what is known of a newer stream. */

@@ -144,7 +144,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The disk of {{ $labels.instance }} nears its reserve
+          summary: The disk of node {{ $labels.instance }} nears its reserve
           description: At the reserve, appends get 507. Enlarge the disk, or delete the oldest streams and trim the log.
           runbook: docs/operations.md#a-disk-nears-its-reserve
       - alert: ReplogStreamTableFillsUp

@@ -104,7 +104,8 @@ class SimulatorTest {
     "single,699",
     "single,859",
     "injected,245",
-    "everything,31", "outages,1025",
+    "everything,31",
+    "outages,1025",
     "everything+streams,1111",
   })
   void keepsEveryPropertyUnderFormerlyFailingSeeds(String profile, long seed) {

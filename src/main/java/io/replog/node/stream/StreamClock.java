@@ -15,20 +15,20 @@ final class StreamClock {
   private static final long MIN_SILENCE_MILLIS = 600;
 
   /** A node's report of uses may wait 3 s for the unreachable master before the node repeats it. */
-private static final long MIN_GRACE_MILLIS = 4_000;
+  private static final long MIN_GRACE_MILLIS = 4_000;
 
-private static final long MAX_GRACE_MILLIS = 60_000;
+  private static final long MAX_GRACE_MILLIS = 60_000;
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final MasterContext context;
   private final long silenceMillis;
   private long startMillis;
   private long resumedMillis;
-  
-/** The end of the log in the last outage. */
-private long outageSequence;
 
-private long countedNanos;
+  /** The end of the log in the last outage. */
+  private long outageSequence;
+
+  private long countedNanos;
   private long tickNanos;
   private boolean wasUsable;
 
@@ -41,18 +41,23 @@ private long countedNanos;
   /** Continues the clock of earlier masters. */
   void start(long latestUseMillis) {
     startMillis = latestUseMillis;
-    resumedMillis = latestUseMillis; outageSequence = context.localLog().lastSequence();
+    resumedMillis = latestUseMillis;
+    outageSequence = context.localLog().lastSequence();
     tickNanos = context.loop().nanoTime();
     wasUsable = true;
   }
 
   /** Called at every heartbeat after the start. */
   void tick(boolean mayWrite) {
-    boolean wasRunning = isRunning(); boolean wasPaused = wasUsable && !wasRunning;
+    boolean wasRunning = isRunning();
+    boolean wasPaused = wasUsable && !wasRunning;
     countedNanos += nanosSinceTick();
     tickNanos = context.loop().nanoTime();
     wasUsable = mayWrite && context.state().membership().writeQuorum(this::isInContact);
-    if (wasPaused || !wasUsable) { outageSequence = context.localLog().lastSequence(); } if (!wasRunning) {
+    if (wasPaused || !wasUsable) {
+      outageSequence = context.localLog().lastSequence();
+    }
+    if (!wasRunning) {
       resumedMillis = millis();
     }
   }
@@ -77,7 +82,9 @@ private long countedNanos;
     long now = millis();
     long noticed = now + leftMillis + 2 * silenceMillis; // the clock stops this late
     long from = Math.min(resumedMillis, Math.max(noticed, startMillis));
-    long least = anchor <= outageSequence ? MIN_GRACE_MILLIS : 0; return Math.max(leftMillis, from + Math.clamp(ttlSeconds * 1000, least, MAX_GRACE_MILLIS) - now);
+    long least = anchor <= outageSequence ? MIN_GRACE_MILLIS : 0;
+    return Math.max(
+        leftMillis, from + Math.clamp(ttlSeconds * 1000, least, MAX_GRACE_MILLIS) - now);
   }
 
   private long nanosSinceTick() {

@@ -4,6 +4,7 @@
 #
 #   load.bash appends ADDRESS READ_ADDRESS   appends without end, over a kept connection and over a new one for each request
 #   load.bash reads ADDRESS COUNT            reads each append at once, on new connections; prints what is missing
+#   load.bash garbage ADDRESS                writes a stream of 5 MB, and deletes it
 #   load.bash get ADDRESS PATH ACCEPT        prints a response
 #
 # A line of "appends" has the time, the message, and its sequence or "failed". After a failure the client repeats the
@@ -163,7 +164,18 @@ reads() { # COUNT
   echo "$shown reads showed their message"
 }
 
+garbage() {
+  local n body type='Content-Type: text/plain\r\n'
+  printf -v body '%0100000d\n' 0
+  call garbage kept PUT /v1/stream/garbage "$type" '' || return
+  for ((n = 0; n < 50; n++)); do
+    call garbage kept POST /v1/stream/garbage "$type" "$body" && [ "$status" = 204 ] || return
+  done
+  call garbage new DELETE /v1/stream/garbage '' '' && [ "$status" = 204 ]
+}
+
 case $1 in
+  garbage) connect_seconds=10 answer_seconds=15 connect_tries=3 garbage || { echo "$answer" >&2 && exit 1; } ;;
   get) printf 'GET %s HTTP/1.0\r\n%sAccept: %s\r\n\r\n' "$3" "$headers" "$4" | connection ;;
   # It repeats no request, only a connection that did not open: after a machine's death, one may still go to a dead pod.
   reads) connect_seconds=10 answer_seconds=15 connect_tries=3 reads "$3" ;;

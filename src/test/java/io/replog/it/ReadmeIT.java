@@ -66,16 +66,19 @@ class ReadmeIT {
         TO_START,
         cluster,
         () -> cluster.output().contains("The cluster is ready."));
-    for (MatchResult step : Stream.of(steps, further).flatMap(List::stream).toList()) {
-      List<String> happened = facts(run(step.group(1), port));
-      assertThat(happened).as(step.group(1)).isNotEmpty();
-      assertThat(documented(step.group(2))).as(step.group(1)).contains(happened);
-    }
-    // last, because its entries would change the sequences that the other steps show
+    steps.forEach(step -> check(step, port));
     MatchResult stream = STREAM.matcher(readme).results().findFirst().orElseThrow();
+    assertThat(stream.start()).as("the README's order").isGreaterThan(steps.getLast().end());
     assertThat(run(stream.group(1), port)).isEqualTo(stream.group(2));
+    further.forEach(step -> check(step, port));
     cluster.stop();
     assertThat(cluster.output()).contains("All nodes have stopped.");
+  }
+
+  private void check(MatchResult step, int port) {
+    List<String> happened = facts(run(step.group(1), port));
+    assertThat(happened).as(step.group(1)).isNotEmpty();
+    assertThat(documented(step.group(2))).as(step.group(1)).contains(happened);
   }
 
   private String run(String command, int port) {

@@ -1,5 +1,6 @@
 package io.replog.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +10,9 @@ import io.replog.core.stream.StreamSettings;
 import io.replog.http.Api.Answer;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
+import io.replog.node.claim.Claims;
+import java.io.IOException;
+import java.net.Socket;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +22,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code POST /v1/claims/READER}. The simulator checks the rules of claims. */
 @Timeout(60)
@@ -144,6 +150,33 @@ class ClaimRouteTest {
           .extracting(claim -> claim.join().status() == 200 ? "page" : claim.join().problem())
           .containsOnly("page", "overloaded", "not-active")
           .containsOnlyOnce("page", "overloaded");
+    }
+  }
+
+  @Test
+  void duringATakeoverAStandbyTellsWorkersToClaimAgain() {
+    api.node.changeCluster(
+        FakeNode.view(NodeRole.STANDBY, null, null, null, Membership.FOUNDING, List.of()));
+    assertThat(claim(api, ORDERS).join().problem()).isEqualTo("not-active");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWorkerThatEndsWhileItWaitsTakesNoPage(boolean isForwarded) throws IOException {
+    try (Api standby = Api.start();
+        Socket worker = (isForwarded ? standby : api).connect()) {
+      follow(standby, NodeRole.STANDBY, "");
+      String request = "POST /v1/claims/" + ORDERS + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+      worker.getOutputStream().write(request.getBytes(UTF_8));
+      await().until(() -> api.bean(Claims.class).queuedStreams().containsKey("mailer"));
+      var atMaster = api.newestConnection();
+
+      worker.shutdownOutput(); // all that a node sees of a process that ends
+      assertThat(worker.getInputStream().readAllBytes()).isEmpty();
+      await().until(atMaster.closeFuture()::isDone);
+      streams.create("orders/7", "text/plain");
+      streams.append("orders/7", "a");
+      assertThat(claim(api, ORDERS).join().json()).containsEntry("attempt", 1);
     }
   }
 

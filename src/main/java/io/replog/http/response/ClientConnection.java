@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -199,6 +200,16 @@ public final class ClientConnection {
     if (end != null) {
       end.run();
     }
+  }
+
+  /** Takes a half-close for a disconnection, until the result is closed. On the event loop only. */
+  public Cancellable closeAtEndOfInput() {
+    Boolean before = channel.config().getOption(ChannelOption.ALLOW_HALF_CLOSURE);
+    channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+    if (channel instanceof DuplexChannel socket && socket.isInputShutdown()) {
+      var _ = channel.close();
+    }
+    return () -> channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, before);
   }
 
   /** Runs a short task on the event loop after a delay. */

@@ -8,6 +8,7 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.annotation.Consumes;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Post;
+import io.replog.node.api.Node.Cancellable;
 import io.replog.core.NodeRole;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.forward.StandbyFilter;
@@ -43,9 +44,13 @@ final class ClaimController {
     ClaimQuery query = ClaimQuery.of(request);
     ClientConnection client = ClientConnection.of(request);
     RequestAuthenticator.requireReach(client.caller(), query.prefix());
-    return reads.node().role() == NodeRole.MASTER
-        ? new ClaimRead(reads, query, client).start(claims)
-        : forward(request);
+    var response =
+        reads.node().role() == NodeRole.MASTER
+            ? new ClaimRead(reads, query, client).start(claims)
+            : forward(request);
+    // The end of a worker looks like a half-close. Its claim would hold the next page for a lease.
+    Cancellable watch = query.maxWait().isZero() ? () -> {} : client.closeAtEndOfInput();
+    return response.whenComplete((_, _) -> watch.close());
   }
 
   private CompletableFuture<HttpResponse<?>> forward(HttpRequest<?> request) {
@@ -57,7 +62,11 @@ final class ClaimController {
     if (response == null) {
       forwarded.release();
       ClusterView.Active active = reads.node().cluster().active();
-      return completedFuture(Problem.notMaster(active == null ? null : active.url()).response());
+      Problem refusal =
+          reads.node().role() == NodeRole.SECONDARY
+              ? Problem.notMaster(active == null ? null : active.url())
+              : new Problem(Kind.NOT_ACTIVE, "this node reaches no active master now; claim again");
+      return completedFuture(refusal.response());
     }
     return response.whenComplete((_, _) -> forwarded.release()).thenApply(ClaimController::relay);
   }

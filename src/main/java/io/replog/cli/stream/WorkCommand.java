@@ -14,6 +14,7 @@ import io.replog.client.ReplogClient;
 import io.replog.config.SettingType;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,6 +100,12 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
   public Claim.Result handle(Claim claim) {
     if (claim.stream().contains("\0")) {
       warn(claim, "an environment variable cannot hold this name");
+      return Claim.Result.FAILED;
+    }
+    if (!Charset.forName(System.getProperty("sun.jnu.encoding"))
+        .newEncoder()
+        .canEncode(claim.stream())) { // the command would get the name of another stream
+      warn(claim, "the locale's encoding cannot hold this name; set LC_ALL=C.UTF-8");
       return Claim.Result.FAILED;
     }
     if (claim.skipped() > 0) {

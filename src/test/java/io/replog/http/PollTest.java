@@ -24,6 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -193,6 +194,27 @@ class PollTest {
       own.append("a", "x");
       assertThat(pages(waiting.join())).containsOnlyKeys("a");
       assertThat(pages(poll(small, "", offsets).join())).containsOnlyKeys("a");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aNodeTakesAHundredThousandPolledStreamsAndGetsTheirPlacesBack() {
+    Duration minute = Duration.ofMinutes(1);
+    try (Api large = Api.limited(new HttpLimits(2000, 1001, minute, minute, minute))) {
+      var own = new ScriptedStreams(large.node);
+      Map<String, String> offsets = create(100);
+      offsets.keySet().forEach(name -> own.create(name, "text/plain"));
+      var waiting = Stream.generate(() -> poll(large, "?wait=45000", offsets)).limit(1000).toList();
+      await().atMost(minute).until(() -> large.bean(StreamWaiters.class).size() == 100_000);
+
+      for (int i = 0; i < 2; i++) { // a refused poll must not keep the last place for event streams
+        assertThat(poll(large, "", Map.of("s0", "now")).join().body())
+            .contains("503", "streams in open polls");
+      }
+      own.append("s0", "x");
+      waiting.forEach(poll -> assertThat(pages(poll.join())).containsOnlyKeys("s0"));
+      assertThat(pages(poll(large, "", offsets).join())).containsOnlyKeys("s0");
     }
   }
 

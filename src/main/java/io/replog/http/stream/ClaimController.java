@@ -8,7 +8,6 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.annotation.Consumes;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Post;
-import io.replog.node.api.Node.Cancellable;
 import io.replog.core.NodeRole;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.forward.StandbyFilter;
@@ -19,6 +18,7 @@ import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.Permits;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.Node.Cancellable;
 import io.replog.node.claim.Claims;
 import java.util.concurrent.CompletableFuture;
 

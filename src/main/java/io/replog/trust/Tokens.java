@@ -2,6 +2,8 @@ package io.replog.trust;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -30,6 +32,7 @@ public final class Tokens {
   /** Maximum length of a token in characters. Longer ones are rejected without hashing. */
   public static final int MAX_LENGTH = 1024;
 
+  private static final Logger LOG = LoggerFactory.getLogger(Tokens.class);
   private static final int MIN_LENGTH = 16;
   private static final int MAX_TOKENS = 1000;
   private static final String HASHED = "sha256:";
@@ -156,14 +159,14 @@ public final class Tokens {
         Role.of(words[1])
             .orElseThrow(
                 () -> invalid(number, "the role must be metrics, read, append or operate"));
-    String streams = words.length == 3 ? null : prefix(words[3], role, number);
+    String streams = words.length == 3 ? null : prefix(words[3], words[0], role, number);
     return new Line(new Holder(words[0], role, streams), ByteBuffer.wrap(hash(words[2], number)));
   }
 
-  private static String prefix(String word, Role role, int number) {
+  private static String prefix(String word, String name, Role role, int number) {
     String prefix = word.substring(STREAMS.length());
     Matcher quoted = QUOTED.matcher(prefix);
-    boolean isQuoted = quoted.matches();
+    boolean isQuoted = quoted.matches() && PREFIX.matcher(quoted.group(1)).matches();
     if (isQuoted) {
       prefix = quoted.group(1);
     }
@@ -172,10 +175,12 @@ public final class Tokens {
           number, "streams= needs the beginning of names, without /v1/stream/ or *: streams=chat/");
     }
     if (MISTAKE.matcher(prefix).find() || (!isQuoted && LIST.matcher(prefix).find())) {
-      throw invalid(
-          number,
-          "streams= takes one prefix, such as streams=chat/ or streams=\"a,b\", and no list or URL;"
-              + " give each prefix a token of its own");
+      // release 0.3.0 accepts such a line, so it must not stop an upgraded node
+      LOG.warn(
+          "the token {} reaches only names that begin with the whole text {} because streams= takes"
+              + " one prefix, and no list or URL. Give each prefix a token of its own",
+          name,
+          prefix);
     }
     if (role != Role.READ && role != Role.APPEND) {
       throw invalid(number, "a token with streams= must have the role read or append");

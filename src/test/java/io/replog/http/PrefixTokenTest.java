@@ -3,6 +3,10 @@ package io.replog.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import org.slf4j.LoggerFactory;
 import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
@@ -219,19 +223,27 @@ class PrefixTokenTest {
     "append, streams=/v1/stream/chat, without /v1/stream/",
     "read, streams=chat/*, or *",
     "read, stream=chat/, may end with streams=PREFIX",
-    "read, 'streams=chat/,jobs/', one prefix",
-    "read, 'streams=\"chat/,jobs/\"', one prefix",
-    "read, 'streams=\"chat/\",\"jobs/\"', one prefix",
-    "read, 'streams=chat,jobs', one prefix",
-    "read, streams=chat/;jobs/, one prefix",
-    "read, streams=[chat/], one prefix",
-    "read, streams=\"chat/, one prefix",
-    "read, streams=http://localhost/v1/stream/chat/, URL",
-    "read, streams=\"\", beginning of names",
     "operate, streams=chat/, read or append"
   })
   void aMistakenPrefixIsRefused(String role, String word, String cause) {
     assertThatThrownBy(() -> Tokens.parse("app " + role + " " + TOKEN + " " + word))
         .hasMessageContaining(cause);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"chat/,jobs/", "\"chat/\",\"jobs/\"", "chat,jobs", "chat/;jobs/", "[chat/]", "\"chat/",
+     "http://localhost/v1/stream/chat/", "\"\"", "\"/chat/\""})
+  void aDoubtfulPrefixKeepsItsReleasedMeaningWithAWarning(String prefix) {
+    var logger = (Logger) LoggerFactory.getLogger(Tokens.class);
+    var logged = new ListAppender<ILoggingEvent>();
+    logged.start();
+    logger.addAppender(logged);
+    try {
+      assertThat(Tokens.parse("app read " + TOKEN + " streams=" + prefix).holder(TOKEN).streams())
+          .isEqualTo(prefix);
+    } finally {
+      logger.detachAppender(logged);
+    }
+    assertThat(logged.list.toString()).contains("WARN", "one prefix", prefix).doesNotContain(TOKEN);
   }
 }

@@ -96,6 +96,11 @@ public final class ReplogClient implements AutoCloseable {
     return transport.url();
   }
 
+  /** Returns the URL of the node that gets the next call, which a {@link Failover} can change. */
+  public URI currentUrl() {
+    return retries.currentUrl();
+  }
+
   /**
    * Creates a client for another node of the cluster, with the same limits and credentials. Leaves
    * out the token if this client uses TLS and the other URL does not: a program that listens there
@@ -127,8 +132,23 @@ public final class ReplogClient implements AutoCloseable {
    *     log
    */
   public Appended append(Append append) throws ClientException {
+    return append(append, failure -> {});
+  }
+
+  /** Like {@link #append(Append)}, and reports each failed attempt on the calling thread. */
+  public Appended append(Append append, Consumer<ClientException> onFailedAttempt)
+      throws ClientException {
     Kind kind = append.key() == null ? Kind.SINGLE_WRITE : Kind.REPEATABLE_WRITE;
-    return retries.send(kind, node -> appendOnce(node, "/messages", append));
+    return retries.send(
+        kind,
+        node -> {
+          try {
+            return appendOnce(node, "/messages", append);
+          } catch (ClientException e) {
+            onFailedAttempt.accept(e);
+            throw e;
+          }
+        });
   }
 
   /**

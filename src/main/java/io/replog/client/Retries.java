@@ -58,6 +58,10 @@ final class Retries {
     return call(kind).send(request);
   }
 
+  URI currentUrl() {
+    return urls.get(current);
+  }
+
   Call call(Kind kind) {
     return new Call(kind);
   }
@@ -162,7 +166,9 @@ final class Retries {
     boolean isTransient(ClientException failure) {
       boolean isPatient = failover != null || kind == Kind.ENDLESS_READ;
       if (wasNotSent(failure)) {
-        return isPatient && (hasReachedNode || failures < urls.size());
+        return isPatient
+            ? hasReachedNode || failures < urls.size()
+            : failure instanceof LostAnswerException && kind != Kind.SINGLE_WRITE; // a handshake
       }
       if (isUnknown(failure)) {
         return kind != Kind.SINGLE_WRITE;

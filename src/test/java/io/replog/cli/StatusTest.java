@@ -274,4 +274,16 @@ class StatusTest {
     assertThat(out.toString().lines().toList().getLast())
         .isEqualTo("secondary-0 leaves once a majority of the other nodes has caught up");
   }
+
+  @Test
+  void statusShowsTheUrlOfTheNodeThatHasAnsweredAfterAFailover() {
+    try (StubNode failing = new StubNode()) {
+      failing.answers(200, JSON, "{\"status\":\"UP\"}");
+      node.answers(200, JSON, "{\"node\":\"s\",\"role\":\"SECONDARY\"}");
+      Commands.commandLine(new CommandsTest.Top(), (kind, options) -> 0)
+          .setOut(new PrintWriter(out, true))
+          .execute("status", "--url", failing.url() + "," + node.url());
+    }
+    assertThat(out.toString()).containsPattern("s +SECONDARY +HEALTHY.*" + node.url());
+  }
 }

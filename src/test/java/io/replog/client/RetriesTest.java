@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
+import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -167,5 +168,11 @@ class RetriesTest {
     assertThat(first.requests())
         .map(one -> one.line().contains("live="))
         .containsExactly(false, true, false);
+  }
+
+  @Test
+  void aClientWithoutAFailoverRepeatsAReadAfterABrokenHandshake() {
+    var broken = new LostAnswerException(first.url(), "closed", new SSLHandshakeException("cut"));
+    assertThat(new Retries(plain, null).call(Retries.Kind.READ).isTransient(broken)).isTrue();
   }
 }

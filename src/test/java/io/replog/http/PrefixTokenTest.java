@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import org.slf4j.LoggerFactory;
 import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
@@ -35,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** A token with {@code streams=PREFIX} learns nothing outside its prefix. */
 @Timeout(120)
@@ -231,8 +231,18 @@ class PrefixTokenTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"chat/,jobs/", "\"chat/\",\"jobs/\"", "chat,jobs", "chat/;jobs/", "[chat/]", "\"chat/",
-     "http://localhost/v1/stream/chat/", "\"\"", "\"/chat/\""})
+  @ValueSource(
+      strings = {
+        "chat/,jobs/",
+        "\"chat/\",\"jobs/\"",
+        "chat,jobs",
+        "chat/;jobs/",
+        "[chat/]",
+        "\"chat/",
+        "http://localhost/v1/stream/chat/",
+        "\"\"",
+        "\"/chat/\""
+      })
   void aDoubtfulPrefixKeepsItsReleasedMeaningWithAWarning(String prefix) {
     var logger = (Logger) LoggerFactory.getLogger(Tokens.class);
     var logged = new ListAppender<ILoggingEvent>();

@@ -62,7 +62,8 @@ final class AppendProgress {
             .start(() -> progress.report(client, append, silence));
     Thread ticker = Thread.ofVirtual().name("append-seconds").start(() -> progress.count(silence));
     try {
-      return client.append(append);
+      // after a refusal, the reporter's request could append a message that counts as refused
+      return client.append(append, _ -> reporter.interrupt());
     } finally {
       progress.end();
       reporter.interrupt();
@@ -81,6 +82,9 @@ final class AppendProgress {
     } catch (InterruptedException e) {
       // the append was answered
     } catch (ClientException e) {
+      if (Thread.currentThread().isInterrupted()) {
+        return;
+      }
       print(
           "Still waiting for the answer (%s).%nCtrl-C stops waiting; the message may be in the log."
               .formatted(Failure.message(e)));

@@ -308,7 +308,7 @@ final class ClientSession implements AutoCloseable {
       return new Named(masterName == null ? "master" : masterName, URI.create(master), true);
     }
     if (node.equals(view.node())) {
-      return new Named(node, client.url(), true);
+      return new Named(node, client.currentUrl(), true);
     }
     Long place = number(node);
     List<ClusterView.NodeView> nodes = view.nodes();

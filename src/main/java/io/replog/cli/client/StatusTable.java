@@ -71,7 +71,7 @@ final class StatusTable {
         view.role().equals("MASTER") ? "0" : "-",
         or(view.epoch()),
         diskProblem(view),
-        self && active != null ? or(active.url()) : client.url());
+        self && active != null ? or(active.url()) : client.currentUrl());
     boolean activeListed =
         self || view.masters().stream().anyMatch(master -> isActive(view, master.node()));
     if (active != null && !activeListed) {

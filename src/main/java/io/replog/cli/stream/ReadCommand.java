@@ -13,7 +13,6 @@ import io.replog.client.ProblemException;
 import io.replog.client.StreamPage;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -77,10 +76,12 @@ abstract class ReadCommand extends OneStreamCommand {
     if (!StreamPage.isJson(page.contentType())) {
       return page.data();
     }
-    return page.jsonValues().stream()
-        .map(value -> value.replace('\r', ' ').replace('\n', ' ') + "\n")
-        .collect(Collectors.joining())
-        .getBytes(UTF_8);
+    // a page can have four million values, and a second string for each would fill the heap
+    StringBuilder lines = new StringBuilder(page.data().length);
+    for (String value : page.jsonValues()) {
+      lines.append(value.replace('\r', ' ').replace('\n', ' ')).append('\n');
+    }
+    return lines.toString().getBytes(UTF_8);
   }
 
   @Command(name = "read", description = "Prints the bytes of a stream, or a JSON value a line.")

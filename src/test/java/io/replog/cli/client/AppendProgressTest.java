@@ -10,6 +10,7 @@ import io.replog.client.StubNode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
@@ -71,5 +72,16 @@ class AppendProgressTest {
                 + " not wait.");
     assertThat(node.requests().get(1).body()).contains("\"timeoutMs\":0");
     assertThat(node.requests().get(1).header("Idempotency-key")).isEqualTo("k");
+  }
+
+  @Test
+  void theReportAppendsNothingWhileARefusedAppendPauses() throws ClientException {
+    node.answers(503, "application/problem+json", "{}", Map.of("Retry-After", "4"))
+        .answers(201, JSON, "{\"sequence\":8}");
+    try (ReplogClient client = new ReplogClient(node.url())) {
+      AppendProgress.append(
+          client, Append.of("m").withKey("k"), new PrintWriter(err), Duration.ofSeconds(3));
+    }
+    assertThat(node.requests()).hasSize(2).noneMatch(sent -> sent.body().contains("timeoutMs"));
   }
 }

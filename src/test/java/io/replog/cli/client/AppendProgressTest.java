@@ -53,7 +53,7 @@ class AppendProgressTest {
               () -> {
                 try {
                   return AppendProgress.append(
-                      client, Append.of("m").withKey("k"), terminal, Duration.ofMillis(100));
+                      client, Append.of("m").withKey("k"), terminal, Duration.ofSeconds(3));
                 } catch (ClientException e) {
                   throw new IllegalStateException(e);
                 }

@@ -50,6 +50,10 @@ final class EntryCodec {
 
   static @Nullable StreamEntry decode(long sequence, byte[] payload) {
     try {
+      Append usual = AppendDecoder.decode(sequence, payload);
+      if (usual != null) {
+        return usual;
+      }
       EntryHeader header = EntryHeader.parse(payload);
       return switch (header.kind()) {
         case "create" -> new Create(readRow(header, sequence));
@@ -143,21 +147,18 @@ final class EntryCodec {
   }
 
   private static Append readAppend(EntryHeader in, long sequence) {
-    Offset end = readEnd(in);
-    List<Long> links = sequences(in.optional("back"), sequence);
+    long bytes = EntryHeader.parseNumber(in.required("bytes"));
+    return readAppend(in, readEnd(in), bytes, sequences(in.optional("back"), sequence));
+  }
+
+  /** Reads the optional fields of an append. */
+  static Append readAppend(EntryHeader in, Offset end, long bytes, List<Long> links) {
     long parts = in.number("parts");
     if (links.size() != Tail.linkCount(end.n()) || parts > Integer.MAX_VALUE) {
       throw new IllegalArgumentException("wrong links or parts");
     }
     return new Append(
-        in.name(),
-        end,
-        EntryHeader.parseNumber(in.required("bytes")),
-        links,
-        readChange(in),
-        in.hasFlag("base64"),
-        (int) parts,
-        in.body());
+        in.name(), end, bytes, links, readChange(in), in.hasFlag("base64"), (int) parts, in.body());
   }
 
   private static EntryHeader writeChange(EntryHeader out, RowChange change) {

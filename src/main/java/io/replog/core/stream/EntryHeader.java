@@ -18,9 +18,19 @@ record EntryHeader(String kind, String name, List<String> fields, ByteBuffer bod
   private static final String PREFIX = "\u001estream";
 
   static EntryHeader parse(byte[] payload) {
+    EntryHeader line = parseFields("", "", payload, 0);
+    List<String> words = line.fields();
+    if (words.size() < 3 || !words.removeFirst().equals(PREFIX)) {
+      throw new IllegalArgumentException("no stream entry");
+    }
+    return new EntryHeader(words.removeFirst(), decode(words.removeFirst()), words, line.body());
+  }
+
+  /** Parses the fields from a position on, and the body. */
+  static EntryHeader parseFields(String kind, String name, byte[] payload, int from) {
     List<String> words = new ArrayList<>();
-    int begin = 0;
-    int end = 0;
+    int begin = from;
+    int end = from;
     for (; end < payload.length && payload[end] != '\n'; end++) {
       if (payload[end] == ' ') {
         words.add(new String(payload, begin, end - begin, ISO_8859_1));
@@ -28,12 +38,9 @@ record EntryHeader(String kind, String name, List<String> fields, ByteBuffer bod
       }
     }
     words.add(new String(payload, begin, end - begin, ISO_8859_1));
-    if (words.size() < 3 || !words.removeFirst().equals(PREFIX)) {
-      throw new IllegalArgumentException("no stream entry");
-    }
     return new EntryHeader(
-        words.removeFirst(),
-        decode(words.removeFirst()),
+        kind,
+        name,
         words,
         ByteBuffer.wrap(payload).position(Math.min(end + 1, payload.length)).slice());
   }

@@ -14,14 +14,20 @@ import org.jspecify.annotations.Nullable;
  * to a cursor, which also reports damage. Only one thread at a time may use a lookup.
  */
 public final class PayloadLookup {
-  /** A frame begins less than one interval after its slot in the index. */
-  private static final int FIRST_READ_BYTES = SparseIndex.INTERVAL + 512;
+  /** The first read goes this far beyond the likely end, because a second read costs more. */
+  private static final int SPARE_BYTES = 512;
 
   private static final int MAX_READ_BYTES = 4 * SparseIndex.INTERVAL;
 
   private final LogReader reader;
   private final EntryCursor entry = new EntryCursor();
-  private ByteBuffer frames = ByteBuffer.allocate(FIRST_READ_BYTES);
+  private final ByteBuffer frames = ByteBuffer.allocate(MAX_READ_BYTES);
+
+  /** Grows after each read that was too short, as happens among entries of very different sizes. */
+  private int spareBytes = SPARE_BYTES;
+
+  /** The frames before this position have a valid CRC. */
+  private int checkedBytes;
 
   /** The entries that {@link #frames} is known to have. */
   private long first;
@@ -37,20 +43,22 @@ public final class PayloadLookup {
     if (first <= sequence && sequence <= last) {
       return find(sequence);
     }
-    byte[] payload = read(sequence);
-    if (payload == null && frames.limit() == FIRST_READ_BYTES) {
-      frames = ByteBuffer.allocate(MAX_READ_BYTES);
-      payload = read(sequence);
+    byte[] payload = read(sequence, spareBytes);
+    if (payload == null && frames.limit() > 0 && frames.limit() < MAX_READ_BYTES) {
+      spareBytes = Math.min(spareBytes + SPARE_BYTES, SparseIndex.INTERVAL);
+      payload = read(sequence, MAX_READ_BYTES);
     }
     return payload;
   }
 
-  private byte @Nullable [] read(long sequence) {
+  private byte @Nullable [] read(long sequence, int spare) {
     last = -1;
-    return reader.read(view -> fill(view, sequence)) ? find(sequence) : null;
+    checkedBytes = 0;
+    frames.limit(0);
+    return reader.read(view -> fill(view, sequence, spare)) ? find(sequence) : null;
   }
 
-  private boolean fill(LogView view, long sequence) throws IOException {
+  private boolean fill(LogView view, long sequence, int spare) throws IOException {
     if (sequence < view.first() || sequence > view.last()) {
       return false;
     }
@@ -58,9 +66,11 @@ public final class PayloadLookup {
       if (segment == null) {
         return false;
       }
-      int position = segment.index().floor(sequence);
-      frames.clear().limit(Math.clamp((long) segment.end() - position, 0, frames.capacity()));
-      segment.file().read(frames, position);
+      SparseIndex.Span span = segment.index().span(sequence);
+      long bytes =
+          Math.min((long) span.likelyBytes() + spare, (long) segment.end() - span.position());
+      frames.clear().limit(Math.clamp(bytes, 0, frames.capacity()));
+      segment.file().read(frames, span.position());
       frames.flip();
       return true;
     }
@@ -70,9 +80,9 @@ public final class PayloadLookup {
     entry.reset(frames.position(0));
     try {
       while (entry.next()) {
-        if (entry.payloadAt() > frames.position()) {
-          first = frames.position() == 0 ? entry.sequence() : first;
-          frames.position(frames.position() + FrameCodec.checkedSize(frames));
+        if (entry.payloadAt() > checkedBytes) {
+          first = checkedBytes == 0 ? entry.sequence() : first;
+          checkedBytes += FrameCodec.checkedSize(frames.position(checkedBytes));
         }
         if (entry.sequence() == sequence) {
           last = Math.max(last, sequence);

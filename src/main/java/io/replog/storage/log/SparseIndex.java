@@ -69,22 +69,38 @@ public final class SparseIndex {
 
   /** Returns the position of a frame that begins at or before this sequence. */
   int floor(long sequence) {
-    int n = count;
+    return span(sequence).position();
+  }
+
+  /**
+   * The bytes from {@link #floor} to the end of an entry.
+   *
+   * @param likelyBytes exact if the entries between two slots have one size
+   */
+  record Span(int position, int likelyBytes) {}
+
+  Span span(long sequence) {
+    int published = count;
     int[] all = slots;
+    int n = Math.min(published, all.length / 2);
     long wanted = sequence - first;
     int low = 0;
-    int high = Math.min(n, all.length / 2) - 1;
-    int position = SegmentHeader.BYTES;
+    int high = n - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
       if (Integer.toUnsignedLong(all[2 * middle]) <= wanted) {
-        position = all[2 * middle + 1];
         low = middle + 1;
       } else {
         high = middle - 1;
       }
     }
-    return position;
+    int position = high < 0 ? SegmentHeader.BYTES : all[2 * high + 1];
+    if (high < 0 || low == n) {
+      return new Span(position, INTERVAL);
+    }
+    long entries = Math.max(1, all[2 * low] - all[2 * high]);
+    long bytes = (long) all[2 * low + 1] - position;
+    return new Span(position, (int) (bytes * (wanted - all[2 * high] + 1) / entries));
   }
 
   /** Encodes the index file of a sealed segment. */

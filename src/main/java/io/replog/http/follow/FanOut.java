@@ -1,16 +1,18 @@
 package io.replog.http.follow;
 
+import io.replog.node.api.Node.Watermarks;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Runs the writes of many streams on one event loop, so that they hardly delay its appends and
  * heartbeats. A round serves the streams that wait at its start, in slices between which the loop
- * serves its sockets. A large round begins after a pause, and the entries of that time reach each
- * stream in one write.
+ * serves its sockets. If appends compete with a large round, it begins after a pause, and the
+ * entries of that time reach each stream in one write.
  *
  * <p>Each stream queues at most one task, which must neither block nor throw. Thread-safe.
  */
@@ -25,16 +27,21 @@ public final class FanOut implements Executor {
 
   private static final long MAX_PAUSE_NANOS = 50_000_000;
 
-  /** A pause is this many times as long as the round before it. */
+  /** A pause is this many times as long as the round before it, if that has met an append. */
   private static final int PAUSE_FACTOR = 2;
 
   private final ScheduledExecutorService loop;
+  private final Supplier<Watermarks> log;
   private Queue<Runnable> waiting = new ArrayDeque<>();
   private boolean isActive;
   private volatile boolean hasBacklog;
   private long pauseEndNanos = System.nanoTime();
 
-  public FanOut(ScheduledExecutorService loop) {
+  private long committedBeforeRound;
+  private boolean hasMetAppend;
+
+  public FanOut(ScheduledExecutorService loop, Supplier<Watermarks> log) {
+    this.log = log;
     this.loop = loop;
   }
 
@@ -61,7 +68,7 @@ public final class FanOut implements Executor {
       tasks = waiting.size();
       isActive = tasks > 0;
     }
-    boolean pauses = tasks > SMALL_ROUND_TASKS && !hasBacklog;
+    boolean pauses = tasks > SMALL_ROUND_TASKS && !hasBacklog && hasCompetingAppends();
     hasBacklog = false;
     if (pauses) {
       after(Math.max(MIN_PAUSE_NANOS, pauseEndNanos - System.nanoTime()), this::beginRound);
@@ -70,7 +77,14 @@ public final class FanOut implements Executor {
     }
   }
 
+  /** Returns whether an append waits for its commit, or has done so during the last round. */
+  private boolean hasCompetingAppends() {
+    Watermarks now = log.get();
+    return hasMetAppend || now.lastSequence() > now.committedSequence();
+  }
+
   private void beginRound() {
+    committedBeforeRound = log.get().committedSequence();
     Queue<Runnable> round;
     synchronized (this) {
       round = waiting;
@@ -85,7 +99,9 @@ public final class FanOut implements Executor {
     }
     if (round.isEmpty()) {
       long now = System.nanoTime();
-      pauseEndNanos = now + Math.min(PAUSE_FACTOR * (now - beganNanos), MAX_PAUSE_NANOS);
+      hasMetAppend = log.get().lastSequence() > committedBeforeRound;
+      pauseEndNanos =
+          now + (hasMetAppend ? Math.min(PAUSE_FACTOR * (now - beganNanos), MAX_PAUSE_NANOS) : 0);
       after(0, this::planRound);
     } else {
       after(0, () -> runSlice(round, beganNanos));

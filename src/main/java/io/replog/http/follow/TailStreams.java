@@ -96,7 +96,8 @@ public final class TailStreams {
 
   /** Returns where the live readers on a client's event loop take turns to write. */
   public FanOut fanOut(ClientConnection connection) {
-    return fanOutByLoop.computeIfAbsent(connection.channel().eventLoop(), FanOut::new);
+    return fanOutByLoop.computeIfAbsent(
+        connection.channel().eventLoop(), loop -> new FanOut(loop, node::watermarks));
   }
 
   /**

@@ -60,7 +60,7 @@ public final class SteppedTails {
       client.useSmallBuffers();
     }
     var query = new ReadQuery(1, limit, concern, Duration.ZERO, null, null, null, null, false);
-    var fanOut = new FanOut(client.channel().eventLoop());
+    var fanOut = new FanOut(client.channel().eventLoop(), node::watermarks);
     var log = new ReadableLog(node, readers::add, readers::add);
     var source =
         new TailSource(node, log, null, query, null, shared, fanOut, memory.newShare(), client);

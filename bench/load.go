@@ -1,4 +1,4 @@
-// Load is the client of bench/appends. It sends one request again and again on several connections, checks each
+// Load is the client of benchmarks. It sends one request again and again on several connections, checks each
 // response, and prints the figures as JSON. It has one thread and no warm-up, so it leaves the machine to the servers.
 package main
 
@@ -19,6 +19,7 @@ var (
 	clients = flag.Int("clients", 1, "connections")
 	depth   = flag.Int("depth", 1, "requests in flight on each connection")
 	seconds = flag.Float64("seconds", 1, "duration")
+	total   = flag.Int("requests", 0, "send exactly so many requests, whatever the duration")
 	request = flag.String("request", "", "the request; a running number replaces each "+mark)
 	streams = flag.Int("streams", 1, "so many numbers replace "+streamMark+" in turn, each at least once")
 	end     = flag.String("end", "", "the text that ends a response")
@@ -62,6 +63,9 @@ func fill(text []byte, mark string, number int) []byte {
 }
 
 func (c *connection) send(socket, count int) {
+	if *total > 0 {
+		count = min(count, *total-requestsSent)
+	}
 	output = output[:0]
 	for range count {
 		output = append(output, *request...)
@@ -95,7 +99,7 @@ func main() {
 	events, input := make([]syscall.EpollEvent, *clients), make([]byte, 64<<10)
 	first, last := []byte(*start), []byte(*end)
 	latencies := make([]time.Duration, 0, 1<<20)
-	for inFlight := *clients * *depth; inFlight > 0; {
+	for len(latencies) < requestsSent {
 		ready, err := syscall.EpollWait(poll, events, 20_000)
 		if err == syscall.EINTR {
 			continue
@@ -123,10 +127,8 @@ func main() {
 				answered++
 			}
 			c.received, c.sentAt = append(c.received, rest...), slices.Delete(c.sentAt, 0, answered)
-			if time.Since(began).Seconds() < *seconds || requestsSent < *streams {
+			if *total > 0 || time.Since(began).Seconds() < *seconds || requestsSent < *streams {
 				c.send(socket, answered)
-			} else {
-				inFlight -= answered
 			}
 		}
 	}

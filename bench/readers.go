@@ -1,0 +1,121 @@
+// Readers is the client of bench/reads for replays and live events. It checks what it reads, and prints as JSON how
+// many bytes or events it has got.
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"os"
+	"time"
+)
+
+var (
+	prefix  = flag.String("prefix", "", "the URL of a stream without its five digits")
+	streams = flag.Int("streams", 1, "streams")
+	first   = flag.Int("first", 0, "the stream with which a replay begins")
+	length  = flag.Int64("length", 0, "replay the streams in turn; each must have so many bytes")
+	readers = flag.Int("readers", 0, "or else create the streams, each with one writer and so many live readers")
+	seconds = flag.Float64("seconds", 1, "duration")
+
+	client = http.Client{Timeout: time.Minute,
+		Transport: &http.Transport{MaxIdleConnsPerHost: 1000, DisableCompression: true}}
+)
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func call(method string, stream int, query string, body []byte) *http.Response {
+	request, err := http.NewRequest(method, fmt.Sprintf("%s%05d%s", *prefix, stream, query), bytes.NewReader(body))
+	check(err)
+	request.Header.Set("Content-Type", "text/plain")
+	response, err := client.Do(request)
+	check(err)
+	if response.StatusCode >= 300 {
+		log.Fatalf("%s %s: %s", method, request.URL, response.Status)
+	}
+	return response
+}
+
+func discard(response *http.Response) int64 {
+	count, err := io.Copy(io.Discard, response.Body)
+	check(err)
+	check(response.Body.Close())
+	return count
+}
+
+// A step returns the bytes or events that it has got.
+type step func(turn int) int64
+
+func replay(turn int) (count int64) {
+	for offset, atEnd := "-1", false; !atEnd; {
+		page := call("GET", (*first+turn)%*streams, "?offset="+offset, nil)
+		count += discard(page)
+		offset, atEnd = page.Header.Get("Stream-Next-Offset"), page.Header.Get("Stream-Up-To-Date") != ""
+	}
+	if count != *length {
+		log.Fatalf("a stream has %d bytes, not %d", count, *length)
+	}
+	return count
+}
+
+// chat returns a step that appends a message and waits until each reader has it.
+func chat(stream int) step {
+	discard(call("PUT", stream, "", nil))
+	received := make(chan string, *readers)
+	for range *readers {
+		lines := bufio.NewScanner(call("GET", stream, "?offset=-1&live=sse", nil).Body)
+		go func() {
+			for lines.Scan() {
+				if _, number, isData := bytes.Cut(lines.Bytes(), []byte("#")); isData {
+					received <- string(number)
+				}
+			}
+			log.Fatal("an event stream has ended: ", lines.Err())
+		}()
+	}
+	return func(turn int) int64 {
+		number := fmt.Sprintf("%099d", turn)
+		discard(call("POST", stream, "", []byte("#"+number)))
+		for range *readers {
+			if got := <-received; got != number {
+				log.Fatalf("a reader got %s, not %d", got, turn)
+			}
+		}
+		return int64(*readers)
+	}
+}
+
+func main() {
+	flag.Parse()
+	steps := []step{replay}
+	if *readers > 0 {
+		steps = nil
+		for stream := range *streams {
+			steps = append(steps, chat(stream))
+		}
+	}
+	began, counts := time.Now(), make(chan int64)
+	for _, next := range steps {
+		go func() {
+			var count int64
+			for turn := 0; time.Since(began).Seconds() < *seconds; turn++ {
+				count += next(turn)
+			}
+			counts <- count
+		}()
+	}
+	var total int64
+	for range steps {
+		total += <-counts
+	}
+	check(json.NewEncoder(os.Stdout).Encode(map[string]any{"count": total, "seconds": time.Since(began).Seconds()}))
+}

@@ -21,13 +21,15 @@ import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.stream.PollBody;
+import io.replog.http.stream.ReadExchange;
+import io.replog.http.stream.StreamReads;
 import io.replog.trust.Caller;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and authenticates each request of one connection, and passes it to {@link AppendEndpoint}
- * or to the framework (Micronaut). On the event loop only.
+ * Checks and authenticates each request of one connection, and passes it to {@link AppendEndpoint},
+ * to a {@link ReadExchange} or to the framework (Micronaut). On the event loop only.
  */
 final class RequestRouter implements Exchange.Router {
   private final ClientConnection connection;
@@ -35,6 +37,7 @@ final class RequestRouter implements Exchange.Router {
   private final RequestCheck check;
   private final RequestAuthenticator authenticator;
   private final AppendEndpoint appends;
+  private final StreamReads reads;
   private final RequestBody bodies;
 
   RequestRouter(
@@ -42,12 +45,14 @@ final class RequestRouter implements Exchange.Router {
       AllowedHosts hosts,
       RequestAuthenticator authenticator,
       AppendEndpoint appends,
+      StreamReads reads,
       RequestBody bodies) {
     this.connection = new ClientConnection(channel);
     this.origins = hosts.origins();
     this.check = new RequestCheck(hosts);
     this.authenticator = authenticator;
     this.appends = appends;
+    this.reads = reads;
     this.bodies = bodies;
   }
 
@@ -78,6 +83,12 @@ final class RequestRouter implements Exchange.Router {
     MutableHttpResponse<?> preflight = isAllowedPage ? Cors.preflight(request) : null;
     if (preflight != null) {
       return Exchange.answered(request, preflight);
+    }
+    if (ReadExchange.serves(request) && authenticator.mayReadStreams(caller)) {
+      Exchange read = ReadExchange.begin(request, caller, reads, connection);
+      if (read != null) {
+        return read;
+      }
     }
     try {
       return isAppend

@@ -24,6 +24,7 @@ import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.connection.TlsDetector;
 import io.replog.http.request.RequestBody;
 import io.replog.http.settings.HttpSettings;
+import io.replog.http.stream.StreamReads;
 import jakarta.inject.Singleton;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,7 @@ public final class ServerPipeline
   private final RequestAuthenticator authenticator;
   private final RequestBody bodies;
   private final BeanProvider<AppendEndpoint> appends;
+  private final BeanProvider<StreamReads> reads;
   private final ConnectionLimit connections;
   private final ConnectionDrain drain;
 
@@ -65,6 +67,7 @@ public final class ServerPipeline
       RequestAuthenticator authenticator,
       RequestBody bodies,
       BeanProvider<AppendEndpoint> appends,
+      BeanProvider<StreamReads> reads,
       ConnectionDrain drain) {
     this.drain = drain;
     this.settings = settings;
@@ -74,6 +77,7 @@ public final class ServerPipeline
     this.authenticator = authenticator;
     this.bodies = bodies;
     this.appends = appends;
+    this.reads = reads;
     this.connections = new ConnectionLimit(settings.limits().connections(), System::nanoTime);
   }
 
@@ -102,7 +106,9 @@ public final class ServerPipeline
     }
     String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
     pipeline.replace(codec, codec, httpCodec());
-    var router = new RequestRouter(channel, settings.hosts(), authenticator, appends.get(), bodies);
+    var router =
+        new RequestRouter(
+            channel, settings.hosts(), authenticator, appends.get(), reads.get(), bodies);
     var handler = new PipeliningHandler(settings.limits(), router, connections.admit(channel));
     pipeline.addAfter(codec, "replog-pipelining", handler);
     drain.add(channel, handler);

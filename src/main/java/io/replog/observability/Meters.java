@@ -43,6 +43,10 @@ public final class Meters {
   public static final String STREAMS_MEMORY = "replog.streams.memory.bytes";
   public static final String STREAMS_MEMORY_LIMIT = "replog.streams.memory.limit.bytes";
   public static final String STREAMS_APPLIED = "replog.streams.applied.sequence";
+  public static final String STREAMS_CACHE = "replog.streams.cache.bytes";
+  public static final String STREAMS_CACHE_LIMIT = "replog.streams.cache.limit.bytes";
+  public static final String STREAMS_CACHE_HITS = "replog.streams.cache.hits";
+  public static final String STREAMS_CACHE_MISSES = "replog.streams.cache.misses";
   public static final String STREAM_APPENDS = "replog.stream.appends";
   public static final String STREAM_BYTES = "replog.stream.appended.bytes";
   public static final String STREAMS_DISK_FREE = "replog.streams.disk.free.bytes";

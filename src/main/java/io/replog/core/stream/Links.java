@@ -51,8 +51,15 @@ public final class Links<E extends Exception> {
    * @param appends the data of each; {@link StreamBody#join} makes a response of them
    * @param next the offset after the last one, which is the row's end if no more follow
    * @param bytesUpToNext the length of all appends of the stream before that offset
+   * @param ends the offset after each append
+   * @param firstSequence the first entry of the first append; 0 if there is none
    */
-  public record Page(List<byte[]> appends, Offset next, long bytesUpToNext) {}
+  public record Page(
+      List<byte[]> appends,
+      Offset next,
+      long bytesUpToNext,
+      List<Offset> ends,
+      long firstSequence) {}
 
   /**
    * What a fork takes from its source.
@@ -132,7 +139,7 @@ public final class Links<E extends Exception> {
   private Page page(@Nullable Loaded first, int maxAppends, long maxBytes)
       throws UnreadableStreamException, E {
     if (first == null) {
-      return new Page(List.of(), row.end(), row.tail().bytes());
+      return new Page(List.of(), row.end(), row.tail().bytes(), List.of(), 0);
     }
     int count = maxAppends;
     while (true) {
@@ -161,16 +168,20 @@ public final class Links<E extends Exception> {
       count /= 2;
     }
     List<byte[]> appends = new ArrayList<>();
+    List<Offset> ends = new ArrayList<>();
     Append last = first.append();
     long sequence = count == 1 ? 0 : find(before + count);
     for (long n = before + count; n > before + 1; n--) {
       Loaded loaded = load(sequence, n);
       last = appends.isEmpty() ? loaded.append() : last;
       appends.add(loaded.body().data());
+      ends.add(loaded.append().end());
       sequence = loaded.append().links().getFirst();
     }
     appends.add(first.body().data());
-    return new Page(appends.reversed(), last.end(), last.bytes());
+    ends.add(first.append().end());
+    long firstSequence = find(before + 1) - first.append().parts();
+    return new Page(appends.reversed(), last.end(), last.bytes(), ends.reversed(), firstSequence);
   }
 
   /** Returns how many appends after {@code before} are cheap to read. Searches from near to far. */

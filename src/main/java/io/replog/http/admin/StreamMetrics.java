@@ -1,6 +1,7 @@
 package io.replog.http.admin;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -9,9 +10,11 @@ import io.micronaut.context.annotation.Requires;
 import io.micronaut.runtime.event.annotation.EventListener;
 import io.micronaut.runtime.server.event.ServerStartupEvent;
 import io.replog.core.NodeRole;
+import io.replog.core.stream.ReadCache;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamTable;
+import io.replog.http.stream.StreamPages;
 import io.replog.node.api.Node;
 import io.replog.node.api.StreamApi;
 import io.replog.node.api.StreamApi.Disk;
@@ -37,7 +40,7 @@ final class StreamMetrics implements StreamApi.Listener {
   private final MultiGauge holdGauge;
   private volatile @Nullable Hold shown;
 
-  StreamMetrics(Node node, MeterRegistry registry) {
+  StreamMetrics(Node node, StreamPages pages, MeterRegistry registry) {
     this.node = node;
     this.registry = registry;
     gauge(Meters.STREAMS, "Streams in this node's table", api -> api.stats().streams());
@@ -50,6 +53,7 @@ final class StreamMetrics implements StreamApi.Listener {
         Meters.STREAMS_APPLIED,
         "Last sequence that the table of streams reflects",
         StreamApi::appliedSequence);
+    register(pages.cache());
     diskGauge(Meters.STREAMS_DISK_FREE, "Free space on this node's disk", Disk::freeBytes);
     diskGauge(
         Meters.STREAMS_DISK_RESERVE,
@@ -98,6 +102,18 @@ final class StreamMetrics implements StreamApi.Listener {
   @Override
   public void reset() {
     // the counters only grow
+  }
+
+  private void register(ReadCache cache) {
+    gauge(Meters.STREAMS_CACHE, "Size of the cache of stream data", _ -> cache.stats().bytes());
+    gauge(
+        Meters.STREAMS_CACHE_LIMIT, "Largest size of that cache", _ -> cache.stats().limitBytes());
+    FunctionCounter.builder(Meters.STREAMS_CACHE_HITS, cache, of -> of.stats().hits())
+        .description("Pages of streams that came from the cache")
+        .register(registry);
+    FunctionCounter.builder(Meters.STREAMS_CACHE_MISSES, cache, of -> of.stats().misses())
+        .description("Pages of streams that came from the disk or the archive")
+        .register(registry);
   }
 
   private synchronized void showHold() {

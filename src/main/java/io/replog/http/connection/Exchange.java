@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.AsciiString;
@@ -199,7 +200,9 @@ public abstract class Exchange {
       return false;
     }
     byte[] body = Objects.requireNonNullElse((byte[]) response.body(), new byte[0]);
-    headers.setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);
+    if (!head.getNettyHttpStatus().equals(HttpResponseStatus.NOT_MODIFIED)) {
+      headers.setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);
+    }
     handler()
         .send(
             new DefaultFullHttpResponse(

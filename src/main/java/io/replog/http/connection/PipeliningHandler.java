@@ -199,7 +199,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
 
   /**
    * The framework closes a connection after a failed response, and when the server stops. It does
-   * not know of waiting appends, which still get their responses.
+   * not know of waiting appends and reads of streams, which still get their responses.
    */
   @Override
   public void close(ChannelHandlerContext from, ChannelPromise promise) {

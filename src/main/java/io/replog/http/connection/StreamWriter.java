@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 import reactor.core.publisher.BaseSubscriber;
 
 /**
- * Sends the streamed response to an append, one piece after the other as the client takes them. The
- * publisher may signal on any thread.
+ * Sends the streamed response of an {@link Exchange}, one piece after the other as the client takes
+ * them. The publisher may signal on any thread.
  */
 final class StreamWriter extends BaseSubscriber<ReadBuffer> {
   private static final Logger LOG = LoggerFactory.getLogger(StreamWriter.class);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
@@ -33,7 +34,14 @@ final class PageBody implements ChunkSource {
   /** A shorter body is not worth the way to a reader thread, which compresses. */
   private static final int MIN_GZIP_BYTES = 4 << 10;
 
-  private record Piece(ByteBuffer bytes, boolean asBase64) {}
+  private record Piece(ByteBuffer bytes, boolean asBase64) {
+    boolean isWholeArray() {
+      return !asBase64
+          && bytes.hasArray()
+          && bytes.arrayOffset() == 0
+          && bytes.remaining() == bytes.array().length;
+    }
+  }
 
   /** The appends from an offset to the end of a row. */
   private record Rest(StreamRow row, Offset from) {}
@@ -91,7 +99,10 @@ final class PageBody implements ChunkSource {
       closed();
       return head.body(take(queuedBytes));
     }
-    return head.body(new StreamBody(new ChunkPublisher(this, client, readers)));
+    boolean isLittleWork =
+        gzip == null && rest == null && queuedBytes <= MemoryBudget.MAX_CHUNK_BYTES;
+    Executor encoder = isLittleWork ? client::execute : readers;
+    return head.body(new StreamBody(new ChunkPublisher(this, client, encoder)));
   }
 
   @Override
@@ -152,6 +163,11 @@ final class PageBody implements ChunkSource {
 
   /** Encodes the next bytes. Returns fewer if the chunk would end within a group of base64. */
   private byte[] take(int length) {
+    Piece first = pieces.peek();
+    if (first != null && first.isWholeArray() && first.bytes().remaining() == length) {
+      queuedBytes -= length;
+      return pieces.remove().bytes().array();
+    }
     ByteBuffer chunk = ByteBuffer.allocate(length);
     while (!pieces.isEmpty()) {
       Piece piece = pieces.element();

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;

@@ -1,5 +1,6 @@
 package io.replog.http.stream;
 
+import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Problem;
 

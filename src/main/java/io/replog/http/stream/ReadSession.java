@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
@@ -119,6 +120,16 @@ final class ReadSession implements Cancellable {
           throw new IllegalStateException("a read session is asked while it is " + state);
     }
     return results;
+  }
+
+  /** Like {@link #next} for news, after results that were up to date. It pages in its next turn. */
+  CompletableFuture<List<ReadResult>> awaitNews() {
+    if (state != State.ANSWERED || !limit.mayWait()) {
+      return next(Goal.NEWS);
+    }
+    goal = Goal.NEWS;
+    await();
+    return answer;
   }
 
   /** Keeps the streams alive and their rows current, also while the caller sends results. */

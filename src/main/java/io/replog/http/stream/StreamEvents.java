@@ -61,6 +61,7 @@ final class StreamEvents implements ChunkSource {
 
   private boolean isFirst = true;
   private boolean isLast;
+  private volatile boolean isUpToDate;
 
   /** Takes the session and its loader over. */
   StreamEvents(
@@ -85,11 +86,10 @@ final class StreamEvents implements ChunkSource {
         && !StreamSettings.mediaType(row.settings().contentType()).startsWith("text/");
   }
 
-  /** A page that has just arrived has had its turn in the session. */
+  /** Only a reader that is behind needs a turn here. The session gives the others theirs. */
   @Override
   public Executor executor() {
-    CompletableFuture<?> page = pending;
-    return page != null && page.isDone() && sentBytes == 0 ? client::execute : fanOut;
+    return sentBytes == 0 && (pending != null || isUpToDate) ? client::execute : fanOut;
   }
 
   @Override
@@ -112,7 +112,7 @@ final class StreamEvents implements ChunkSource {
     }
     CompletableFuture<List<ReadResult>> page = pending;
     if (page == null) {
-      page = session.next(Goal.NEWS);
+      page = isUpToDate ? session.awaitNews() : session.next(Goal.NEWS);
       pending = page;
       if (!page.isDone()) {
         var _ = page.whenComplete((_, _) -> wake.run());
@@ -156,6 +156,7 @@ final class StreamEvents implements ChunkSource {
     sentBytes = 0;
     isFirst = false;
     isLast = data.isClosed();
+    isUpToDate = data.isUpToDate();
     loader.release();
     return out.toByteArray();
   }

@@ -1,5 +1,6 @@
 package io.replog.http.stream;
 
+import io.replog.core.stream.ReadCache;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.http.response.ReaderThreads;
@@ -23,17 +24,29 @@ import org.jspecify.annotations.Nullable;
  */
 @Singleton
 public final class StreamWaiters implements StreamApi.Listener {
+  /**
+   * The node's thread wakes so many readers of a stream. A reader thread wakes more, once for a
+   * burst of appends.
+   */
+  private static final int MAX_WOKEN_AT_ONCE = 16;
+
   /** A stream that is created again is another stream. */
   private record Key(String name, int id) {}
 
   private final StreamApi streams;
   private final Renewals renewals;
+  private final ReadCache cache;
   private final Executor readers;
   private final Map<Key, Watched> watched = new ConcurrentHashMap<>();
 
-  StreamWaiters(Node node, Renewals renewals, @Named(ReaderThreads.READERS) Executor readers) {
+  StreamWaiters(
+      Node node,
+      StreamPages pages,
+      Renewals renewals,
+      @Named(ReaderThreads.READERS) Executor readers) {
     this.streams = node.streams();
     this.renewals = renewals;
+    this.cache = pages.cache();
     this.readers = readers;
     var _ = streams.onChange(this);
   }
@@ -69,6 +82,7 @@ public final class StreamWaiters implements StreamApi.Listener {
 
   @Override
   public void changed(StreamTable.Applied change) {
+    cache.changed(change); // first, so that the readers find the append there
     StreamRow before = change.before();
     Watched stream = before == null ? null : watched.get(new Key(before.name(), before.id()));
     if (stream != null) {
@@ -78,6 +92,7 @@ public final class StreamWaiters implements StreamApi.Listener {
 
   @Override
   public void reset() {
+    cache.reset();
     watched.values().forEach(stream -> stream.update(null));
   }
 
@@ -137,22 +152,31 @@ public final class StreamWaiters implements StreamApi.Listener {
       this.row = row;
     }
 
-    /** Ignores a row that is not newer. The node's thread leaves the waking to a reader thread. */
-    synchronized void update(@Nullable StreamRow now) {
-      if (now == null || now.id() != row.id() || now.gone()) {
-        isOver = true;
-      } else if (now.end().n() > row.end().n() || (now.closed() && !row.closed())) {
-        row = now.forReads();
-      } else {
+    void update(@Nullable StreamRow now) {
+      if (!advance(now) || isWakeDue.getAndSet(true)) {
         return;
       }
       try {
-        if (!isWakeDue.getAndSet(true)) {
+        if (waiting.size() <= MAX_WOKEN_AT_ONCE) {
+          wakeAll();
+        } else {
           readers.execute(this::wakeAll);
         }
       } catch (RejectedExecutionException e) {
         // the node is shutting down and closes its connections
       }
+    }
+
+    /** Returns false for a row that is not newer. */
+    private synchronized boolean advance(@Nullable StreamRow now) {
+      if (now == null || now.id() != row.id() || now.gone()) {
+        isOver = true;
+      } else if (now.end().n() > row.end().n() || (now.closed() && !row.closed())) {
+        row = now.forReads();
+      } else {
+        return false;
+      }
+      return true;
     }
 
     private void wakeAll() {

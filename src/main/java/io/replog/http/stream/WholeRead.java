@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.stream.ReadResult.Data;
 import io.replog.http.stream.ReadResult.Refused;

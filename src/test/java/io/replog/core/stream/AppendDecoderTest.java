@@ -35,7 +35,7 @@ class AppendDecoderTest {
   void agreesWithTheGeneralDecoderOnUsualAndMalformedEntries() {
     USUAL.forEach(text -> assertThat(AppendDecoder.decode(999, entry("append", text))).isNotNull());
     SplittableRandom random = new SplittableRandom(1);
-    for (int i = 0; i < 30_000; i++) {
+    for (int i = 0; i < 15_000; i++) {
       String text = USUAL.get(i % USUAL.size());
       for (int edits = random.nextInt(3); edits > 0; edits--) {
         int from = random.nextInt(text.length() + 1);

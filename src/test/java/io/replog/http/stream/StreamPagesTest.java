@@ -8,6 +8,7 @@ import io.replog.core.FrameCodec;
 import io.replog.core.HashChain;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Page;
 import io.replog.core.stream.RowChange;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamEntry;
@@ -61,7 +62,7 @@ class StreamPagesTest {
                 longReads.incrementAndGet();
                 task.run();
               });
-      StreamPages pages = new StreamPages(readable, new MemoryBudget(64 << 20));
+      StreamPages pages = new StreamPages(node, readable, new MemoryBudget(64 << 20));
 
       StringBuilder read = new StringBuilder();
       for (Offset from = Offset.BEGINNING; !from.equals(row.end()); ) {

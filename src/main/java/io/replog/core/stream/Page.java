@@ -1,8 +1,5 @@
-package io.replog.http.stream;
+package io.replog.core.stream;
 
-import io.replog.core.stream.Offset;
-import io.replog.core.stream.StreamBody;
-import io.replog.core.stream.StreamRow;
 import java.util.List;
 
 /**
@@ -13,13 +10,13 @@ import java.util.List;
  * @param bytesUpToNext the length of all appends of the stream before that offset
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
-record Page(byte[] body, int appends, Offset next, long bytesUpToNext) {
+public record Page(byte[] body, int appends, Offset next, long bytesUpToNext) {
   /** Returns the empty page at the end of a stream. */
-  static Page atEnd(StreamRow row) {
+  public static Page atEnd(StreamRow row) {
     return new Page(StreamBody.join(List.of(), row.isJson()), 0, row.end(), row.tail().bytes());
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return appends == 0;
   }
 }

@@ -1,0 +1,124 @@
+package io.replog.core.stream;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consecutive appends of one stream in the {@link ReadCache}, in one array and in the form of a
+ * response: in JSON, a comma precedes each append. Appends are counted as in an {@link Offset}.
+ */
+final class CachedRun {
+  /** A run grows only up to this size, so that growing copies little. */
+  static final int MAX_BYTES = 256 << 10;
+
+  /** This object, the headers of its arrays, and its entries in the maps of the cache. */
+  private static final int OVERHEAD_BYTES = 256;
+
+  /** The end and the sum of an append. */
+  private static final int INDEX_BYTES = 2 * Integer.BYTES;
+
+  /**
+   * The position after {@code n} appends of a stream. The anchor stands for the stream: no other
+   * one has it, and every entry that replaces the row changes it.
+   */
+  record Place(long anchor, int id, long n) implements Comparable<Place> {
+    static Place of(StreamRow row, long n) {
+      return new Place(row.anchor(), row.id(), n);
+    }
+
+    @Override
+    public int compareTo(Place other) {
+      return anchor != other.anchor
+          ? Long.compare(anchor, other.anchor)
+          : id != other.id ? Integer.compare(id, other.id) : Long.compare(n, other.n);
+    }
+  }
+
+  final Place start;
+
+  /** The length of the stream's appends before this run. */
+  private final long bytesBefore;
+
+  /** The offset before the first append; null while no read has checked its sum. */
+  @Nullable Offset startOffset;
+
+  /** The run is void once the log begins after this sequence. */
+  long validUpTo = Long.MAX_VALUE;
+
+  boolean wasRead;
+
+  private final int separator;
+  private byte[] data = {};
+  private int[] index = {};
+  private int count;
+
+  CachedRun(StreamRow row, long before, long bytesBefore) {
+    this.bytesBefore = bytesBefore;
+    this.start = Place.of(row, before);
+    this.separator = row.isJson() ? 1 : 0;
+  }
+
+  long end() {
+    return start.n() + count;
+  }
+
+  long memoryBytes() {
+    return OVERHEAD_BYTES + data.length + (long) Integer.BYTES * index.length;
+  }
+
+  boolean hasRoomFor(int length) {
+    return count == 0 || position(end()) + count * INDEX_BYTES + length <= MAX_BYTES;
+  }
+
+  void add(byte[] append, int sum) {
+    int from = position(end());
+    int to = from + separator + append.length;
+    if (to > data.length) {
+      data = Arrays.copyOf(data, Math.max(to, Math.min(2 * data.length, MAX_BYTES)));
+    }
+    if (2 * count == index.length) {
+      index = Arrays.copyOf(index, Math.max(2, 2 * index.length));
+    }
+    Arrays.fill(data, from, from + separator, (byte) ',');
+    System.arraycopy(append, 0, data, from + separator, append.length);
+    index[2 * count] = to;
+    index[2 * count + 1] = sum;
+    count++;
+  }
+
+  /** Frees the room for further appends. */
+  void shrink() {
+    data = Arrays.copyOf(data, position(end()));
+    index = Arrays.copyOf(index, 2 * count);
+  }
+
+  @Nullable Offset offset(long n) {
+    return n == start.n() ? startOffset : new Offset(n, index[2 * (int) (n - start.n()) - 1]);
+  }
+
+  /** Returns the length of this run's appends between two positions, without commas. */
+  long length(long from, long to) {
+    return position(to) - position(from) - separator * (long) (within(to) - within(from));
+  }
+
+  /** Returns the length of all appends of the stream before a position within this run. */
+  long bytesUpTo(long n) {
+    return bytesBefore + length(start.n(), n);
+  }
+
+  /** Copies this run's appends between two positions, and returns where they end in the body. */
+  int copy(long from, long to, byte[] body, int at) {
+    int length = position(to) - position(from);
+    System.arraycopy(data, position(from), body, at, length);
+    return at + length;
+  }
+
+  private int position(long n) {
+    int appends = within(n);
+    return appends == 0 ? 0 : index[2 * appends - 2];
+  }
+
+  private int within(long n) {
+    return Math.clamp(n - start.n(), 0, count);
+  }
+}

@@ -1,0 +1,200 @@
+package io.replog.core.stream;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.core.stream.ReadCache.Request;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ReadCacheTest {
+  private static final StreamSettings TEXT = StreamSettings.of("text/plain");
+
+  private StreamLog log = new StreamLog();
+  private ReadCache cache = new ReadCache(1 << 20, () -> log.firstSequence);
+  private SplittableRandom random;
+
+  /** Readers hold rows and offsets for a while, so they also read with outdated ones. */
+  private final List<StreamRow> seen = new ArrayList<>();
+
+  @Test
+  void cachedReadsEqualUncachedOnesOverDeletionsForksTrimsAndResets() {
+    for (int seed = 0; seed < 12; seed++) {
+      random = new SplittableRandom(seed);
+      long limit = seed % 2 == 0 ? 6000 : 4 << 20;
+      cache = new ReadCache(limit, () -> log.firstSequence);
+      reset();
+      for (int step = 0; step < 1500; step++) {
+        change("s" + random.nextInt(3));
+        for (int reads = random.nextInt(3); reads > 0 && !seen.isEmpty(); reads--) {
+          Request request = anyRequest();
+          assertThat(cached(request))
+              .as("seed %d, step %d", seed, step)
+              .isEqualTo(uncached(request));
+        }
+        assertThat(cache.stats().bytes()).isBetween(0L, limit);
+      }
+      assertThat(cache.stats().hits()).as("seed %d", seed).isGreaterThan(200);
+    }
+  }
+
+  @Test
+  void aLiveReaderReadsTheLogOnceAndAStreamWithoutReadersStopsGrowing() {
+    StreamRow row = append(create("s", TEXT, null), "first");
+    cached(whole(row));
+    for (int i = 0; i < 300; i++) {
+      Offset from = row.end();
+      row = append(row, "x".repeat(10_000));
+      assertThat(cache.find(new Request(row, from, 0, 10, 1 << 20), 10_000).next())
+          .isEqualTo(row.end());
+    }
+    write(frame -> frame.delete("s"));
+    assertThat(cache.stats().bytes()).isZero();
+
+    row = append(create("s", TEXT, null), "unread");
+    assertThat(cache.stats().bytes()).isZero();
+    cached(whole(row));
+    for (int i = 0; i < 300; i++) {
+      row = append(row, "x".repeat(10_000));
+    }
+    assertThat(cache.stats().bytes()).isLessThan(3L * CachedRun.MAX_BYTES);
+  }
+
+  @Test
+  void aScanEvictsNothingAndAPageThatIsReadTwiceGetsIn() {
+    List<Request> pages =
+        IntStream.range(0, 100)
+            .mapToObj(i -> whole(append(create("s" + i, TEXT, null), "x".repeat(50_000))))
+            .toList();
+    pages.forEach(this::cached);
+    pages.forEach(this::cached);
+    assertThat(cache.find(pages.getFirst(), 1 << 20)).isNotNull();
+    assertThat(cache.find(pages.getLast(), 1 << 20)).isNull();
+
+    cached(pages.getLast());
+    assertThat(cache.find(pages.getLast(), 1 << 20)).isNotNull();
+  }
+
+  @Test
+  void aReadThatAResetOvertakesLeavesNothing() throws UnreadableStreamException {
+    StreamLog old = log;
+    cache.read(
+        whole(append(create("s", TEXT, null), "old")),
+        sequence -> {
+          reset();
+          return old.payloadAt(sequence);
+        });
+    assertThat(cached(whole(append(create("s", TEXT, null), "new")))).endsWith("new");
+  }
+
+  private void change(String name) {
+    StreamRow row = log.table.get(name);
+    int dice = random.nextInt(400);
+    if (row == null) {
+      createOrFork(name, log.table.get("s" + random.nextInt(3)));
+    } else if (dice == 0) {
+      reset();
+    } else if (dice < 5) {
+      log.firstSequence = random.nextLong(log.firstSequence, log.entries.size() + 2);
+    } else if (dice < 13) {
+      write(frame -> frame.delete(name));
+    } else if (dice < 20) {
+      write(frame -> frame.state(row));
+    } else {
+      String filler = row.isJson() || random.nextBoolean() ? "x" : "ÿ"; // stored as base64
+      append(row, "\"" + dice + filler.repeat(random.nextInt(dice < 22 ? 300_000 : 60)) + "\"");
+    }
+  }
+
+  private void createOrFork(String name, StreamRow source) {
+    if (source == null) {
+      String type = random.nextBoolean() ? "application/json" : "text/plain";
+      create(name, new StreamSettings(type, null, null, random.nextBoolean(), null), null);
+    } else {
+      StreamRow earlier = recentRow(20);
+      create(name, earlier.settings(), earlier.tail());
+    }
+  }
+
+  private Request anyRequest() {
+    StreamRow row = recentRow(6);
+    Offset from =
+        switch (random.nextInt(6)) {
+          case 0 -> null;
+          case 1 -> Offset.BEGINNING;
+          default -> recentRow(60).end();
+        };
+    int maxBytes = random.nextBoolean() ? 1 << 20 : random.nextInt(1, 500);
+    return new Request(row, from, random.nextInt(20), random.nextInt(1, 40), maxBytes);
+  }
+
+  private StreamRow recentRow(int among) {
+    return seen.get(seen.size() - 1 - random.nextInt(Math.min(among, seen.size())));
+  }
+
+  private String cached(Request request) {
+    try {
+      Page page = cache.read(request, log);
+      return page.appends()
+          + " "
+          + page.next()
+          + page.bytesUpToNext()
+          + new String(page.body(), ISO_8859_1);
+    } catch (UnreadableStreamException e) {
+      return e.getMessage();
+    }
+  }
+
+  private String uncached(Request asked) {
+    try {
+      long last = asked.from() == null ? asked.last() : Long.MAX_VALUE;
+      Links.Page page =
+          asked.from() == null || asked.from().equals(Offset.BEGINNING)
+              ? Links.lastPage(asked.row(), last, asked.maxAppends(), asked.maxBytes(), log)
+              : Links.page(asked.row(), asked.from(), asked.maxAppends(), asked.maxBytes(), log);
+      byte[] body = StreamBody.join(page.appends(), asked.row().isJson());
+      return page.appends().size()
+          + " "
+          + page.next()
+          + page.bytesUpToNext()
+          + new String(body, ISO_8859_1);
+    } catch (UnreadableStreamException e) {
+      return e.getMessage();
+    }
+  }
+
+  private static Request whole(StreamRow row) {
+    return new Request(row, Offset.BEGINNING, 0, Links.PAGE_APPENDS, Links.PAGE_BYTES);
+  }
+
+  private void reset() {
+    log = new StreamLog();
+    seen.clear();
+    cache.reset();
+  }
+
+  /** All streams have one id, as if an import had brought them back. */
+  private StreamRow create(String name, StreamSettings settings, Tail inherited) {
+    write(frame -> frame.create(StreamRow.of(name, 7, settings, inherited, 0)));
+    return log.table.get(name);
+  }
+
+  private StreamRow append(StreamRow row, String text) {
+    StreamBody body = StreamBody.of(text.getBytes(ISO_8859_1), row.isJson());
+    write(frame -> frame.append(row, body, RowChange.NONE));
+    return log.table.get(row.name());
+  }
+
+  private void write(Consumer<StreamFrame> request) {
+    for (StreamTable.Applied change : log.write(request)) {
+      cache.changed(change);
+      if (change.after() != null) {
+        seen.add(change.after());
+      }
+    }
+  }
+}

@@ -56,7 +56,8 @@ public final class ReadCache {
   private int resets;
 
   /**
-   * @param firstSequence returns the first sequence of the local log, without waiting
+   * @param firstSequence returns the first sequence that the local log still serves, without
+   *     waiting
    */
   public ReadCache(long limitBytes, LongSupplier firstSequence) {
     this.limitBytes = limitBytes;

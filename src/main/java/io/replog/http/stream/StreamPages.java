@@ -37,7 +37,10 @@ public final class StreamPages {
   StreamPages(Node node, ReadableLog log, MemoryBudget memory) {
     this.log = log;
     this.memory = memory;
-    this.cache = new ReadCache(CACHE_BYTES, () -> node.log().firstSequence());
+    this.cache =
+        new ReadCache(
+            CACHE_BYTES,
+            () -> Math.max(node.log().firstSequence(), node.kept().lookup(false).givenUpBefore()));
   }
 
   /** {@link StreamWaiters} passes the changes of the table to the cache. */

@@ -52,7 +52,9 @@ class StreamPagesTest {
       Node node =
           (Node)
               Proxy.newProxyInstance(
-                  Node.class.getClassLoader(), new Class<?>[] {Node.class}, (_, _, _) -> log);
+                  Node.class.getClassLoader(),
+                  new Class<?>[] {Node.class},
+                  (_, method, _) -> method.getName().equals("kept") ? directory.kept() : log);
       AtomicInteger longReads = new AtomicInteger();
       var readable =
           new ReadableLog(

@@ -34,8 +34,9 @@ final class ClaimRun {
   private static final List<String> READERS = List.of("mailer", "biller");
   private static final List<String> ORDINARY =
       IntStream.range(0, 12).mapToObj(i -> "o/" + i % 2 + "/" + i).toList();
-  private static final List<String> ODD =
-      List.of("o/busy1", "o/busy2", "o/busy3", "o/busy4", "o/0/poison", "o/0/unreadable", "other");
+
+  /** More than the workers can lease at a time, so that these alone could fill a tiny queue. */
+  private static final int BUSY_STREAMS = 12;
 
   private final SplittableRandom random;
   private final Scenario scenario;
@@ -56,7 +57,8 @@ final class ClaimRun {
   @Nullable Violation run() {
     try {
       scenario.start();
-      ODD.forEach(name -> create(name, null));
+      List.of("o/0/poison", "o/0/unreadable", "other").forEach(name -> create(name, null));
+      IntStream.range(0, BUSY_STREAMS).forEach(i -> create("o/busy" + i, null));
       produce();
       for (String reader : READERS) {
         work(reader, "o/");
@@ -97,8 +99,14 @@ final class ClaimRun {
   private void checkProgress() {
     isProducing = false;
     scenario.pass(Duration.ofSeconds(6));
-    if (!scenario.becomes(Duration.ofSeconds(90), () -> unhandled().isEmpty())) {
-      throw new Violation("C1+C5", "no worker gets the rest of " + unhandled());
+    IntStream.range(0, BUSY_STREAMS).forEach(i -> append("o/busy" + i));
+    ORDINARY.forEach(this::append);
+    scenario.pass(Duration.ofSeconds(1));
+    for (int seconds = 0; !unhandled().isEmpty(); seconds++) {
+      if (seconds == 90) {
+        throw new Violation("C1+C5", "no worker gets the rest of " + unhandled());
+      }
+      scenario.pass(Duration.ofSeconds(1));
     }
   }
 

@@ -111,6 +111,37 @@ class CompactionTest {
   }
 
   @Test
+  void withoutStreamsTheSwitchLeavesTrimmingAlone() {
+    master.setCompacts(true);
+    master.disableStreams();
+    run.start();
+    for (int i = 0; i < 20; i++) {
+      run.commit(master, i + "x".repeat(600));
+    }
+    run.pass(Duration.ofSeconds(3));
+    MasterApi.TrimResult result = answer(then -> master.node().trim(master.committed(), then));
+    assertThat(((MasterApi.TrimResult.Done) result).firstSequence()).isGreaterThan(10);
+    assertThat(progress().heldBy()).contains("replog.streams.enabled");
+    assertThat(run.cluster().nodes()).noneMatch(any -> any.state().usesKeptFiles());
+  }
+
+  @Test
+  void runningNodesWriteACatalogAgainThatEveryDiskHasLost() {
+    compacted();
+    byte[] intact = master.node().kept().published().encode();
+    Hash name = HashChain.ofContent(intact);
+    String path = KeptDirectory.path(name);
+    for (SimNode node : run.cluster().nodes()) {
+      node.harmDisk();
+      node.disk().damage(path, 5, 1);
+      assertThat(node.node().kept().directory().check(name, true)).isFalse();
+    }
+    for (SimNode node : run.cluster().nodes()) {
+      run.await(node.id(), () -> Arrays.equals(node.disk().onMedium(path), intact));
+    }
+  }
+
+  @Test
   void aLearnerMakesTheMastersRepairTheirCopies() {
     compacted();
     for (SimNode node : run.cluster().masters()) {

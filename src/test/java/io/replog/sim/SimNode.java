@@ -77,6 +77,7 @@ final class SimNode {
   private final EvidenceKeys keys;
   private Set<PeerFeature> features = PeerFeature.ALL;
   private @Nullable Boolean compacts;
+  private boolean disablesStreams;
   private long skewMillis;
   private SimDisk disk;
   private boolean diskHarmed;
@@ -157,6 +158,11 @@ final class SimNode {
   /** Sets the switch of compaction for the next start. */
   void setCompacts(boolean isOn) {
     compacts = isOn;
+  }
+
+  /** Sets {@code replog.streams.enabled=false} for the next start. */
+  void disableStreams() {
+    disablesStreams = true;
   }
 
   NodeConfig config() {
@@ -286,6 +292,9 @@ final class SimNode {
     RandomGenerator dice = random.split();
     NodeConfig running =
         portBug.configured(joins ? SimCluster.joining(config) : config, incarnation);
+    if (disablesStreams) {
+      running = Records.with(running, "streams", Records.with(running.streams(), "enabled", false));
+    }
     if (compacts != null) {
       running = Records.with(running, "compacts", compacts);
       mine.delayBackground();

@@ -45,6 +45,8 @@ public final class Compactor {
   /** Every step waits briefly for other nodes, which is no news for operators. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
+  private static final String STREAMS_DISABLED = "replog.streams.enabled is false";
+
   /** The master's rules for trimming its log. */
   public interface Trimming {
     /** Returns how far the log could be trimmed towards a sequence if there were no anchors. */
@@ -204,6 +206,9 @@ public final class Compactor {
 
   private @Nullable String fence() {
     if (!context.state().usesKeptFiles()) {
+      if (!context.config().streams().enabled()) {
+        return STREAMS_DISABLED; // without steps, the fence would end all trimming
+      }
       boolean isFounding =
           context.state().incumbentEpoch() == 0 || log.refusalOfAll() instanceof Refusal.NotActive;
       String why = isFounding ? "the first configuration is not committed yet" : holders.oldNode();
@@ -304,7 +309,7 @@ public final class Compactor {
 
   private @Nullable String cannotAppend() {
     if (!context.config().streams().enabled()) {
-      return "replog.streams.enabled is false";
+      return STREAMS_DISABLED;
     }
     if (!archive.isUploading() && context.localLog().archiveNote().hasArchive()) {
       return archive.whyKept();

@@ -2,6 +2,7 @@ package io.replog.node.kept;
 
 import io.replog.archive.Archive;
 import io.replog.core.Hash;
+import io.replog.core.HashChain;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
@@ -211,6 +212,10 @@ final class KeptFetcher {
 
   /** Off the node's thread. The own copy may be intact after all: a read can fail by chance. */
   private boolean recoverWithoutPeers(MissingFile wanted) {
+    Catalog inMemory = wanted.isCatalog() ? localLog.kept().published() : null;
+    if (inMemory != null && HashChain.ofContent(inMemory.encode()).equals(wanted.name())) {
+      return directory.has(directory.save(inMemory));
+    }
     KeptLog.Remote archive = localLog.kept().remote();
     if (directory.check(wanted.name(), wanted.isCatalog()) || archive == null) {
       return directory.has(wanted.name());

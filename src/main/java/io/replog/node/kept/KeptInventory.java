@@ -171,6 +171,9 @@ final class KeptInventory {
 
   private void sweep() {
     Set<Hash> names = new HashSet<>(catalogs.keySet());
+    if (servedName != null) {
+      names.add(servedName); // an export asks for it
+    }
     Stream.concat(catalogs.values().stream(), Stream.ofNullable(served))
         .forEach(catalog -> catalog.localFiles().forEach(file -> names.add(file.name())));
     needsSweep = false;

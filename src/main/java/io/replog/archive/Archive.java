@@ -192,6 +192,11 @@ public final class Archive {
     return Math.min(log().first(), local.firstSequence());
   }
 
+  /** Like {@link #firstSequence}, but after all accepted gaps. Always asks the store. */
+  public long wholeFrom() {
+    return Math.min(log().afterAcceptedGaps(), local.firstSequence());
+  }
+
   /** Returns the place before {@link #firstSequence}, or after the accepted gap that hides it. */
   public LogStart start() {
     LogStart start = local.start();

@@ -59,7 +59,7 @@ public final class ArchivedCatalog {
     if (!gaps.isEmpty()) {
       throw new ArchiveException(
           ("the archive lacks %s, and the kept files end with entry %d. Put the objects back, or"
-               + " take the part before them with --to-sequence %d")
+                  + " take the part before them with --to-sequence %d")
               .formatted(gaps.getFirst(), boundary - 1, gaps.getFirst().first() - 1));
     }
     return Optional.of(new ArchivedCatalog(log, entryOf(newest.get(), log)));
@@ -74,6 +74,16 @@ public final class ArchivedCatalog {
             marker ->
                 log.keptObjects().readCatalog(marker.catalog()).boundary().sequence() >= first)
         .findFirst();
+  }
+
+  /** Returns the first sequence that the kept files cover. */
+  public long start() {
+    return catalog.start();
+  }
+
+  /** Returns the sequence before which a restore leaves the entries in the archive. */
+  public long localFrom() {
+    return catalog.localFrom();
   }
 
   /** Returns the first sequence after the kept files. */

@@ -121,6 +121,16 @@ public final class ArchivedLog {
     return gaps;
   }
 
+  /** Returns the sequence after the last accepted gap that nobody has filled, or else the first. */
+  long afterAcceptedGaps() {
+    return parts.stream()
+        .flatMap(part -> part.directory.accepted().stream())
+        .filter(range -> range.last() >= first())
+        .flatMap(range -> gaps(range.first(), range.last()).stream())
+        .mapToLong(gap -> gap.last() + 1)
+        .reduce(first(), Math::max);
+  }
+
   /** Records that an operator has given up the entries of one of the {@link #gaps}. */
   public void accept(Gap gap) {
     partOf(gap.first()).directory.accept(gap);

@@ -60,7 +60,7 @@ class RestoreCommandsTest {
     master.addFile();
     master.addFile();
     assertThat(replog(0, "archive verify URL")).contains("2 kept files", "1 to 10 are intact");
-    assertThat(replog(1, "restore URL DIR --from 10")).contains("entries 9 to 10", "no effect");
+    assertThat(replog(1, "restore URL DIR --from 10")).contains("entries 1 to 10", "no effect");
 
     Path second = file(master.keyOfFile(1));
     Files.delete(second);
@@ -71,7 +71,7 @@ class RestoreCommandsTest {
     assertThat(directory.resolve("data/state")).doesNotExist();
 
     assertThat(replog(0, "restore URL DIR --accept-data-loss --skip-lost-files"))
-        .contains("Warning", "Restored entries 9 to 10");
+        .contains("Warning", "Restored entries 1 to 10");
     assertThat(directory.resolve("data/kept/" + master.catalog.files().getFirst().name())).exists();
   }
 

@@ -11,6 +11,7 @@ import io.replog.cli.Commands;
 import io.replog.core.Cursor;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
+import io.replog.storage.kept.Catalog;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -192,6 +193,43 @@ class ArchiveReadTest {
     assertThat(Files.readAllLines(before)).hasSize(4);
     assertThat(replog.execute("export", url, "--file=" + after, "--from=6")).as("%s", err).isZero();
     assertThat(Files.readAllLines(after)).hasSize(36);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anExportOfACompactedLogPassesAGapOrAnOutage(boolean isOutage, @TempDir Path directory)
+      throws IOException {
+    LogStart start = new LogStart(5, api.node.log().hashAt(4).orElseThrow(), 1, 1);
+    trimLocalLog();
+    api.node.append("g");
+    Catalog catalog = new Catalog(5, api.node.log().start(), start, 5, 0, List.of());
+    api.node.kept().directory().save(catalog);
+    api.node.kept().publish(catalog, true);
+    assertThat(api.get("/kept").json()).containsEntry("wholeFrom", 1);
+    if (isOutage) {
+      store.beforeRequest =
+          () -> {
+            throw new ArchiveException("the store is down");
+          };
+    } else {
+      store.objects.keySet().removeIf(key -> key.matches(".*/(pack|tail)/0+5-.*"));
+      acceptGaps();
+    }
+    StringWriter err = new StringWriter();
+    CommandLine replog =
+        Commands.commandLine(new Top(), (_, _) -> 0).setErr(new PrintWriter(err, true));
+    String url = "--url=http://127.0.0.1:" + api.port();
+    Path file = directory.resolve("export");
+
+    assertThat(replog.execute("export", url, "--file=" + file)).isEqualTo(1);
+    assertThat(err.toString()).contains(isOutage ? "the store is down" : "a gap", "--from 5");
+    assertThat(replog.execute("export", url, "--file=" + file, "--from=5")).as("%s", err).isZero();
+    assertThat(Files.readString(file)).contains("\"logFrom\":7", "\"g\"");
+
+    store.beforeRequest = () -> {};
+    archiver.trim(6, _ -> {}, Assertions::fail);
+    Files.delete(file);
+    assertThat(replog.execute("export", url, "--file=" + file)).as("%s", err).isZero();
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.replog.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.replog.Records;
 import io.replog.cli.Commands;
 import io.replog.core.AppendRequest;
@@ -23,6 +24,7 @@ import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
 import io.replog.core.stream.StreamTable;
+import io.replog.node.api.CompactionApi;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptEntry;
@@ -32,11 +34,16 @@ import io.replog.storage.kept.KeptLog;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -44,6 +51,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Exports a log whose steps of compaction the test takes, and imports it. */
@@ -129,6 +138,24 @@ class CompactedBackupTest {
     export(0);
     assertThat(catalog.files()).hasSize(1);
     assertImportIsEqual();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/hash/", "/messages"})
+  void anExportFollowsAStepThatOvertakesItsReadOfTheLog(String route) throws Exception {
+    assertThat(exportWithStepBefore(route, 1, "-")).contains("overtaken", "--file");
+    exportWithStepBefore(route, 0, file.toString());
+    assertThat(catalog.files()).hasSize(4);
+    assertImportIsEqual();
+  }
+
+  @Test
+  void anImportWarnsWhileTheTargetMayTakeAStep() {
+    export(0);
+    var on = new CompactionApi.Progress(CompactionApi.State.ON, 0, 0, 0, null, Map.of());
+    target.node.compaction = new CompactionApi.Status(1, List.of(), List.of(), on);
+    assertThat(replog(0, target, "import", file.toString(), "--renumber"))
+        .contains("Warning", "replog.streams.enabled=false");
   }
 
   @Test
@@ -276,14 +303,53 @@ class CompactedBackupTest {
     return replog(exitCode, source, "export", "--file=" + file);
   }
 
+  /** Exports through a proxy, which takes a step before the first request of a route. */
+  private String exportWithStepBefore(String route, int exitCode, String to) throws IOException {
+    Catalog before = catalog;
+    HttpServer proxy =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    proxy.createContext(
+        "/",
+        exchange -> {
+          if (exchange.getRequestURI().getPath().startsWith(route) && catalog.equals(before)) {
+            load(2);
+            compact(false);
+          }
+          var call =
+              (HttpURLConnection)
+                  URI.create("http://127.0.0.1:" + source.port() + exchange.getRequestURI())
+                      .toURL()
+                      .openConnection();
+          call.setRequestProperty("Accept", exchange.getRequestHeaders().getFirst("Accept"));
+          try (exchange;
+              var body =
+                  call.getResponseCode() < 400 ? call.getInputStream() : call.getErrorStream()) {
+            exchange.getResponseHeaders().set("Content-Type", call.getContentType());
+            exchange.sendResponseHeaders(call.getResponseCode(), 0);
+            body.transferTo(exchange.getResponseBody());
+          }
+        });
+    report(source, source.node.log().lastSequence());
+    proxy.start();
+    try {
+      return replog(exitCode, proxy.getAddress().getPort(), "export", "--file=" + to);
+    } finally {
+      proxy.stop(0);
+    }
+  }
+
   private static String replog(int exitCode, Api api, String... arguments) {
+    return replog(exitCode, api.port(), arguments);
+  }
+
+  private static String replog(int exitCode, int port, String... arguments) {
     StringWriter err = new StringWriter();
     int code =
         Commands.commandLine(new Top(), (_, _) -> 0)
+            .setOut(new PrintWriter(new StringWriter()))
             .setErr(new PrintWriter(err, true))
             .execute(
-                Stream.concat(
-                        Stream.of(arguments), Stream.of("--url=http://127.0.0.1:" + api.port()))
+                Stream.concat(Stream.of(arguments), Stream.of("--url=http://127.0.0.1:" + port))
                     .toArray(String[]::new));
     assertThat(code).as("%s", err).isEqualTo(exitCode);
     return err.toString();

@@ -2,6 +2,7 @@ package io.replog.cli.archive;
 
 import static java.util.Objects.requireNonNull;
 
+import io.replog.archive.ArchivedCatalog;
 import io.replog.archive.ArchivedCluster;
 import io.replog.archive.Restore;
 import io.replog.cli.cluster.LaunchCommand;
@@ -91,15 +92,21 @@ public final class RestoreCommand extends ReplogCommand {
     Restore restore = range.select(cluster, RangeOptions.Packs.AFTER_KEPT_FILES, this);
     LogStart end = restore.end();
     Restore.requireHash(end, restore.expectedHash());
+    ArchivedCatalog kept = ArchivedCatalog.at(restore.source(), restore.last()).orElse(null);
     out()
         .printf(
             "Cluster %s, era %d: entries %d to %d. Later entries will be lost, and the restored"
                 + " master deposes any master of this cluster.%nThe last entry is of %s.%n",
             restore.source().cluster(),
             restore.source().era(),
-            restore.from(),
+            kept == null ? restore.from() : kept.start(),
             end.before(),
             Instant.ofEpochMilli(end.timestampBefore()));
+    if (kept != null && kept.localFrom() > Math.min(kept.start(), restore.source().first())) {
+      out()
+          .printf(
+              "The nodes will read the entries before %d from the archive.%n", kept.localFrom());
+    }
     if (!accepted) {
       out().println("The listing has all these entries; 'replog archive verify' checks each.");
       throw new CommandFailedException(
@@ -118,7 +125,9 @@ public final class RestoreCommand extends ReplogCommand {
     out()
         .printf(
             "Restored entries %d to %d, hash %s.%n",
-            mark.firstSequence(), mark.committedSequence(), mark.committedHash());
+            kept == null ? mark.firstSequence() : kept.start(),
+            mark.committedSequence(),
+            mark.committedHash());
     if (!ifEmpty) { // with this option a script or an init container starts the master next
       out()
           .printf(

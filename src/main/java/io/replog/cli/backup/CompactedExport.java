@@ -3,10 +3,12 @@ package io.replog.cli.backup;
 import io.replog.cli.backup.ExportMark.Boundary;
 import io.replog.cli.backup.ExportMark.Version;
 import io.replog.cli.terminal.CommandFailedException;
+import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.Progress;
 import io.replog.client.ClientException;
 import io.replog.client.KeptFiles;
 import io.replog.client.ProblemException;
+import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Entry;
@@ -79,6 +81,7 @@ final class CompactedExport {
 
   /** Writes the entries from a sequence on into an empty sink, and returns the last sequence. */
   long run(long first, LogExport log) throws ClientException, IOException {
+    requireNoEarlierPacks(first);
     if (first < view.catalog.messagesFrom().sequence()) {
       err.printf(
           "The export has no message before entry %d: this node has trimmed them%n",
@@ -110,6 +113,28 @@ final class CompactedExport {
         }
       }
     }
+  }
+
+  /** Only the archive has the entries before the catalog, and only the operator leaves them out. */
+  private void requireNoEarlierPacks(long first) throws ClientException {
+    long start = view.catalog.start();
+    if (first >= start) {
+      return;
+    }
+    String why = "the archive has a gap before entry " + wholeFrom();
+    try {
+      client.read(new Read(first, 1L, null), _ -> {});
+    } catch (ProblemException e) {
+      String served = e.problem().facts().getOrDefault("firstSequence", "");
+      if (e.problem().status() != 410 || !served.matches("\\d{1,18}")) {
+        why = Failure.text(e);
+      } else if (Long.parseLong(served) >= start) {
+        return;
+      }
+    }
+    throw new CommandFailedException(
+        "%s%nOnly the archive can have entries before %2$d. Export without them with --from %2$d"
+            .formatted(why, start));
   }
 
   private void writeKeptFiles() throws ClientException, IOException {

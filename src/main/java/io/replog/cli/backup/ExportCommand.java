@@ -184,7 +184,7 @@ public final class ExportCommand extends ReplogCommand {
       throws ClientException, IOException {
     ClusterView view = client.cluster();
     try {
-      CompactedExport compacted = compacted(client, sink, last != null || from != null);
+      CompactedExport compacted = CompactedExport.of(client, sink, err());
       long wanted = last != null ? last.sequence() + 1 : Objects.requireNonNullElse(from, 1L);
       if (compacted == null || wanted >= compacted.wholeFrom()) {
         long first = last != null || from != null ? wanted : start(client, view);
@@ -193,8 +193,13 @@ public final class ExportCommand extends ReplogCommand {
       }
       if (last != null) {
         throw new CommandFailedException(
-            "%s ends with entry %d, and compaction has passed that entry; export to a new file"
-                .formatted(output, last.sequence()));
+            "%s ends with entry %d, and compaction has passed that entry%s; export to a new file"
+                .formatted(
+                    output,
+                    last.sequence(),
+                    view.archive() == null
+                        ? ""
+                        : ", and the archive lacks later ones or does not answer"));
       }
       return compacted.run(wanted, (first, end) -> export(client, view, first, end, null, sink));
     } catch (ProblemException e) {
@@ -212,19 +217,6 @@ public final class ExportCommand extends ReplogCommand {
       throw new CommandFailedException(
           "%s%nRepeat the command, or export only the node's own log to a new file with --from %d"
               .formatted(Failure.text(e), local));
-    }
-  }
-
-  /** An export from a given entry may not need the archive, and fails if it meets a hole. */
-  private @Nullable CompactedExport compacted(
-      ReplogClient client, ExportSink sink, boolean hasStart) throws ClientException {
-    try {
-      return CompactedExport.of(client, sink, err());
-    } catch (ProblemException e) {
-      if (hasStart && e.problem().name().equals("archive-unavailable")) {
-        return null;
-      }
-      throw e;
     }
   }
 

@@ -10,6 +10,7 @@ import io.replog.client.Append;
 import io.replog.client.Appended;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
+import io.replog.client.CompactionStatus;
 import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
@@ -230,6 +231,13 @@ public final class ImportCommand extends ReplogCommand {
     ClusterView view = client.cluster();
     if (view.firstSequence() != null && view.firstSequence() > 1) {
       throw new CommandFailedException("the cluster is not empty: its log has been trimmed");
+    }
+    CompactionStatus compaction = CompactionStatus.of(view);
+    if (compaction != null && compaction.state() != null && compaction.heldBy() == null) {
+      err()
+          .println(
+              "Warning: a step of compaction would append an entry, and end this import for good."
+                  + " For a long file, start the masters with replog.streams.enabled=false");
     }
     long[] last = {0};
     client.read(

@@ -6,6 +6,7 @@ import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
 import io.replog.archive.Archive;
+import io.replog.archive.ArchiveException;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.stream.CatalogEntry;
@@ -80,8 +81,7 @@ final class KeptController {
 
   /** Reads in this order, so that the boundary and the keep are never behind the other numbers. */
   private Map<String, Object> describe() {
-    Archive archive = node.archive();
-    long wholeFrom = archive == null ? node.log().firstSequence() : archive.firstSequence();
+    long wholeFrom = wholeFrom();
     Hash catalog = HashChain.ofContent(catalog().encode());
     CatalogEntry entry = node.kept().directory().readCurrent();
     return Map.of(
@@ -93,6 +93,16 @@ final class KeptController {
         wholeFrom,
         "committedSequence",
         Math.max(node.watermarks().committedSequence(), entry == null ? 0 : entry.sequence()));
+  }
+
+  /** While the archive fails, an export takes the kept files in place of the packs. */
+  private long wholeFrom() {
+    Archive archive = node.archive();
+    try {
+      return archive == null ? node.log().firstSequence() : archive.wholeFrom();
+    } catch (ArchiveException unavailable) {
+      return node.log().firstSequence();
+    }
   }
 
   private Chunks fromDisk(Hash name) {

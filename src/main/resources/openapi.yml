@@ -1243,6 +1243,7 @@ paths:
         - *after
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 100, default: 100}}
         - {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 5000, default: 0}}
+        - {name: sparse, in: query, schema: {type: boolean, default: false}}
       responses:
         "200":
           description: A list, or one record a line (application/x-ndjson)

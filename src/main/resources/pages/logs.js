@@ -92,10 +92,9 @@ async function follow(id) {
       // a node up to release 0.3.0 rejects the parameter, and can be upgraded later
       if (log.sparse ? refused.status === 400 : refused.name === 'compacted') {
         log.sparse = log.sparse ? '' : SPARSE;
+        await pause(EVERY);
         continue;
       }
-      // the newest entries do not need the oldest kept file
-      if (at === '' && log.sparse) at = `last=${ROWS}&`;
       if (refused.name === 'trimmed') {
         at = `from=${refused.problem.firstSequence}&`;
         continue;
@@ -113,6 +112,8 @@ async function follow(id) {
       const { status, last } = nodes().find((node) => node.id === id) ?? {};
       // the relay of /nodes/... rejects responses above 4 MiB, so skip entries that it fails on again
       if (was !== null && refused.status === 502 && status === 'HEALTHY' && last >= 0) at = `from=${last + 1}&`;
+      // the newest entries do not need the oldest kept file
+      if (at === '' && refused.status !== 0 && last > ROWS) at = `from=${last - ROWS + 1}&`;
       // a node that the master cannot reach may still respond to this page: retry it less often
       await pause(status === 'HEALTHY' ? 500 : 2000);
     }

@@ -61,6 +61,8 @@ class NodeProxyTest {
   void proxyReturnsTheOtherNodesLog() {
     there.node.append("a", "b");
 
+    assertThat(here.get("/nodes/secondary-0/messages?from=2&limit=1&sparse=true").body())
+        .contains("\"sequences\":[2]");
     Api.Answer list = here.get("/nodes/secondary-0/messages?from=2&limit=5");
     assertThat(list.status()).isEqualTo(200);
     assertThat(list.json()).containsEntry("messages", List.of("b")).containsEntry("last", 2);

@@ -54,7 +54,8 @@ final class NodeProxyController {
 
   @Get("/messages")
   CompletableFuture<HttpResponse<?>> messages(HttpRequest<?> request, @PathVariable String id) {
-    QueryParameters query = QueryParameters.of(request, List.of("from", "after", "limit", "wait"));
+    QueryParameters query =
+        QueryParameters.of(request, List.of("from", "after", "limit", "wait", "sparse"));
     long limit = query.wholeNumber("limit", 1, MAX_ENTRIES, MAX_ENTRIES);
     long wait = query.wholeNumber("wait", 0, MAX_WAIT_MILLIS, 0);
     String path = "/messages?limit=%d&wait=%d".formatted(limit, wait);
@@ -64,6 +65,9 @@ final class NodeProxyController {
     Cursor after = query.cursor("after");
     if (after != null) {
       path += "&after=" + after;
+    }
+    if (query.has("sparse") && query.bool("sparse")) {
+      path += "&sparse=true";
     }
     return proxy.get(request, id, path, wait);
   }

@@ -132,11 +132,11 @@ retention:
   age: ""
 
 compaction:
-  # -- Free the disk space of deleted streams, even behind older live data. Once this has been on, the release cannot return to 0.3.0: upgrade first, and switch it on separately
+  # -- Free the disk space of deleted streams, even behind older live data. Once this has been on, the cluster cannot return to 0.3.0: upgrade first, and switch it on separately
   enabled: false
 
 restore:
-  # -- Archive from which a new release with one master takes its log, with the endpoint and credentials of `archive`. Entries that the archive lacks are lost. Has no effect once the cluster exists
+  # -- Archive from which a new Helm release with one master takes its log, with the endpoint and credentials of `archive`. Entries that the archive lacks are lost. Has no effect once the cluster exists
   url: ""
   # -- Last sequence to restore. Empty: all
   toSequence: ""

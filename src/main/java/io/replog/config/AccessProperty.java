@@ -140,15 +140,15 @@ public final class AccessProperty {
           .describedAs(
               "The maximum number of open connections. At the limit, a new connection [evicts"
                   + " another](limits.md), first of all one that has sent no valid request."
-                  + " Default: what the memory and `ulimit -n` allow, at least 2000. A heap of 384"
-                  + " MiB allows 11000, in a container of 1 GiB 7000; on a node with TLS, 5000 and"
-                  + " 4000.");
+                  + " Default: [what the memory and `ulimit -n`"
+                  + " allow](limits.md#connections-and-followers).");
   public static final Property<Integer> STREAMS =
       LIMITS
           .setting("limits.streams", number(1, 1_000_000))
           .describedAs(
-              "The maximum number of open event streams. The node rejects further streams as"
-                  + " `overloaded`. Default: 1000 fewer than `limits.connections`, at least 1000.");
+              "The maximum number of open event streams and polls, not of named streams. The node"
+                  + " rejects further ones as `overloaded`. Default: [derived from"
+                  + " `limits.connections`](limits.md#connections-and-followers).");
 
   private AccessProperty() {}
 }

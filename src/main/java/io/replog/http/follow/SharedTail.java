@@ -165,7 +165,7 @@ final class SharedTail {
         entry = reader.isBufferConsumed() ? null : reader.next(upTo);
       }
     } catch (IOException | RuntimeException e) {
-      LOG.debug("live streams return to the disk sequence={}", reader.sequence(), e);
+      LOG.debug("followers return to the disk sequence={}", reader.sequence(), e);
       return null;
     }
     if (!events.isEmpty() && reader.sequence() <= upTo) {

@@ -37,11 +37,13 @@ public final class MemoryStore implements ObjectStore {
     ByteBuffer all = ByteBuffer.allocate(Stream.of(content).mapToInt(ByteBuffer::remaining).sum());
     Stream.of(content).forEach(part -> all.put(part.slice()));
     byte[] earlier = objects.putIfAbsent(key, all.array());
-    if (earlier != null
-        && !damaged.contains(key)
-        && key.matches(".*/(pack|tail)/.*")
-        && ByteBuffer.wrap(earlier).getInt(4) == all.getInt(4)) {
-      assertThat(all.array()).as("equal names and versions mean equal bytes").isEqualTo(earlier);
+    if (earlier != null && !damaged.contains(key) && key.matches(".*/(pack|tail)/.*")) {
+      ByteBuffer old = ByteBuffer.wrap(earlier);
+      if (old.getInt(4) != all.getInt(4)) { // only the version and its checksum may differ
+        int checksumAt = 12 + old.getInt(8);
+        all.putInt(4, old.getInt(4)).putInt(checksumAt, old.getInt(checksumAt));
+      }
+      assertThat(all.array()).as("equal names mean equal bytes").isEqualTo(earlier);
     }
     afterChange.run();
     return earlier == null;

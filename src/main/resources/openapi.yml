@@ -122,8 +122,9 @@ paths:
           in: query
           description: >-
             For senders whose body is no append request, whatever its media type. raw stores the body as
-            one message, array each element of a JSON array, and lines each line
-          schema: {type: string, enum: [raw, array, lines]}
+            one message, array each element of a JSON array, and lines each line. base64 needs import=true,
+            and decodes each line
+          schema: {type: string, enum: [raw, array, lines, base64]}
       requestBody: &appendBody
         required: true
         description: >-

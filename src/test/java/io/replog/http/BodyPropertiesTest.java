@@ -14,6 +14,7 @@ import io.replog.http.response.MemoryBudget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +31,7 @@ class BodyPropertiesTest {
       List.of("a", " ", ",", "]", "{", "é", "€", "\uD83D\uDE00", "\u2028");
 
   @ParameterizedTest
-  @EnumSource(names = {"OBJECT", "OBJECT_OR_TEXT", "TEXT", "LINES", "ARRAY"})
+  @EnumSource(names = {"OBJECT", "OBJECT_OR_TEXT", "TEXT", "LINES", "BASE64_LINES", "ARRAY"})
   void theMessagesDependOnlyOnTheText(AppendFormat format) throws IOException {
     for (int seed = 1; seed <= 200; seed++) {
       Random random = new Random(seed);
@@ -75,6 +76,7 @@ class BodyPropertiesTest {
     return switch (format) {
       case TEXT, CLOUD_EVENT -> messages.getFirst();
       case LINES -> mark + space + String.join(space + "\n", messages) + space;
+case BASE64_LINES -> body(AppendFormat.LINES, messages.stream().map(text -> Base64.getEncoder().encodeToString(text.getBytes(UTF_8))).toList(), random);
       case ARRAY -> mark + space + "[" + String.join(space + "," + space, messages) + space + "]";
       case OBJECT, OBJECT_OR_TEXT ->
           mark + space + "{\"messages\":[\"" + String.join("\"," + space + "\"", messages) + "\"]}";

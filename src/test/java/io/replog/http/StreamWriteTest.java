@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.replog.client.ReplogClient;
+import java.util.Collections;
+import java.net.URI;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
@@ -342,6 +345,33 @@ class StreamWriteTest {
 
     assertThat(api.node.appends).extracting(AppendRequest::key).containsExactly(null, null);
     assertThat(streams.requests).isEmpty();
+  }
+
+  @Test
+  void theClientImportsAFrameThatIsTooLongAsJson() throws Exception {
+    String part = "é\n" + "\0".repeat((1 << 20) - 3);
+    try (ReplogClient client = new ReplogClient(URI.create("http://127.0.0.1:" + api.port()))) {
+      var _ = client.importStreamEntries(
+          new io.replog.client.Append(Collections.nCopies(16, part), "1", false, null, null, 1L));
+    }
+
+    AppendRequest request = api.node.appends.getFirst();
+    assertThat(request.key()).isEmpty();
+    assertThat(request.expectedSequence()).isEqualTo(1);
+    assertThat(request.payloads()).hasSize(16).allMatch(one -> new String(one, UTF_8).equals(part));
+  }
+
+  @Test
+  void onlyAnImportTakesBase64AndOnlyThatOfUtf8() {
+    String target = "/messages?body=base64&import=";
+
+    assertThat(api.post(target + false, "YQ==").status()).isEqualTo(400);
+    assertThat(api.post(target + true, "YQ==\n!").body()).contains("line 2", "not Base64");
+    assertThat(api.post(target + true, "/w==").body()).contains("line 1", "not UTF-8");
+    assertThat(api.post(target + true, "\n").status()).isEqualTo(400);
+    assertThat(api.node.appends).isEmpty();
+    assertThat(api.post(target + true, "\ufeffYQ\r\n\r\nYg==").status()).isEqualTo(201);
+    assertThat(api.node.appends.getFirst().size()).isEqualTo(2);
   }
 
   @Test

@@ -12,6 +12,8 @@ import io.replog.archive.ObjectStore;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequests;
 import io.replog.node.api.MasterApi.TrimResult;
@@ -351,10 +353,43 @@ class ArchiveMishapTest {
     assertThat(run.status()).isNull();
   }
 
+  @Test
+  void forksAndPositionsInAnAcceptedGapGetFinalAnswers() {
+    ArchivingCluster run = new ArchivingCluster(1).start();
+    write(run, StreamRequests.put("a"));
+    run.load(10);
+    List<String> earlier = run.keys("pack");
+    write(run, StreamRequests.append("b"));
+    Offset afterGap = run.active().node().streams().row("old").end();
+    run.load(10);
+    List<String> lost = run.keys("pack").stream().filter(key -> !earlier.contains(key)).toList();
+    write(run, StreamRequests.append("cd"));
+    run.load(30);
+    lost.forEach(run.store.objects::remove);
+    run.takeOver();
+    run.load(10);
+    var inGap = StreamRequests.fork("old", Offset.BEGINNING, 1);
+    assertThat(write(run, "fork", inGap)).isInstanceOf(StreamOutcome.Failed.class);
+
+    run.status().gaps().forEach(gap -> run.archived().accept(gap));
+    run.load(10);
+    assertThat(write(run, "fork", inGap)).isInstanceOf(StreamOutcome.Conflict.class);
+    assertThat(write(run, "old", new StreamRequest.StoreReader("r", Offset.BEGINNING, null)))
+        .isEqualTo(new StreamOutcome.ReaderStored());
+    assertThat(write(run, "fork", StreamRequests.fork("old", afterGap, 1)))
+        .isInstanceOf(StreamOutcome.Created.class);
+  }
+
   private static void write(ArchivingCluster run, StreamRequest.Action action) {
-    var request = new StreamRequest("old", action, null, null);
-    run.active().node().streams().write(request, _ -> {}, Runnable::run, () -> {}, Runnable::run);
+    var _ = write(run, "old", action);
+  }
+
+  private static StreamOutcome write(ArchivingCluster run, String name, StreamRequest.Action action) {
+    List<StreamOutcome> outcomes = new ArrayList<>();
+    var request = new StreamRequest(name, action, null, null);
+    run.active().node().streams().write(request, outcomes::add, Runnable::run, () -> {}, Runnable::run);
     run.clock.run(Duration.ofSeconds(2));
+    return outcomes.getFirst();
   }
 
   private static long firstOf(SimNode node) {

@@ -90,7 +90,7 @@ final class ArchivingCluster implements SimNode.Watcher {
               new Archive(
                   new Archive.Options(url, port, interval, packBytes, uploadThread(node)),
                   node.node().log(),
-                  node.directory()::state));
+                  node.directory()::state, Runnable::run));
     }
   }
 

@@ -129,18 +129,6 @@ public final class StreamBody {
     return (int) crc.getValue();
   }
 
-  /** Returns the most that the stored form takes as JSON strings, whatever a writer escapes. */
-  long maxJsonBytes() {
-    long bytes = 0;
-    for (ByteBuffer part : parts) {
-      for (int i = part.position(); i < part.limit(); i++) {
-        byte b = part.get(i);
-        bytes += b < 0 ? 3 : b < ' ' ? 6 : 2;
-      }
-    }
-    return bytes;
-  }
-
   /** Inverts {@link #sumAfter} by running the CRC backwards, for the offset after a lost append. */
   int sumBefore(int sum) {
     int crc = ~sum;

@@ -41,9 +41,6 @@ public record StreamRules(
   /** The master removes the rest of a longer chain of gone sources in later frames. */
   private static final int MAX_DELETIONS_PER_FRAME = 256;
 
-  /** An import takes a frame as at most 64 MiB of JSON, and the source's row needs some of them. */
-  private static final long MAX_FORK_JSON_BYTES = 62 << 20;
-
   /** What the master has to do. */
   public sealed interface Decision {}
 
@@ -217,23 +214,11 @@ public record StreamRules(
     if (!(check instanceof OffsetCheck.ForkStart(_, Links.ForkPoint point, StreamBody body))) {
       return new Answer(((OffsetCheck.Refused) check).outcome());
     }
-    if (!mayBeImported(point.partial(), body)) {
-      return new Answer(
-          new StreamOutcome.Invalid(
-              "the body and the data before Stream-Fork-Sub-Offset would be too large together for"
-                  + " an import; create the fork without a body, and then append it"));
-    }
     Fork fork = new Fork(of.source(), point.tail().end(), of.subOffset());
     StreamRow row = newRow(name, settings(create, source, fork), point.tail());
     StreamFrame frame = new StreamFrame(nextSequence);
     frame.state(source.withForks(source.forks() + 1));
     return fill(frame, row, point.partial(), body, create);
-  }
-
-  /** JSON takes at most six bytes for one, so only two very long bodies need counting. */
-  private static boolean mayBeImported(StreamBody partial, StreamBody body) {
-    return 6L * (partial.storedBytes() + body.storedBytes()) <= MAX_FORK_JSON_BYTES
-        || partial.maxJsonBytes() + body.maxJsonBytes() <= MAX_FORK_JSON_BYTES;
   }
 
   /** A fork inherits the content type and the expiry that its request leaves open. */

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -96,6 +97,10 @@ public final class AppendBodyReader {
         reader.key);
   }
 
+  static boolean isImport(QueryParameters options) {
+    return options.has(IMPORT) && options.bool(IMPORT);
+  }
+
   private void readBody(byte[] bytes, AppendFormat format) {
     switch (format) {
       case OBJECT -> {
@@ -110,7 +115,8 @@ public final class AppendBodyReader {
         RequestBody.requireUtf8(bytes);
         payloads.add(StrictJsonReader.limited(bytes));
       }
-      case LINES -> readLines(bytes);
+      case LINES -> readLines(bytes, false);
+      case BASE64_LINES -> readLines(bytes, true);
       case ARRAY -> StrictJsonReader.elements(bytes, this::addToBatch);
     }
   }
@@ -123,8 +129,8 @@ public final class AppendBodyReader {
     return first < bytes.length && bytes[first] == '{';
   }
 
-  private void readLines(byte[] bytes) {
-    boolean isUtf8 = RequestBody.isUtf8(bytes);
+  private void readLines(byte[] bytes, boolean isBase64) {
+    boolean isUtf8 = !isBase64 && RequestBody.isUtf8(bytes);
     int start = RequestBody.markLength(bytes);
     for (int number = 1; start < bytes.length; number++) {
       int end = start;
@@ -134,9 +140,9 @@ public final class AppendBodyReader {
       int length = end > start && bytes[end - 1] == '\r' ? end - 1 - start : end - start;
       if (length > 0) {
         byte[] line = Arrays.copyOfRange(bytes, start, start + length);
+        line = isBase64 ? fromBase64(line, number) : line;
         if (!isUtf8 && !RequestBody.isUtf8(line)) {
-          throw new ProblemException(
-              Problem.invalid("line " + number + " of the body is not UTF-8").with("line", number));
+          throw invalidLine(number, "UTF-8");
         }
         addToBatch(StrictJsonReader.limited(line));
       }
@@ -145,6 +151,19 @@ public final class AppendBodyReader {
     if (payloads.isEmpty()) {
       throw ProblemException.invalid("the body must have at least one line that is not empty");
     }
+  }
+
+  private static byte[] fromBase64(byte[] line, int number) {
+    try {
+      return Base64.getDecoder().decode(line);
+    } catch (IllegalArgumentException e) {
+      throw invalidLine(number, "Base64: " + e.getMessage());
+    }
+  }
+
+  private static ProblemException invalidLine(int number, String expected) {
+    return new ProblemException(
+        Problem.invalid("line " + number + " of the body is not " + expected).with("line", number));
   }
 
   private void addToBatch(byte[] payload) {

@@ -17,6 +17,8 @@ public enum AppendFormat {
   TEXT(MediaType.TEXT_PLAIN),
   /** Each line is a message of a batch. Empty lines are skipped. */
   LINES(ContentType.LINES),
+  /** Like {@link #LINES}, with each message in Base64. Only for an import. */
+  BASE64_LINES(MediaType.TEXT_PLAIN),
   /** Each element of a JSON array is a message of a batch, byte for byte. */
   ARRAY(MediaType.APPLICATION_JSON),
   /** {@link #OBJECT} if the body begins with a brace, otherwise {@link #TEXT}. */
@@ -42,6 +44,9 @@ public enum AppendFormat {
    */
   static AppendFormat of(ContentType type, QueryParameters options, boolean hasEventHeaders) {
     String named = options.text(AppendBodyReader.BODY);
+    if ("base64".equalsIgnoreCase(named) && AppendBodyReader.isImport(options)) {
+      return BASE64_LINES;
+    }
     if (named != null) {
       return switch (named.toLowerCase(Locale.ROOT)) {
         case "raw" -> TEXT;

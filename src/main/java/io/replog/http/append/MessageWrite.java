@@ -118,7 +118,7 @@ final class MessageWrite implements Write<AppendOutcome> {
 
   /** Returns whether the messages are the entries of stream frames, from an export. */
   boolean isImport() {
-    return options.has(AppendBodyReader.IMPORT) && options.bool(AppendBodyReader.IMPORT);
+    return AppendBodyReader.isImport(options);
   }
 
   /** Returns whether the body is stored as bytes, even if they look like gzip. */

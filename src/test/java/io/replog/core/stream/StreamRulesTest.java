@@ -133,14 +133,12 @@ class StreamRulesTest {
   }
 
   @Test
-  void aForkIsRefusedOnlyIfNoImportCouldTakeIt() {
+  void aForkMayHaveALongSubOffsetAndALongBody() {
     String zeros = "\0".repeat(8 << 20);
     send("s", put(zeros));
     ForkOf of = new ForkOf("s", Offset.BEGINNING, 4_000_000);
 
     assertThat(send("f", new Create(null, body(zeros), false, null, null, of)))
-        .isInstanceOf(Invalid.class);
-    assertThat(send("f", new Create(null, body("x".repeat(8 << 20)), false, null, null, of)))
         .isInstanceOf(Created.class);
   }
 

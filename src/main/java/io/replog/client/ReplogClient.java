@@ -157,9 +157,11 @@ public final class ReplogClient implements AutoCloseable {
    */
   public Appended importStreamEntries(Append entries) throws ClientException {
     return retries.send(
-        Kind.SINGLE_WRITE, node -> LongImport.isNeededFor(entries)
- ? appendOnce(node, LongImport.request(node, entries), entries)
- : appendOnce(node, "/messages?import=true", entries));
+        Kind.SINGLE_WRITE,
+        node ->
+            LongImport.isNeededFor(entries)
+                ? appendOnce(node, LongImport.request(node, entries), entries)
+                : appendOnce(node, "/messages?import=true", entries));
   }
 
   /** Starts a producer of messages with {@link Producer.Options#DEFAULT}. */
@@ -226,7 +228,8 @@ public final class ReplogClient implements AutoCloseable {
     return appendOnce(node, request(node, "POST", path, append.json()), append);
   }
 
-  private Appended appendOnce(Transport node, HttpRequest.Builder request, Append append) throws ClientException {
+  private Appended appendOnce(Transport node, HttpRequest.Builder request, Append append)
+      throws ClientException {
     if (append.keyFitsHeader()) {
       request.header("Idempotency-Key", append.key());
     }

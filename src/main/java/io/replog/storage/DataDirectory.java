@@ -325,6 +325,7 @@ public final class DataDirectory implements Closeable {
         throw e;
       }
       stateFile.write(next);
+      reserve.keepHalf();
     }
   }
 

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Reserves disk space, so that a node whose disk is full can still save its state. The reserve is a
  * file without meaningful content. {@link DataDirectory} deletes this file if the disk does not
- * take the state. It creates the file again at the next start, or when it checks whether a full
- * disk takes appends again.
+ * take the state. It then keeps half of the room, and creates a missing file again at the next
+ * start, or when it checks whether a full disk takes appends again.
  *
  * <p>Only the node thread uses this class.
  */
@@ -39,7 +39,7 @@ final class ReserveFile {
   void ensureExists() throws IOException {
     disk.delete(LogFiles.RESERVE_PROBE);
     if (!disk.exists(LogFiles.RESERVE)) {
-      write(LogFiles.RESERVE, true);
+      write(LogFiles.RESERVE, bytes, true);
     }
   }
 
@@ -54,19 +54,31 @@ final class ReserveFile {
       throw new IOException(
           "only %d bytes are free, %d are needed".formatted(disk.usableBytes(), bytes));
     }
-    write(LogFiles.RESERVE_PROBE, false);
+    write(LogFiles.RESERVE_PROBE, bytes, false);
     disk.delete(LogFiles.RESERVE_PROBE);
   }
 
+  /** Follows {@link #delete}. Otherwise appends would take the room that the next state needs. */
+  void keepHalf() throws IOException {
+    int size = (int) Math.min(bytes / 2, disk.usableBytes());
+    try {
+      if (size >= bytes / 4) {
+        write(LogFiles.RESERVE, size, true);
+      }
+    } catch (DiskFullException e) {
+      LOG.warn("no room for a new reserve: {}", e.getMessage());
+    }
+  }
+
   /**
-   * Writes a file of the size of the reserve.
+   * Writes a file of this size.
    *
    * @throws DiskFullException if the disk did not take it
    * @throws IOException if an fsync failed
    */
-  private void write(String path, boolean durable) throws IOException {
+  private void write(String path, int size, boolean durable) throws IOException {
     boolean complete = false;
-    try (DiskFile file = writeRandomBytes(path)) {
+    try (DiskFile file = writeRandomBytes(path, size)) {
       if (durable) {
         file.force();
       }
@@ -78,12 +90,12 @@ final class ReserveFile {
     }
   }
 
-  private DiskFile writeRandomBytes(String path) throws IOException {
+  private DiskFile writeRandomBytes(String path, int size) throws IOException {
     DiskFile file = null;
     try {
       disk.delete(path);
       file = disk.open(path, Disk.Access.CREATE);
-      byte[] content = new byte[bytes];
+      byte[] content = new byte[size];
       // random, so that a compressing file system cannot shrink it
       new SplittableRandom(bytes).nextBytes(content);
       file.write(ByteBuffer.wrap(content), 0);

@@ -76,7 +76,13 @@ class BodyPropertiesTest {
     return switch (format) {
       case TEXT, CLOUD_EVENT -> messages.getFirst();
       case LINES -> mark + space + String.join(space + "\n", messages) + space;
-case BASE64_LINES -> body(AppendFormat.LINES, messages.stream().map(text -> Base64.getEncoder().encodeToString(text.getBytes(UTF_8))).toList(), random);
+      case BASE64_LINES ->
+          body(
+              AppendFormat.LINES,
+              messages.stream()
+                  .map(text -> Base64.getEncoder().encodeToString(text.getBytes(UTF_8)))
+                  .toList(),
+              random);
       case ARRAY -> mark + space + "[" + String.join(space + "," + space, messages) + space + "]";
       case OBJECT, OBJECT_OR_TEXT ->
           mark + space + "{\"messages\":[\"" + String.join("\"," + space + "\"", messages) + "\"]}";

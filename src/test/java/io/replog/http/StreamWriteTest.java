@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.replog.client.ReplogClient;
-import java.util.Collections;
-import java.net.URI;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
@@ -28,6 +26,7 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -351,8 +350,10 @@ class StreamWriteTest {
   void theClientImportsAFrameThatIsTooLongAsJson() throws Exception {
     String part = "é\n" + "\0".repeat((1 << 20) - 3);
     try (ReplogClient client = new ReplogClient(URI.create("http://127.0.0.1:" + api.port()))) {
-      var _ = client.importStreamEntries(
-          new io.replog.client.Append(Collections.nCopies(16, part), "1", false, null, null, 1L));
+      var _ =
+          client.importStreamEntries(
+              new io.replog.client.Append(
+                  Collections.nCopies(16, part), "1", false, null, null, 1L));
     }
 
     AppendRequest request = api.node.appends.getFirst();

@@ -384,10 +384,14 @@ class ArchiveMishapTest {
     var _ = write(run, "old", action);
   }
 
-  private static StreamOutcome write(ArchivingCluster run, String name, StreamRequest.Action action) {
+  private static StreamOutcome write(
+      ArchivingCluster run, String name, StreamRequest.Action action) {
     List<StreamOutcome> outcomes = new ArrayList<>();
     var request = new StreamRequest(name, action, null, null);
-    run.active().node().streams().write(request, outcomes::add, Runnable::run, () -> {}, Runnable::run);
+    run.active()
+        .node()
+        .streams()
+        .write(request, outcomes::add, Runnable::run, () -> {}, Runnable::run);
     run.clock.run(Duration.ofSeconds(2));
     return outcomes.getFirst();
   }

@@ -90,7 +90,8 @@ final class ArchivingCluster implements SimNode.Watcher {
               new Archive(
                   new Archive.Options(url, port, interval, packBytes, uploadThread(node)),
                   node.node().log(),
-                  node.directory()::state, Runnable::run));
+                  node.directory()::state,
+                  Runnable::run));
     }
   }
 

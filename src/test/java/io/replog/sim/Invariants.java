@@ -249,7 +249,7 @@ class Invariants implements SimNode.Watcher {
 
   /**
    * Checks that trimmed entries were committed, and that an active master trimmed only entries that
-   * every seat has, or had, on its disk, unless that disk is too full to reconcile.
+   * every seat has, or had, on its disk.
    */
   private void checkTrim(SimNode node, Known before) {
     LogStart start = node.directory().log().start();
@@ -268,9 +268,7 @@ class Invariants implements SimNode.Watcher {
     }
     for (Configuration configuration : QuorumOracle.inForce(node.state().membership())) {
       for (Seat seat : configuration.seats()) {
-        if (node.activeEpoch() > 0
-            && !copies.hadOnDisk(seat.node(), start.hashBefore())
-            && !isTooFullToReconcile(seat, node.activeEpoch())) {
+        if (node.activeEpoch() > 0 && !copies.hadOnDisk(seat.node(), start.hashBefore())) {
           throw new Violation(
               "11",
               "%s has trimmed up to %d, which %s never had"
@@ -278,12 +276,6 @@ class Invariants implements SimNode.Watcher {
         }
       }
     }
-  }
-
-  private boolean isTooFullToReconcile(Seat seat, long epoch) {
-    SimNode secondary =
-        nodes.stream().filter(one -> one.id().equals(seat.node())).findFirst().orElseThrow();
-    return !secondary.disk().isRoomy() && (!secondary.up() || secondary.state().logEpoch() < epoch);
   }
 
   // ---- responses

@@ -202,7 +202,10 @@ class DataDirectoryTest {
 
       directory.saveState(promised);
 
-      assertThat(disk.exists(LogFiles.RESERVE)).isFalse();
+      disk.setCapacity(disk.used()); // appends take all that is free
+      promised = promised.withPromise(8, new UUID(1, 1));
+      directory.saveState(promised);
+
       assertThat(directory.lackOfRoom()).isNotNull();
       assertThat(directory.state()).isEqualTo(promised);
       disk.setCapacity(Long.MAX_VALUE);
@@ -210,7 +213,7 @@ class DataDirectoryTest {
       assertThat(disk.exists(LogFiles.RESERVE)).isTrue();
     }
     try (DataDirectory directory = open("s")) {
-      assertThat(directory.state().promisedEpoch()).isEqualTo(7);
+      assertThat(directory.state().promisedEpoch()).isEqualTo(8);
     }
   }
 }

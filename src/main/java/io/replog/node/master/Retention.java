@@ -296,7 +296,8 @@ final class Retention implements Compactor.Trimming {
     for (SecondaryReplicator replicator : replicators.values()) {
       limit =
           limit.atMost(
-              unneededUpTo(replicator) + 1, replicator.node() + " does not have the later entries");
+              replicator.unneededUpTo() + 1,
+              replicator.node() + " does not have the later entries");
     }
     return limit;
   }
@@ -304,16 +305,9 @@ final class Retention implements Compactor.Trimming {
   private long durableAt(@Nullable UUID store) {
     for (SecondaryReplicator replicator : replicators.values()) {
       if (store != null && store.equals(replicator.store())) {
-        return unneededUpTo(replicator);
+        return replicator.unneededUpTo();
       }
     }
     return 0;
-  }
-
-  /** A secondary that the trim passes restarts its log, which frees its disk. */
-  private long unneededUpTo(SecondaryReplicator replicator) {
-    return replicator.isTooFullToReconcile()
-        ? context.localLog().committedSequence()
-        : replicator.durableSequence();
   }
 }

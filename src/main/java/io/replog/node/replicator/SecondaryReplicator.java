@@ -15,7 +15,6 @@ import io.replog.node.replicator.ReplicatorState.Streaming;
 import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.DeliveryFailed;
 import io.replog.replication.PeerMessage.Diverged;
-import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
@@ -41,7 +40,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class SecondaryReplicator {
   private static final Logger LOG = LoggerFactory.getLogger(SecondaryReplicator.class);
-  private static final long ROOM_FOR_ANY_FRAME_BYTES = 32 << 20;
 
   /** Maximum {@code Replicate} messages in one turn of the node's thread. */
   private static final int MAX_BATCHES_PER_TURN = 4;
@@ -84,8 +82,8 @@ public final class SecondaryReplicator {
   private long sentCommitted;
   private boolean backingOff;
 
-  /** Where the secondary's log ended when its disk last refused entries. */
-  private long refusedAfter = -1;
+  /** How much of the master's log the secondary has on disk in the current reconciliation. */
+  private long copiedSequence;
 
   private boolean continuationScheduled;
   private NodeLoop.@Nullable Timer retryTimer;
@@ -155,15 +153,11 @@ public final class SecondaryReplicator {
   }
 
   /**
-   * Returns whether the secondary's disk has no room to finish the reconciliation. Only a trim can
-   * help it then, so the master must not wait for it before it trims.
+   * Like {@link #durableSequence}, but also counts what a reconciliation has copied so far: a full
+   * secondary needs a trim to finish it. No quorum may rely on this value.
    */
-  public boolean isTooFullToReconcile() {
-    FreeSpace report = session.freeSpace();
-    return state instanceof Reconciling
-        && report != null
-        && report.lastSequence() == refusedAfter
-        && report.usableBytes() < ROOM_FOR_ANY_FRAME_BYTES;
+  public long unneededUpTo() {
+    return state instanceof Reconciling ? copiedSequence : durableSequence();
   }
 
   /** Acknowledgements of the secondary's current store in this epoch. */
@@ -392,6 +386,7 @@ public final class SecondaryReplicator {
           "the log was trimmed beyond the committed sequence: " + restartAt);
     }
     state = new Reconciling(status, loop.nanoTime());
+    copiedSequence = 0;
     session.send(
         new ReconcileLog(
             mastership,
@@ -439,9 +434,6 @@ public final class SecondaryReplicator {
     if (acknowledge.epoch() != mastership.epoch() || !acknowledge.store().equals(store())) {
       return;
     }
-    if (!acknowledge.writable()) {
-      refusedAfter = acknowledge.storedSequence();
-    }
     boolean reconciled = acknowledge.logEpoch() == mastership.epoch();
     long now = loop.nanoTime();
     if (state instanceof Reconciling reconciling
@@ -454,6 +446,7 @@ public final class SecondaryReplicator {
       }
       return;
     }
+    copiedSequence = acknowledge.durableSequence();
     if (state instanceof Reconciling && reconciled) {
       state = new Streaming();
     }

@@ -373,6 +373,9 @@ public final class SecondaryRole {
     }
     if (localLog.isReconciledWithMaster()) {
       receiver.onCommitted(heartbeat.committedSequence());
+    } else if (localLog.wasAppendRefused()) {
+      // this log is a prefix of the master's, and only a trim lets the reconciliation finish
+      localLog.commit(heartbeat.committedSequence());
     }
     if (localLog.isReconciledWithMaster() || localLog.wasAppendRefused()) {
       localLog.trimBefore(heartbeat.keepFrom());

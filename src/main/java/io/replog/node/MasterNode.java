@@ -304,7 +304,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     } else if (context.desired().isConfigured() && !session.node().equals(status.node())) {
       memberDiscovery.onAddressReused(session, status.node());
     } else if (registry.acceptNodeId(session, status.node())) {
-      context.kept().greet(session::send);
+      context.kept().greet(status.node(), status.store(), session::send);
       phases.phase().onStatus(session, status);
       refresh();
     }

@@ -68,6 +68,9 @@ final class Nemesis {
     }
     if (profile.has(Hazard.COMPACTION) && !profile.isCalm()) {
       chosen.add(new CompactionFaults(clock, cluster, trace, dice.split()));
+      if (profile.has(Hazard.MEMBERS) && !profile.has(Hazard.FAULTS)) {
+        chosen.add(new MastersWithoutFiles(clock, cluster, dice.split(), this::start));
+      }
     }
     if (profile.has(Hazard.TRIMS)) {
       chosen.add(new RandomTrims(clock, cluster, trace, dice.split()));

@@ -160,7 +160,7 @@ final class SimLoop implements NodeLoop {
       return;
     }
     if (paused || inSync || locked) {
-      onOtherThread(paused ? PAUSE_LOOK_NANOS : LONGEST_WAKE_NANOS, what, task);
+      onOtherThread(paused || delaysBackground ? PAUSE_LOOK_NANOS : LONGEST_WAKE_NANOS, what, task);
       return;
     }
     boolean before = syncing;

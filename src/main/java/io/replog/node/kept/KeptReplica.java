@@ -110,8 +110,8 @@ public final class KeptReplica {
   }
 
   /** Tells a peer of the format before that peer copies anything. */
-  public void greet(Consumer<KeptMessage> link) {
-    if (isFenced() && sent != null) {
+  public void greet(String node, UUID store, Consumer<KeptMessage> link) {
+    if (isFenced() && sent != null && statusOf(node, store) == null) {
       link.accept(sent);
     }
   }

@@ -278,7 +278,7 @@ public final class SecondaryRole {
       if (localLog.archiveNote().hasArchive()) {
         send(peer, new ArchiveReport(localLog.archiveNote().state()));
       }
-      kept.greet(status -> send(peer, status));
+      kept.greet(request.node(), request.store(), status -> send(peer, status));
       if (cluster != null && cluster.equals(request.clusterId())) {
         peers.except(peer).forEach(other -> send(other, request));
       }

@@ -12,6 +12,7 @@ import io.replog.http.append.AppendFormat;
 import io.replog.http.request.QueryParameters;
 import io.replog.node.api.Faults;
 import java.lang.management.ManagementFactory;
+import java.util.Base64;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +25,8 @@ class BodyLimitsTest {
   @EnumSource
   void parsingAllocatesLessThanTwiceTheBody(AppendFormat format) {
     String object = "{\"message\":\"€" + "a".repeat(8_000_000) + "\"}";
-    byte[] body = (format == AppendFormat.ARRAY ? "[" + object + "]" : object).getBytes(UTF_8);
+    byte[] text = (format == AppendFormat.ARRAY ? "[" + object + "]" : object).getBytes(UTF_8);
+    byte[] body = format == AppendFormat.BASE64_LINES ? Base64.getEncoder().encode(text) : text;
     var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long allocated = 0;
     for (int run = 0; run < 2; run++) { // the first run loads classes

@@ -113,6 +113,9 @@ class OpenApiFuzzTest {
         default -> put(query, parameter.getName(), value, rarity);
       }
     }
+    if (path.startsWith("/v1/claims/") || path.equals("/v1/poll")) {
+      query.putIfAbsent("wait", "" + LONGEST_WAIT_MS); // their default is half a minute
+    }
     bound(query);
     if (one(12)) {
       query.put("unknown", "1");

@@ -234,7 +234,9 @@ final class Retention implements Compactor.Trimming {
           Limit reached = unfinished == null ? limit : new Limit(limit.keepFrom(), unfinished);
           long first = kept.messagesFrom();
           if (hasEnded || !archive.isUploading()) {
-            onResult.accept(done(before, first, reached, null));
+            // a boundary inside a segment leaves the whole segment on the disk
+            long inLog = context.localLog().log().firstSequence();
+            onResult.accept(done(before, Math.min(first, inLog), reached, null));
             return;
           }
           long floor = Math.min(before, kept.floorOfPacks());

@@ -41,7 +41,7 @@ final class ByzantineBugs {
       }
       LogHead head = certify.head().statement();
       SegmentedLog log = node.directory().log();
-      boolean present = head.sequence() <= log.mark().durableSequence();
+      boolean present = head.sequence() <= log.savedMark().committedSequence();
       Hash own = present ? log.hashAt(head.sequence()).orElse(null) : null;
       return own != null;
     }

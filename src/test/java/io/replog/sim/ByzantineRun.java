@@ -120,17 +120,28 @@ final class ByzantineRun {
       for (PeerMessage one : liars.intercept(from, to, message)) {
         if (one instanceof Attest(Signed<Attestation> signed)
             && signed.statement().node().equals(from)) {
-          audit.attested(from, signed.statement().sequence(), signed.statement().hash());
+          attested(cluster.node(from), signed.statement().sequence(), signed.statement().hash());
         }
         if (one instanceof CertifyRequest certify
             && planted.attestsWithoutCheck(cluster.node(to), certify)) {
           var head = certify.head().statement();
-          audit.attested(to, head.sequence(), head.hash());
+          attested(cluster.node(to), head.sequence(), head.hash());
         } else {
           passing.add(one);
         }
       }
       return passing;
+    }
+
+    /** Only the saved mark keeps a node from truncating an attested entry after a restart. */
+    private void attested(SimNode node, long sequence, Hash hash) {
+      audit.attested(node.id(), sequence, hash);
+      if (!liars.lies(node.id())
+          && node.up()
+          && node.directory().log().savedMark().committedSequence() < sequence) {
+        throw new Violation(
+            "12", node.id() + " has attested " + sequence + " before it saved the commit");
+      }
     }
 
     @Override

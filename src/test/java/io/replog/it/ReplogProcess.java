@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -63,7 +64,7 @@ final class ReplogProcess {
       Map<String, String> environment,
       Path output) {
     List<String> command = command(jvm, arguments);
-    return new ReplogProcess(name, command, Map.copyOf(environment), output);
+    return new ReplogProcess(name, command, new HashMap<>(environment), output);
   }
 
   /**
@@ -145,6 +146,15 @@ final class ReplogProcess {
       changed.addAll(changed.indexOf("-jar"), ClassArchive.options(jar));
     }
     command = changed;
+  }
+
+  /** Changes the environment from the next start on. */
+  void setVariable(String variable, String value) {
+    environment.put(variable, value);
+  }
+
+  void removeVariable(String variable) {
+    environment.remove(variable);
   }
 
   synchronized void start() {

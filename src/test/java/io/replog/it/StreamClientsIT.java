@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -35,19 +38,16 @@ class StreamClientsIT {
             .masters(2)
             .setting("REPLOG_HTTP_ORIGINS", "https://example.com")
             .setting("REPLOG_STREAMS_LONG_POLL", "500ms")
-            .make()
-            .start();
+            .setting("REPLOG_SEGMENT_SIZE", "1MiB")
+            .make();
+    // only the active master's value counts, so compaction begins at the takeover
+    cluster.masters().getLast().process().setVariable("REPLOG_COMPACTION_ENABLED", "true");
+    cluster.start();
   }
 
-  /** On Kubernetes, the master and its standbys share one address. */
-  @ParameterizedTest
-  @ValueSource(strings = {"master", "standby"})
-  void passesTheConformanceSuite(String role) {
-    assertThat(
-            run(
-                role.equals("master") ? cluster.awaitActive() : standby(),
-                "node_modules/.bin/vitest run --maxWorkers=1 --testTimeout=30000 --no-color"))
-        .containsPattern("Tests +332 passed \\| 6 skipped");
+  @Test
+  void theMasterPassesTheConformanceSuite() {
+    assertConforms(cluster.awaitActive());
   }
 
   @ParameterizedTest
@@ -74,13 +74,45 @@ class StreamClientsIT {
   }
 
   @Test
-  @Order(Integer.MAX_VALUE)
+  @Order(Integer.MAX_VALUE - 1)
   void killingTheMasterLosesDoublesAndReordersNothing() {
     TestNode standby = standby();
 
     run(standby, "node takeover.js " + cluster.awaitActive().process().pid());
 
     assertThat(cluster.awaitActive()).isEqualTo(standby);
+  }
+
+  /** On Kubernetes, the master and its standbys share one address. */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void aStandbyPassesTheConformanceSuiteDuringCompaction() {
+    TestNode compacting = cluster.masters().getLast();
+    cluster.master().process().kill();
+    if (!compacting.process().isAlive()) {
+      compacting.start();
+    }
+    NodeApi master = cluster.awaitActive().api();
+    cluster.master().start();
+    cluster.awaitWhole();
+    new LongLivedData(master).growAndCompact(master);
+    long before = master.cluster().number("compaction", "boundary");
+
+    var suite =
+        CompletableFuture.runAsync(() -> assertConforms(standby()), Thread::startVirtualThread);
+    while (!suite.isDone()) {
+      assertThat(LongLivedData.waste(master)).isEqualTo(201);
+      LockSupport.parkNanos(Duration.ofMillis(500).toNanos());
+    }
+
+    suite.join();
+    assertThat(master.cluster().number("compaction", "boundary")).isGreaterThan(before);
+  }
+
+  private static void assertConforms(TestNode node) {
+    assertThat(
+            run(node, "node_modules/.bin/vitest run --maxWorkers=1 --testTimeout=30000 --no-color"))
+        .containsPattern("Tests +332 passed \\| 6 skipped");
   }
 
   private static TestNode standby() {

@@ -133,7 +133,7 @@ public final class VerifyCommand extends ReplogCommand {
     err.println(
         report.damages().stream().allMatch(damage -> damage.file().equals(kept))
             ? "replog: the kept files are incomplete; delete the damaged ones, and the node fetches"
-                  + " them at its next start"
+                + " them at its next start"
             : "replog: the log is damaged; it is intact up to sequence " + report.lastSequence());
     return ExitCodes.FAILED;
   }

@@ -30,7 +30,7 @@ class ImageScriptTest {
 
   /**
    * Gives the script a control group, a parent outside of the container, and a {@code java} that
-   * prints its arguments. For {@code tail}, this {@code java} continues to run.
+   * prints its arguments. For an endless command, this {@code java} continues to run.
    */
   @BeforeEach
   void prepare() throws IOException {
@@ -42,7 +42,7 @@ class ImageScriptTest {
         script
             .replace("/sys/fs/cgroup", directory.resolve("cgroup").toString())
             .replace("parent=$PPID", "parent=0"));
-    write("java", "#!/bin/sh\necho \"$@\"\ncase $* in *tail) exec sleep 60 ;; esac\n");
+    write("java", "#!/bin/sh\necho \"$@\"\ncase $* in *tail | *jobs*) exec sleep 60 ;; esac\n");
   }
 
   private void write(String name, String text) throws IOException {

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.storage.log.LogFiles;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +28,7 @@ class FullNodeTest {
   /** The bits of the seed choose the variant. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void theStreamSurvivesAPowerFailureAndATakeoverAtThatMoment(int seed) {
+  void theStreamSurvivesAPowerFailureAndATakeoverAtThatMoment(int seed) throws IOException {
     SimulatorMain.quiet(Level.OFF);
     var shape = new SimCluster.Shape(2, 3, true, 2, NetworkConditions.FINE, 1_000_000, 4000L);
     scenario = new Scenario(shape, seed, PlantedPortBug.NONE, Trace.off());
@@ -57,6 +59,7 @@ class FullNodeTest {
     long end = scenario.active().committed();
     scenario.await("the full node trims", () -> full.node().log().firstSequence() > 1);
     assertThat(full.committed()).isLessThan(end);
+    assertThat(full.disk().exists(LogFiles.INCOMPLETE)).isTrue();
 
     SimNode old = scenario.active();
     cluster.nodes().forEach(SimNode::powerFailure);
@@ -68,6 +71,7 @@ class FullNodeTest {
     for (SimNode node : cluster.nodes()) {
       assertThat(node.node().streams().row("stays")).as(node.id()).isNotNull();
       assertThat(node.node().streams().row("holds")).as(node.id()).isNull();
+      assertThat(node.disk().exists(LogFiles.INCOMPLETE)).as(node.id()).isFalse();
     }
     scenario.commit(scenario.active(), "appends go on");
   }

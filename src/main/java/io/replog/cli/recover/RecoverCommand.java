@@ -78,7 +78,7 @@ public final class RecoverCommand extends ReplogCommand {
       names = "--even-if-behind",
       description =
           "Recover even if another node or the archive may have more entries, or a node of --url"
-              + " did not respond, or kept files are missing.")
+              + " did not respond, or kept files or streams may be missing.")
   private boolean evenIfBehind;
 
   @Option(

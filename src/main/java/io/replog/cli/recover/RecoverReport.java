@@ -84,6 +84,11 @@ record RecoverReport(
       refusals.add(
           "this directory lacks kept files, or the log that belongs to them" + ADVICE_FOR_FILES);
     }
+    if (copy.isIncomplete() && !evenIfBehind) {
+      refusals.add(
+          "this log may lack whole streams, because the node was full or still copying a trimmed"
+              + " log; recover a node that had caught up, or use --even-if-behind");
+    }
     return refusals;
   }
 

@@ -65,6 +65,7 @@ public final class LocalLog {
   private final StreamCheckpoints checkpoints;
   private final DiskSpace space = new DiskSpace(this);
   private final CatalogEntries catalogEntries;
+  private final IncompleteMark incomplete;
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private List<Frame> lastFrames = List.of();
@@ -98,6 +99,7 @@ public final class LocalLog {
         directory.groupCommit(syncThread, result -> loop.execute(() -> onSynced(result)));
     this.committed = Math.min(log().mark().committedSequence(), log().lastSequence());
     long seed = state().store().getLeastSignificantBits() ^ loop.nanoTime();
+    this.incomplete = new IncompleteMark(directory.disk(), log());
     this.catalogEntries = new CatalogEntries(this);
     this.streams =
         new StreamApplier(log(), loop, this::committedSequence, seed, catalogEntries::onApplied);
@@ -144,6 +146,7 @@ public final class LocalLog {
     streams.advance();
     space.tick();
     checkpoints.tick();
+    incomplete.tick(durableSequence());
     archiveLifecycle.tick();
   }
 
@@ -338,6 +341,7 @@ public final class LocalLog {
 
   /** Advances the committed sequence, up to the end of this log at most. Never moves it back. */
   public void commit(long sequence) {
+    incomplete.onCommitted(sequence);
     long upTo = Math.min(sequence, lastSequence());
     if (upTo > committed) {
       committed = upTo;
@@ -401,11 +405,15 @@ public final class LocalLog {
     if (log().failure() == null) {
       try {
         long wanted = Math.min(sequence, Math.min(committed + 1, catalogEntries.keepFrom()));
-        return log()
-            .trimBefore(
-                wasAppendRefused
-                    ? Math.min(wanted, streams.appliedSequence() + 1)
-                    : streams.hold().limitLocalTrim(wanted, durableSequence()));
+        long limit = streams.hold().limitLocalTrim(wanted, durableSequence());
+        long applied = Math.min(wanted, streams.appliedSequence() + 1);
+        if (wasAppendRefused
+            && applied > limit
+            && !log().view().sealedSegmentsBefore(applied).isEmpty()) {
+          incomplete.set();
+          limit = applied;
+        }
+        return log().trimBefore(limit);
       } catch (StorageException e) {
         LOG.warn("not trimmed node={} why={}", state().node(), e.getMessage());
       }
@@ -451,6 +459,7 @@ public final class LocalLog {
         log().firstSequence(),
         last,
         why);
+    incomplete.set();
     try {
       log().restartAt(start);
     } finally {

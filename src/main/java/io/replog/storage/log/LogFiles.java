@@ -15,6 +15,9 @@ public final class LogFiles {
   /** Exists while a restore from the archive is incomplete. */
   public static final String RESTORING = "restoring";
 
+  /** Exists while the log may lack whole streams, until the node has caught up. */
+  public static final String INCOMPLETE = "incomplete";
+
   public static final String RESERVE = "reserve";
   public static final String RESERVE_PROBE = LOG + "/reserve.tmp";
   static final String ROLLED_BACK_TEMPORARY = "rolled-back.tmp";

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  *     chain; null while the node belongs to no cluster
  * @param mark the durable mark, {@link Mark#EMPTY} if it is unreadable
  * @param lost acknowledged entries that are lost, null if no loss is known
+ * @param isIncomplete whether the log may lack whole streams
  */
 public record OfflineLog(
     NodeState state,
@@ -35,7 +36,8 @@ public record OfflineLog(
     long lastEpoch,
     @Nullable Hash lastHash,
     Mark mark,
-    @Nullable LostTail lost) {
+    @Nullable LostTail lost,
+    boolean isIncomplete) {
 
   /**
    * Reads a directory.
@@ -65,7 +67,8 @@ public record OfflineLog(
           scanned.epoch(),
           last == null ? origin : last,
           MarkFile.read(disk).orElse(Mark.EMPTY),
-          scanned.lost());
+          scanned.lost(),
+          disk.exists(LogFiles.INCOMPLETE));
     } catch (IOException e) {
       throw StorageException.of(disk.describe(""), e);
     }

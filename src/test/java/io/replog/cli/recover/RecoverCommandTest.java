@@ -225,6 +225,17 @@ class RecoverCommandTest {
   }
 
   @Test
+  void refusesLogThatMayLackStreamsUnlessForced() throws IOException {
+    Files.createFile(data.resolve("incomplete"));
+    Map<String, String> before = content();
+
+    assertThat(recover("--accept-data-loss")).isEqualTo(1);
+    assertThat(content()).isEqualTo(before);
+    assertThat(err.toString()).contains("may lack whole streams", "--even-if-behind");
+    assertThat(recover("--accept-data-loss", "--even-if-behind")).isZero();
+  }
+
+  @Test
   void refusesLogBehindAnotherUnlessForced() throws IOException {
     Map<String, String> before = content();
     answersCluster("SECONDARY", "READ_ONLY", 5, 3, 9);

@@ -191,6 +191,23 @@ class StreamConfirmationTest {
     assertThat(written.renewed).containsOnlyOnce("s");
   }
 
+  @Test
+  void aNodeThatCannotRenewAStreamEndsItsReadsUntilItCan() {
+    for (ScriptedStreams streams : List.of(written, copied)) {
+      streams.create("s", new StreamSettings("text/plain", 1L, null, false, null));
+      streams.append("s", "a");
+    }
+    var poll = later("?offset=now&live=long-poll");
+    await().until(() -> copied.followed.get() == 1);
+
+    follow(null);
+
+    assertThat(poll.join().body()).contains("503", "cannot renew");
+    assertThat(secondary.get(PATH).body()).contains("503", "cannot renew");
+    follow();
+    assertThat(secondary.get(PATH).body()).isEqualTo("a");
+  }
+
   private void follow(ClusterView.Active active) {
     secondary.node.changeCluster(
         FakeNode.view(NodeRole.SECONDARY, null, active, null, Membership.FOUNDING, List.of()));

@@ -10,6 +10,7 @@ import io.replog.node.read.Renewals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,12 +78,47 @@ class ConfirmedReadsTest {
     begin(List.of("s"));
     Renewals renewals = scenario.node(id).reads().renewals();
     StreamRow row = master.node().streams().row("s");
-    Cancellable first = renewals.keepAlive(row);
-    Cancellable second = renewals.keepAlive(row);
+    Cancellable first = renewals.keepAlive(row, () -> {});
+    Cancellable second = renewals.keepAlive(row, () -> {});
     first.close();
     first.close();
     scenario.pass(Duration.ofSeconds(2 * TTL_SECONDS + 4));
     second.close();
+    scenario.pass(Duration.ofSeconds(TTL_SECONDS));
+    assertThat(streams()).isOne();
+    scenario.await("the stream expires", () -> streams() == 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"master-0", "master-1", "secondary-0"})
+  void aStreamOutlivesThePartitionOfTheOnlyNodeThatUsesIt(String id) {
+    begin(List.of("s", "idle"));
+    var _ =
+        scenario.node(id).reads().renewals().keepAlive(master.node().streams().row("s"), () -> {});
+    scenario.partition(scenario.node(id));
+    scenario.pass(Duration.ofSeconds(2 * TTL_SECONDS));
+    scenario.heal();
+    scenario.await("the idle stream expires", () -> master.node().streams().row("idle") == null);
+    scenario.pass(Duration.ofSeconds(TTL_SECONDS));
+    assertThat(master.node().streams().row("s")).isNotNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"master-1", "secondary-0"})
+  void aNodeThatStaysCutOffSendsItsReadersAwayOneTtlBeforeTheExpiry(String id) {
+    begin(List.of("s"));
+    AtomicBoolean hasLapsed = new AtomicBoolean();
+    var _ =
+        scenario
+            .node(id)
+            .reads()
+            .renewals()
+            .keepAlive(master.node().streams().row("s"), () -> hasLapsed.set(true));
+    scenario.pass(Duration.ofSeconds(1));
+    scenario.partition(scenario.node(id));
+    scenario.pass(Duration.ofSeconds(TTL_SECONDS / 2));
+    assertThat(hasLapsed).isFalse();
+    scenario.await("the node gives up", hasLapsed::get);
     scenario.pass(Duration.ofSeconds(TTL_SECONDS));
     assertThat(streams()).isOne();
     scenario.await("the stream expires", () -> streams() == 0);

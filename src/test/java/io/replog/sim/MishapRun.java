@@ -116,8 +116,29 @@ final class MishapRun {
       pass(ttl * 1000, ttl * 2000);
       checkTriedStreams();
     }
+    silenceTheOnlyUser(ttl);
     tried.clear();
     await("S9", "idle streams expire", Duration.ofSeconds(2 * ttl + 5), this::hasNoStreams);
+  }
+
+  /** The other nodes go on meanwhile. */
+  private void silenceTheOnlyUser(long ttl) {
+    SimNode node = cluster.secondaries().getLast();
+    expect(StreamOutcome.Created.class, "remote", expiring(ttl, null));
+    tried.add("remote");
+    try (var _ = node.reads().renewals().keepAlive(row("remote"), () -> {})) {
+      pass(ttl * 1000, ttl * 2000);
+      if (random.nextBoolean()) {
+        node.pause();
+      } else {
+        scenario.partition(node);
+      }
+      pass(ttl * 1500, ttl * 2000);
+      node.resume();
+      scenario.converge();
+      pass(4000, 5000);
+      checkTriedStreams();
+    }
   }
 
   // ---- small disks

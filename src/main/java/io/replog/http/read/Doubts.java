@@ -33,6 +33,14 @@ public final class Doubts {
     };
   }
 
+  /** Returns the response in place of data whose read would not prolong the stream's life. */
+  public static Problem notRenewed() {
+    return new Problem(
+        Kind.NOT_ACTIVE,
+        "this node reaches no master with a quorum, so it cannot renew the stream's TTL; try"
+            + " another node");
+  }
+
   /**
    * Returns the row of a confirmed view.
    *

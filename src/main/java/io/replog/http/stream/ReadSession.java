@@ -301,6 +301,9 @@ final class ReadSession implements Cancellable {
     CompletableFuture<Page> load() {
       try {
         StreamRow known = newestRow();
+        if (doubt != null && !reads.waiters().canRenew(known)) {
+          return failedFuture(new ProblemException(Doubts.notRenewed()));
+        }
         if (doubt != null && start instanceof Start.Last) {
           return failedFuture(new ProblemException(doubt));
         }

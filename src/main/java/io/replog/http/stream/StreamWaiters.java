@@ -72,7 +72,12 @@ public final class StreamWaiters implements StreamApi.Listener {
     if (!stream.isChecked.getAndSet(true)) { // the table may have changed since the reader's lookup
       var _ = streams.lookUp(row.name(), 0, found -> stream.update(found.row()));
     }
-    return new Waiter(key, stream, wake, renewals.keepAlive(row));
+    return new Waiter(key, stream, wake, renewals.keepAlive(row, () -> stream.update(null)));
+  }
+
+  /** Returns whether a read on this node would keep the stream from expiring. */
+  boolean canRenew(StreamRow row) {
+    return !renewals.hasLapsed(row);
   }
 
   /** Returns the number of live readers. */

@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restarts the TTL of streams that are used. Only the active master can do that, so a node keeps
@@ -53,6 +54,9 @@ public final class Renewals {
   private final Map<Key, LiveReads> live = new HashMap<>();
   private boolean isSending;
 
+  /** When the first report began that has failed since the last success, or null. */
+  private volatile @Nullable Long stuckSinceNanos;
+
   public Renewals(Node node, NodeLoop loop, MasterContact master) {
     this.node = node;
     this.loop = loop;
@@ -72,8 +76,21 @@ public final class Renewals {
         });
   }
 
-  /** Renews a stream until the result is closed. */
-  public Cancellable keepAlive(StreamRow row) {
+  /**
+   * Returns whether this node has failed to report uses for half of the stream's TTL. It must then
+   * refuse reads, so that their clients move on in time: a master beyond its reach may be counting.
+   */
+  public boolean hasLapsed(StreamRow row) {
+    Long since = stuckSinceNanos;
+    return since != null && ttlNanos(row) > 0 && loop.nanoTime() - since >= ttlNanos(row) / 2;
+  }
+
+  /**
+   * Renews a stream until the result is closed.
+   *
+   * @param onLapse runs on the node's thread, now and then while {@link #hasLapsed}
+   */
+  public Cancellable keepAlive(StreamRow row, Runnable onLapse) {
     if (ttlNanos(row) == 0) {
       return () -> {};
     }
@@ -82,10 +99,11 @@ public final class Renewals {
     loop.execute(
         () -> {
           LiveReads reads = live.computeIfAbsent(key, _ -> new LiveReads(row));
-          if (reads.open++ == 0) {
+          reads.onLapse.put(handle, onLapse);
+          if (reads.onLapse.size() == 1) {
             repeat(reads);
           }
-          handle.attach(() -> loop.execute(() -> leave(key, reads)));
+          handle.attach(() -> loop.execute(() -> leave(key, reads, handle)));
         });
     return handle;
   }
@@ -116,11 +134,20 @@ public final class Renewals {
   private void repeat(LiveReads reads) {
     count(reads.row);
     Duration period = Duration.ofNanos(ttlNanos(reads.row) / LIVE_RENEWALS_PER_TTL);
-    reads.timer = loop.schedule(period, () -> repeat(reads));
+    reads.timer =
+        loop.schedule(
+            period,
+            () -> {
+              repeat(reads);
+              if (hasLapsed(reads.row)) {
+                List.copyOf(reads.onLapse.values()).forEach(Runnable::run);
+              }
+            });
   }
 
-  private void leave(Key key, LiveReads reads) {
-    if (--reads.open == 0) {
+  private void leave(Key key, LiveReads reads, Cancellable handle) {
+    reads.onLapse.remove(handle);
+    if (reads.onLapse.isEmpty()) {
       live.remove(key);
       reads.timer.cancel();
       count(reads.row);
@@ -143,15 +170,20 @@ public final class Renewals {
     }
     isSending = !names.isEmpty();
     if (isSending) {
-      master.ask(names, reply -> onReply(names, reply));
+      long sentNanos = loop.nanoTime();
+      master.ask(names, reply -> onReply(names, sentNanos, reply));
     }
   }
 
   /** A node finds its divergence in the reply of a master that has taken the names. */
-  private void onReply(List<String> names, Reply reply) {
+  private void onReply(List<String> names, long sentNanos, Reply reply) {
     if (reply instanceof Index || reply instanceof Doubt.Diverged) {
+      stuckSinceNanos = null;
       loop.schedule(queue.size() < Request.MAX_NAMES ? BATCH_PAUSE : Duration.ZERO, this::send);
     } else {
+      if (stuckSinceNanos == null) {
+        stuckSinceNanos = sentNanos;
+      }
       queue.addAll(names);
       loop.schedule(RETRY_PAUSE, this::send);
     }
@@ -169,8 +201,8 @@ public final class Renewals {
   /** The live reads of one stream, which share a timer. */
   private static final class LiveReads {
     final StreamRow row;
+    final Map<Cancellable, Runnable> onLapse = new LinkedHashMap<>();
     NodeLoop.Timer timer = () -> {};
-    int open;
 
     LiveReads(StreamRow row) {
       this.row = row;

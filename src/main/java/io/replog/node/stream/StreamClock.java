@@ -15,13 +15,14 @@ final class StreamClock {
   private static final long MIN_SILENCE_MILLIS = 600;
 
   /** A node's report of uses may wait 3 s for the unreachable master before the node repeats it. */
-  private static final long MIN_GRACE_MILLIS = 4_000;
+  static final long MIN_GRACE_MILLIS = 4_000;
 
   private static final long MAX_GRACE_MILLIS = 60_000;
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final MasterContext context;
   private final long silenceMillis;
+  private final SilentNodes silentNodes;
   private long startMillis;
   private long resumedMillis;
 
@@ -36,6 +37,7 @@ final class StreamClock {
     this.context = context;
     long heartbeat = context.config().detection().heartbeat().toMillis();
     this.silenceMillis = Math.max(MIN_SILENCE_MILLIS, 2 * heartbeat);
+    this.silentNodes = new SilentNodes(context, silenceMillis);
   }
 
   /** Continues the clock of earlier masters. */
@@ -56,6 +58,8 @@ final class StreamClock {
     wasUsable = mayWrite && context.state().membership().writeQuorum(this::isInContact);
     if (wasPaused || !wasUsable) {
       outageSequence = context.localLog().lastSequence();
+    } else if (wasRunning) {
+      silentNodes.tick(millis(), startMillis);
     }
     if (!wasRunning) {
       resumedMillis = millis();
@@ -84,7 +88,8 @@ final class StreamClock {
     long from = Math.min(resumedMillis, Math.max(noticed, startMillis));
     long least = anchor <= outageSequence ? MIN_GRACE_MILLIS : 0;
     return Math.max(
-        leftMillis, from + Math.clamp(ttlSeconds * 1000, least, MAX_GRACE_MILLIS) - now);
+        silentNodes.delay(leftMillis, ttlSeconds, anchor, now),
+        from + Math.clamp(ttlSeconds * 1000, least, MAX_GRACE_MILLIS) - now);
   }
 
   private long nanosSinceTick() {

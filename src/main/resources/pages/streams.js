@@ -15,7 +15,7 @@ const MOST_BEHIND = 4;
 /** The value of `after` for each page before the shown one, and for that one. */
 let pages = [''];
 let next = null;
-/** The shown stream: {name, offset, text, state, behind, decoder}; null if there is none. */
+/** The shown stream: {name, offset, text, state, behind, decoder, skipped, isStale}; null if there is none. */
 let live = null;
 /** Ends the pause of the list. */
 let wake = () => {};
@@ -31,8 +31,9 @@ function size(bytes) {
 function readers(all = []) {
   const slowest = all.toSorted((one, other) => other.lag - one.lag).slice(0, 3);
   return [
-    ...slowest.map(({ name, lag }) =>
-      h('div', {}, short(name, 30), ' ', h('span', { class: lag > 0 ? 'mark warn' : 'mark' }, lag > 0 ? `${lag.toLocaleString('en')} behind` : 'up to date'))),
+    ...slowest.map(({ name, lag, behindRetention }) =>
+      h('div', {}, short(name, 30), ' ', h('span', { class: lag > 0 || behindRetention ? 'mark warn' : 'mark' },
+        behindRetention ? 'has missed appends' : lag > 0 ? `${lag.toLocaleString('en')} behind` : 'up to date'))),
     all.length > slowest.length && h('div', { class: 'mark' }, `and ${all.length - slowest.length} more`),
   ];
 }
@@ -44,9 +45,10 @@ function row(stream, index) {
         type: 'button', class: 'sequence', id: `stream-${index}`, 'data-stream': stream.name,
         'aria-pressed': String(stream.name === live?.name),
       }, short(stream.name, 80)),
-      h('div', { class: 'mark' }, short(stream.contentType, 40), stream.closed && ', closed')),
-    h('td', { class: 'number' }, stream.appends.toLocaleString('en')),
-    h('td', { class: 'number' }, size(stream.bytes)),
+      h('div', { class: 'mark' }, short(stream.contentType, 40), stream.closed && ', closed',
+        stream.skipped > 0 && `, ${count(stream.skipped, 'append')} forgotten`)),
+    h('td', { class: 'number' }, (stream.appends - (stream.skipped ?? 0)).toLocaleString('en')),
+    h('td', { class: 'number' }, size(stream.remainingBytes ?? stream.bytes)),
     h('td', {}, readers(stream.readers)));
 }
 
@@ -56,6 +58,11 @@ function table(streams) {
   return h('table', {},
     h('thead', {}, h('tr', {}, heads.map((head) => h('th', { scope: 'col' }, head)))),
     h('tbody', {}, streams.map(row)));
+}
+
+/** Reads the shown stream anew once it has forgotten appends. */
+function forgetWith(listed) {
+  if (listed && listed.skipped !== live.skipped) Object.assign(live, { skipped: listed.skipped, isStale: true });
 }
 
 /** A listing scans the node's whole table, so the page asks only after a change, and seldom if that is slow. */
@@ -76,6 +83,7 @@ async function followList() {
         next = body.next ?? null;
         listed = wanted;
         show(byId('streams'), table(body.streams));
+        forgetWith(body.streams.find(({ name }) => name === live?.name));
       } catch (refused) {
         next = null;
         show(byId('streams'), h('p', { class: 'empty' }, `No list: ${refused.message}`));
@@ -109,7 +117,8 @@ async function followStream(one) {
   while (live === one) {
     await seen();
     try {
-      const isNew = one.offset === null || one.behind > MOST_BEHIND;
+      const isNew = one.offset === null || one.behind > MOST_BEHIND || one.isStale;
+      one.isStale = false;
       const { headers, bytes } = await askForBytes(`${pathOf(one.name)}?${isNew ? `last=${LAST}` : `offset=${one.offset}`}`);
       if (isNew) Object.assign(one, { text: '', behind: 0, decoder: new TextDecoder() });
       one.text = (one.text + textOf(one, headers.get('Content-Type') ?? '', bytes)).slice(-KEPT);

@@ -3,12 +3,14 @@ package io.replog.archive;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Era;
 import io.replog.core.ForcedConfiguration;
+import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.StreamEntry;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.log.LogFiles;
@@ -26,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -60,8 +63,11 @@ public record Restore(
   /** The disk writes this much while the download goes on. */
   private static final int SYNC_BYTES = 32 << 20;
 
-  /** The end of the entries, and their last offer or keep. */
-  private record Scanned(LogStart end, @Nullable CatalogEntry newest) {}
+  /**
+   * The end of the entries, their last offer or keep, and whether earlier releases would misread
+   * them.
+   */
+  private record Scanned(LogStart end, @Nullable CatalogEntry newest, boolean needsFence) {}
 
   /** Creates a restore that needs every kept file. */
   public Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash) {
@@ -167,7 +173,7 @@ public record Restore(
         kept.saveCurrent(newest);
       }
       ArchiveNote.write(disk, source.cluster(), url, source.first());
-      new StateFile(disk).write(newest == null ? state : state.withKeptFiles());
+      new StateFile(disk).write(scanned.needsFence() ? state.withKeptFiles() : state);
       disk.delete(LogFiles.RESTORING);
       disk.syncDirectory("");
       return log.mark();
@@ -176,19 +182,27 @@ public record Restore(
 
   private Scanned scan(Consumer<FrameRun> consumer) {
     AtomicReference<@Nullable CatalogEntry> newest = new AtomicReference<>();
+    AtomicBoolean hasFloors = new AtomicBoolean();
     LogStart end =
         source.scan(
             from,
             last,
             run -> {
-              run.streamFrames().stream()
+              List<Frame> frames = run.streamFrames();
+              if (newest.get() == null && !hasFloors.get()) {
+                hasFloors.set(
+                    frames.stream()
+                        .flatMap(frame -> frame.entries().stream())
+                        .anyMatch(entry -> StreamEntry.needsFence(entry.payload())));
+              }
+              frames.stream()
                   .map(frame -> CatalogEntry.of(frame, source.cluster()))
                   .filter(Objects::nonNull)
                   .forEach(newest::set);
               consumer.accept(run);
             });
     requireHash(end, expectedHash);
-    return new Scanned(end, newest.get());
+    return new Scanned(end, newest.get(), newest.get() != null || hasFloors.get());
   }
 
   /** The log decides about the catalog, because its newest keep may lack a marker. */

@@ -29,7 +29,7 @@ public record ListedStream(
   public record Reader(String name, String offset, long lag) {}
 
   /**
-   * A stream, and what retention has taken from it.
+   * A stream, and what retention, caps and cuts have taken from it.
    *
    * @param skipped how many of its first appends are gone
    * @param readersBehind the readers whose position lies among these, so that their reads get 410

@@ -9,6 +9,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -44,6 +48,28 @@ public final class NamedStream {
   /** The type of a stream, and where it ends. */
   public record Metadata(String contentType, String endOffset, boolean closed) {}
 
+  /**
+   * How much of its end a stream keeps. Null is no limit, and the strictest cap counts.
+   *
+   * @param bytes the stream keeps just enough appends to reach this size
+   * @param age rounded up to seconds
+   */
+  public record Caps(@Nullable Long appends, @Nullable Long bytes, @Nullable Duration age) {
+    public static final Caps NONE = new Caps(null, null, null);
+
+    public Caps withAppends(long max) {
+      return new Caps(max, bytes, age);
+    }
+
+    public Caps withBytes(long max) {
+      return new Caps(appends, max, age);
+    }
+
+    public Caps withAge(Duration max) {
+      return new Caps(appends, bytes, max);
+    }
+  }
+
   /** A response, with its whole body. */
   private record Answer(StreamPage page, String cursor) {}
 
@@ -66,15 +92,73 @@ public final class NamedStream {
    */
   public void create(String contentType, @Nullable Duration ttl, boolean agesWithLog)
       throws ClientException {
-    String[] headers = {
-      TYPE,
-      contentType,
-      "Stream-TTL",
-      ttl == null ? "" : Long.toString(ttl.plusNanos(999_999_999).toSeconds()),
-      "Replog-Retention",
-      agesWithLog ? "log" : ""
-    };
-    send(Kind.REPEATABLE_WRITE, "PUT", path, NO_BODY, headers);
+    create(contentType, ttl, agesWithLog, Caps.NONE);
+  }
+
+  /**
+   * Creates a stream that forgets its oldest appends.
+   *
+   * @throws ProblemException with status 409 unless the cluster has compaction on
+   */
+  public void create(String contentType, Caps caps) throws ClientException {
+    create(contentType, null, false, caps);
+  }
+
+  /** Combines {@link #create(String, Duration, boolean)} and {@link #create(String, Caps)}. */
+  public void create(String contentType, @Nullable Duration ttl, boolean agesWithLog, Caps caps)
+      throws ClientException {
+    Map<String, String> echoed =
+        Map.of(
+            "Replog-Max-Appends",
+            Objects.toString(caps.appends(), ""),
+            "Replog-Max-Bytes",
+            Objects.toString(caps.bytes(), ""),
+            "Replog-Max-Age",
+            seconds(caps.age()));
+    List<String> headers =
+        new ArrayList<>(
+            List.of(
+                TYPE,
+                contentType,
+                "Stream-TTL",
+                seconds(ttl),
+                "Replog-Retention",
+                agesWithLog ? "log" : ""));
+    echoed.forEach((header, value) -> headers.addAll(List.of(header, value)));
+    boolean hasCaps =
+        retries.send(
+            Kind.REPEATABLE_WRITE,
+            node -> {
+              HttpResponse<InputStream> head =
+                  request(node, "PUT", path, NO_BODY, headers.toArray(String[]::new));
+              answer(node, head);
+              return echoed.entrySet().stream()
+                  .allMatch(cap -> header(head, cap.getKey()).equals(cap.getValue()));
+            });
+    if (!hasCaps) {
+      throw new ProblemException(
+          new Problem(
+              409,
+              "conflict",
+              "The stream exists without its caps",
+              "a node before release 0.4.0 or a proxy has ignored them; delete the stream",
+              Map.of()));
+    }
+  }
+
+  /**
+   * Makes the stream forget everything before an offset. Its forks keep their data.
+   *
+   * @throws ProblemException with status 400 for a wrong offset; 409 unless compaction is on
+   */
+  public void cut(String offset) throws ClientException {
+    send(
+        Kind.REPEATABLE_WRITE,
+        "PUT",
+        "/v1/starts/" + name,
+        offset.getBytes(UTF_8),
+        TYPE,
+        "text/plain");
   }
 
   public Metadata metadata() throws ClientException {
@@ -353,6 +437,7 @@ public final class NamedStream {
             header(head, CLOSED).equals("true"));
     if (page.nextOffset().isEmpty()
         && head.uri().getRawPath().contains("/v1/stream/")
+        && !head.uri().getRawPath().contains("/v1/starts/")
         && !head.request().method().equals("DELETE")) {
       throw node.badAnswer(head, "the response has no " + NEXT_OFFSET);
     }
@@ -361,6 +446,10 @@ public final class NamedStream {
 
   private static String header(HttpResponse<?> response, String header) {
     return response.headers().firstValue(header).orElse("");
+  }
+
+  private static String seconds(@Nullable Duration time) {
+    return time == null ? "" : Long.toString(time.plusNanos(999_999_999).toSeconds());
   }
 
   static String encode(String text) {

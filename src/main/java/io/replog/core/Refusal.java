@@ -36,6 +36,9 @@ public sealed interface Refusal {
   /** An import of stream frames is not possible, or not like this. */
   record BadImport(String why) implements Refusal {}
 
+  /** A cap, a cut or an erasure needs {@code replog.compaction.enabled}. */
+  record CompactionOff() implements Refusal {}
+
   /** The write concern asks for more copies than the cluster has. */
   record TooManyCopies(int asked, int declared) implements Refusal {}
 

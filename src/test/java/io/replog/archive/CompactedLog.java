@@ -77,7 +77,7 @@ final class CompactedLog {
     try (var draft = source.kept().draft()) {
       KeptFileWriter writer = new KeptFileWriter(draft::write, KeptFileWriter.BLOCK_BYTES);
       writer.addAppend(
-          "s", 1, List.of(new KeptEntry(first, (end + " ".repeat(fileBytes)).getBytes(UTF_8))));
+          "s", 1, 1, List.of(new KeptEntry(first, (end + " ".repeat(fileBytes)).getBytes(UTF_8))));
       files.add(writer.finish(end, 0, log.lastSequence()));
       draft.install(files.getLast().name());
     }

@@ -190,6 +190,7 @@ final class Api implements AutoCloseable {
                 "POST /v1/stream/{name}",
                 "DELETE /v1/stream/{name}",
                 "PUT /v1/readers/{reader}/{name}",
+                "PUT /v1/starts/{name}",
                 "DELETE /v1/readers/{reader}/{name}"), // served in front of the framework
             bean(Router.class)
                 .uriRoutes()

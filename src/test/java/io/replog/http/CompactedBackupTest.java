@@ -276,6 +276,7 @@ class CompactedBackupTest {
         writer.addAppend(
             "live",
             1,
+            1,
             frame.entries().stream()
                 .filter(entry -> entry.message().matches("(?s).stream (append|part) live.*"))
                 .map(entry -> new KeptEntry(entry.sequence(), entry.payload()))

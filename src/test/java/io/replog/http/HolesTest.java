@@ -254,7 +254,7 @@ class HolesTest {
         Frame frame = append(word);
         Entry last = frame.last();
         if (word.equals("s")) {
-          writer.addAppend("s", 1, List.of(new KeptEntry(last.sequence(), "s".getBytes(UTF_8))));
+          writer.addAppend("s", 1, 1, List.of(new KeptEntry(last.sequence(), "s".getBytes(UTF_8))));
         } else if (!word.startsWith("-")) {
           var bytes = ByteBuffer.allocate(frame.size()).put(frame.bytes().duplicate()).flip();
           writer.addMessages(before, FrameCodec.header(bytes.duplicate()), bytes);

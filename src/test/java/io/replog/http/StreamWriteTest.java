@@ -9,6 +9,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
+import io.replog.core.stream.Caps;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.StreamOutcome;
@@ -199,7 +200,7 @@ class StreamWriteTest {
     try (Socket client = api.connect()) {
       client.getOutputStream().write(put.repeat(3).getBytes(UTF_8));
       await().during(Duration.ofMillis(200)).until(() -> streams.requests.size() == begun);
-      streams.outcome.complete(new StreamOutcome.Created(true, TEXT, END, false));
+      streams.outcome.complete(new StreamOutcome.Created(true, TEXT, END, false, Caps.NONE));
 
       assertThat(Api.answers(client, 3))
           .allMatch(answer -> answer.contains("http://localhost" + PATH + "\r\n"));
@@ -212,7 +213,7 @@ class StreamWriteTest {
       standby.node.view = FakeNode.view(NodeRole.STANDBY, List.of());
       RecordedStreams own = recorded(standby);
       own.answer(StreamOutcome.refused(new Refusal.NotActive("nobody leads")));
-      streams.answer(new StreamOutcome.Created(true, TEXT, END, true));
+      streams.answer(new StreamOutcome.Created(true, TEXT, END, true, Caps.NONE));
       String path = "/v1/stream/a%20b/%C3%A9%3F";
       String[] fork = {
         "Stream-Forked-From",

@@ -19,6 +19,7 @@ import io.replog.core.AppendRequest;
 import io.replog.core.Entry;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.Caps;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamBody;
@@ -199,7 +200,7 @@ class StreamNodeTest {
     master.retainedBytes = 2L * LoneMaster.SEGMENT_BYTES;
     master.start(true, null);
     write("empty", put(""));
-    write("aging", new Create(TEXT, body("a"), false, null, null, null, true));
+    write("aging", new Create(TEXT, body("a"), false, null, null, null, true, Caps.NONE));
     write("aging", produce("p", 0, 0, "b"));
     write("aging", new StreamRequest.StoreReader("r", row("aging").end(), null));
     StreamRow aging = row("aging");
@@ -281,7 +282,7 @@ class StreamNodeTest {
 
   @Test
   void aStateEntryKeepsAnAppendThatIsNotCommittedYet() {
-    write("s", new Create(TEXT, body(""), false, null, null, null, true));
+    write("s", new Create(TEXT, body(""), false, null, null, null, true, Caps.NONE));
     fillSegments();
     master.holdSyncs(true);
     send("s", append("a"));

@@ -24,7 +24,7 @@ class KeptScrubberTest {
     for (int i = 1; i <= 3; i++) {
       try (var draft = directory.draft()) {
         KeptFileWriter writer = new KeptFileWriter(draft::write, 100);
-        writer.addAppend("s", i, List.of(new KeptEntry(i, new byte[50])));
+        writer.addAppend("s", i, i, List.of(new KeptEntry(i, new byte[50])));
         files.add(writer.finish(new LogStart(i + 1, LogStart.ORIGIN.hashBefore(), 1, 1), 0, i));
         draft.install(files.getLast().name());
       }

@@ -2,6 +2,7 @@ package io.replog.sim;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.replog.core.stream.Caps;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.StreamBody;
@@ -66,7 +67,8 @@ sealed interface StreamWrite {
                   c.ttlSeconds(),
                   null,
                   c.fork() == null ? null : fork(c.fork()),
-                  c.trimmedWithLog());
+                  c.trimmedWithLog(),
+                  Caps.NONE);
           case Append a ->
               new StreamRequest.Append(
                   type(a.json()),

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -295,14 +296,18 @@ public final class ImportCommand extends ReplogCommand {
     }
   }
 
-  /** Retries while the master is overloaded, for example because the token exceeds its rate. */
+  /**
+   * Retries while the master is overloaded, for example because the token exceeds its rate, and
+   * while it starts compaction for the first cap or cut.
+   */
   private static Appended send(Request request) throws ClientException {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       try {
         return request.send();
       } catch (ProblemException e) {
-        if (!e.problem().name().equals("overloaded") || System.nanoTime() - deadline >= 0) {
+        if (!Set.of("overloaded", "not-active").contains(e.problem().name())
+            || System.nanoTime() - deadline >= 0) {
           throw e;
         }
         pause();

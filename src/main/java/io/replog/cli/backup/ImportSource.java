@@ -127,6 +127,10 @@ final class ImportSource {
       case StreamEntry.Create create when !mayEndFrame -> note(create.row());
       case StreamEntry.State state when !mayEndFrame -> note(state.row());
       case StreamEntry.Delete delete -> forget(delete.name());
+      case StreamEntry.Update update when update.change().cut() != null && lines.isCompacted() -> {
+        forget(update.name());
+        wholeStreams.add(update.name());
+      }
       case StreamEntry other -> {
         if (!wholeStreams.contains(other.name())) {
           cutStreams.add(other.name());
@@ -138,7 +142,9 @@ final class ImportSource {
   private void note(StreamRow row) {
     forget(row.name());
     if (!row.gone()) {
-      (numbers.survives(row.oldestNeeded()) ? wholeStreams : cutStreams).add(row.name());
+      boolean isWhole =
+          numbers.survives(row.oldestNeeded()) || (lines.isCompacted() && row.forgets());
+      (isWhole ? wholeStreams : cutStreams).add(row.name());
     }
   }
 

@@ -26,6 +26,7 @@ import picocli.CommandLine.Option;
       ReadCommand.Follow.class,
       WorkCommand.class,
       StreamCommand.Reset.class,
+      StreamCommand.Cut.class,
       StreamCommand.Close.class,
       StreamCommand.Delete.class
     })
@@ -47,7 +48,7 @@ public final class StreamCommand extends ReplogCommand {
   @Override
   public Integer call() {
     throw usageError(
-        "say what to do: create, list, append, read, follow, work, reset, close or delete");
+        "say what to do: create, list, append, read, follow, work, reset, cut, close or delete");
   }
 
   @Command(name = "create", description = "Creates a stream, unless it exists like this already.")
@@ -80,12 +81,39 @@ public final class StreamCommand extends ReplogCommand {
         description = "Let retention remove the oldest appends. Default: keep all.")
     private @Nullable Retention retention;
 
+    @Option(
+        names = "--max-appends",
+        paramLabel = "N",
+        description = "Keep only the last N appends. Every cap needs compaction.")
+    private @Nullable Long maxAppends;
+
+    @Option(
+        names = "--max-bytes",
+        paramLabel = "SIZE",
+        description = "Keep just enough of the last appends to reach this size, such as 10MiB.")
+    private @Nullable String maxBytes;
+
+    @Option(
+        names = "--max-age",
+        paramLabel = "TIME",
+        description = "Keep each append for this long, such as 24h.")
+    private @Nullable String maxAge;
+
     @Override
     void run(NamedStream stream) throws ClientException {
+      if (maxAppends != null && maxAppends < 1) {
+        throw usageError("--max-appends must be 1 or more");
+      }
       stream.create(
           headerValue("--type", type),
           ttl == null ? null : TTL.require("--ttl", ttl),
-          retention != null);
+          retention != null,
+          new NamedStream.Caps(
+              maxAppends,
+              maxBytes == null
+                  ? null
+                  : SettingType.size("1", "1024TiB").require("--max-bytes", maxBytes),
+              maxAge == null ? null : TTL.require("--max-age", maxAge)));
     }
   }
 
@@ -128,6 +156,23 @@ public final class StreamCommand extends ReplogCommand {
     }
   }
 
+  @Command(
+      name = "cut",
+      description = "Makes a stream forget everything before an offset. Needs compaction.")
+  static final class Cut extends OneStreamCommand {
+    @Option(
+        names = "--offset",
+        required = true,
+        paramLabel = "OFFSET|now",
+        description = "Where the stream begins from now on.")
+    private String offset = "";
+
+    @Override
+    void run(NamedStream stream) throws ClientException {
+      stream.cut(offset.equals(NamedStream.NOW) ? stream.metadata().endOffset() : offset);
+    }
+  }
+
   @Command(name = "close", description = "Ends a stream for good. Its data stays readable.")
   static final class Close extends OneStreamCommand {
     @Override
@@ -138,7 +183,8 @@ public final class StreamCommand extends ReplogCommand {
 
   @Command(
       name = "delete",
-      description = "Deletes a stream. Its bytes stay in the log until that is trimmed.")
+      description =
+          "Deletes a stream. Its bytes stay on the disks for a while; see 'replog erase'.")
   static final class Delete extends OneStreamCommand {
     @Override
     void run(NamedStream stream) throws ClientException {

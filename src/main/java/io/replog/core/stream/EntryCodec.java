@@ -1,5 +1,7 @@
 package io.replog.core.stream;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.replog.core.stream.StreamEntry.Append;
 import io.replog.core.stream.StreamEntry.Copy;
 import io.replog.core.stream.StreamEntry.Create;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,6 +104,13 @@ final class EntryCodec {
     out.putFlag("gone", row.gone());
     row.producers().forEach(producer -> out.put("producer", text(producer)));
     row.readers().forEach(reader -> out.put("reader", text(reader)));
+    Caps caps = settings.caps();
+    out.put(
+        "max", caps.isNone() ? null : caps.appends() + "," + caps.bytes() + "," + caps.seconds());
+    out.put("floor", row.front().cut().isNone() ? null : text(row.front().cut()));
+    row.front()
+        .cohorts()
+        .forEach(cohort -> out.put("cohort", text(cohort.end()) + "," + cohort.millis()));
     return out;
   }
 
@@ -113,7 +123,8 @@ final class EntryCodec {
             in.optional("ttl") == null ? null : in.number("ttl"),
             expires == null ? null : Long.valueOf(expires),
             "log".equals(in.optional("retention")),
-            fork == null ? null : fork(fork));
+            fork == null ? null : fork(fork),
+            caps(in.optional("max")));
     Offset end = readEnd(in);
     Tail tail =
         new Tail(
@@ -133,7 +144,12 @@ final class EntryCodec {
         in.number("used"),
         in.number("forks"),
         in.hasFlag("gone"),
-        sequence);
+        sequence,
+        new Front(
+            requireNonNullElse(floor(in.optional("floor")), Floor.NONE).within(tail),
+            settings.caps().seconds() == 0
+                ? List.of()
+                : in.all("cohort").stream().map(EntryCodec::cohort).toList()));
   }
 
   private static EntryHeader writeAppend(String kind, Append append, long sequence) {
@@ -167,6 +183,7 @@ final class EntryCodec {
     out.putFlag("closed", change.closed());
     out.putUnlessZero("used", change.usedMillis());
     out.put("reader", change.reader() == null ? null : text(change.reader()));
+    out.put("floor", change.cut() == null ? null : text(change.cut()));
     return out;
   }
 
@@ -178,7 +195,8 @@ final class EntryCodec {
         producer == null ? null : producer(producer),
         in.text("seq"),
         in.number("used"),
-        reader == null ? null : reader(reader));
+        reader == null ? null : reader(reader),
+        floor(in.optional("floor")));
   }
 
   private static void writeEnd(EntryHeader out, Offset end, long bytes) {
@@ -238,6 +256,39 @@ final class EntryCodec {
     String[] values = text.split(",", 2);
     return new Reader(
         EntryHeader.decode(values[0]), values.length == 1 ? null : Offset.parse(values[1]));
+  }
+
+  private static String text(Floor floor) {
+    return floor.n() + "," + floor.bytes();
+  }
+
+  private static @Nullable Floor floor(@Nullable String text) {
+    if (text == null) {
+      return null;
+    }
+    long[] values = numbers(text, 2);
+    return new Floor(values[0], values[1]);
+  }
+
+  private static Caps caps(@Nullable String text) {
+    if (text == null) {
+      return Caps.NONE;
+    }
+    long[] values = numbers(text, 3);
+    return new Caps(values[0], values[1], values[2]);
+  }
+
+  private static Front.Cohort cohort(String text) {
+    long[] values = numbers(text, 3);
+    return new Front.Cohort(new Floor(values[0], values[1]), values[2]);
+  }
+
+  private static long[] numbers(String text, int count) {
+    long[] values = Stream.of(text.split(",", -1)).mapToLong(EntryHeader::parseNumber).toArray();
+    if (values.length != count) {
+      throw new IllegalArgumentException("not " + count + " numbers");
+    }
+    return values;
   }
 
   private static Fork fork(String text) {

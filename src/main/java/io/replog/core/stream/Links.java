@@ -27,6 +27,7 @@ public final class Links<E extends Exception> {
   private static final int FAR_APPENDS = 32;
 
   private static final String GONE = "the log no longer has this part of the stream";
+  static final String FORGOTTEN = "the stream has a cap or was cut, and no longer has this part";
 
   /** The committed log. */
   @FunctionalInterface
@@ -66,8 +67,10 @@ public final class Links<E extends Exception> {
    *
    * @param tail the source's tail as it was at the fork's offset
    * @param partial the data within the sub-offset, which becomes the fork's first own append
+   * @param bytesWithNext the length of the source with the append after the offset, or a lower
+   *     bound
    */
-  public record ForkPoint(Tail tail, StreamBody partial) {}
+  public record ForkPoint(Tail tail, StreamBody partial, long bytesWithNext) {}
 
   /** An append without its body, which may be large. */
   private record Header(long bytes, List<Long> links) {}
@@ -75,6 +78,7 @@ public final class Links<E extends Exception> {
   private record Loaded(Append append, StreamBody body) {}
 
   private final StreamRow row;
+  private final Floor floor;
   private final Lookup<E> log;
   private final Map<Long, Header> headers = new HashMap<>();
 
@@ -83,6 +87,7 @@ public final class Links<E extends Exception> {
 
   private Links(StreamRow row, Lookup<E> log) {
     this.row = row;
+    this.floor = row.floor();
     this.log = log;
   }
 
@@ -102,17 +107,18 @@ public final class Links<E extends Exception> {
   }
 
   /**
-   * Like {@link #page}, for the first page of the last appends. A stream that is trimmed with the
-   * log may begin later: with its oldest remaining append.
+   * Like {@link #page}, for the first page of the last appends. It begins at the floor or later. A
+   * stream that has caps or is trimmed with the log may begin later: with its oldest remaining
+   * append.
    */
   public static <E extends Exception> Page lastPage(
       StreamRow row, long last, int maxAppends, long maxBytes, Lookup<E> log)
       throws UnreadableStreamException, E {
     Links<E> links = new Links<>(row, log);
-    long n = Math.max(0, row.end().n() - last) + 1;
+    long n = Math.max(links.floor.n(), row.end().n() - last) + 1;
     Loaded first = links.oldestFrom(n);
     long found = first == null ? row.end().n() + 1 : first.append().end().n();
-    if (found > n && !row.settings().trimmedWithLog()) {
+    if (found > n && !row.settings().trimmedWithLog() && row.settings().caps().isNone()) {
       throw links.goneBefore(first);
     }
     return links.page(first, maxAppends, maxBytes);
@@ -127,6 +133,13 @@ public final class Links<E extends Exception> {
       StreamRow source, Offset at, long subOffset, Lookup<E> log)
       throws UnreadableStreamException, E {
     return new Links<>(source, log).forkPoint(at, subOffset);
+  }
+
+  /** Returns whether a reader can still get one of the appends before an offset. */
+  static <E extends Exception> boolean hasDataBefore(StreamRow row, Offset offset, Lookup<E> log)
+      throws UnreadableStreamException, E {
+    Loaded oldest = new Links<>(row, log).oldestFrom(1);
+    return oldest != null && oldest.append().end().n() <= offset.n();
   }
 
   /** Returns the sequence of append {@code n}. */
@@ -197,7 +210,7 @@ public final class Links<E extends Exception> {
   private ForkPoint forkPoint(Offset at, long subOffset) throws UnreadableStreamException, E {
     Loaded next = after(at);
     if (next == null && subOffset == 0) {
-      return new ForkPoint(row.tail(), StreamBody.EMPTY);
+      return new ForkPoint(row.tail(), StreamBody.EMPTY, row.tail().bytes() + 1);
     }
     StreamBody partial = next == null ? null : next.body().prefix(subOffset, row.isJson());
     if (next == null || partial == null) {
@@ -211,7 +224,9 @@ public final class Links<E extends Exception> {
     }
     long bytes = next.append().bytes() - next.body().length();
     return new ForkPoint(
-        new Tail(at, bytes, frontier, at.n() == 0 ? 0 : row.tail().first()), partial);
+        new Tail(at, bytes, frontier, at.n() == 0 ? 0 : row.tail().first()),
+        partial,
+        next.append().bytes());
   }
 
   /** Checks the sum of an offset, and returns the append after it, or null at the end. */
@@ -239,7 +254,7 @@ public final class Links<E extends Exception> {
    * append breaks at a later one, it does so for all between them.
    */
   private @Nullable Loaded oldestFrom(long n) throws UnreadableStreamException, E {
-    for (long tried = n; tried <= row.end().n(); tried = lastTried + 1) {
+    for (long tried = Math.max(n, floor.n() + 1); tried <= row.end().n(); tried = lastTried + 1) {
       try {
         return load(find(tried), tried);
       } catch (UnreadableStreamException e) {
@@ -254,10 +269,11 @@ public final class Links<E extends Exception> {
   /** Reports a loss that ends before an append, or at the row's end if there is none. */
   private UnreadableStreamException goneBefore(@Nullable Loaded next) {
     Offset end = next == null ? row.end() : next.append().end();
-    return new UnreadableStreamException(
-        Reason.TRIMMED,
-        GONE,
-        next == null ? end : new Offset(end.n() - 1, next.body().sumBefore(end.sum())));
+    return gone(next == null ? end : new Offset(end.n() - 1, next.body().sumBefore(end.sum())));
+  }
+
+  private UnreadableStreamException gone(@Nullable Offset resume) {
+    return new UnreadableStreamException(Reason.TRIMMED, floor.isNone() ? GONE : FORGOTTEN, resume);
   }
 
   private long bytesUpTo(long n) throws UnreadableStreamException, E {
@@ -309,9 +325,15 @@ public final class Links<E extends Exception> {
 
   private Append append(long sequence, long n) throws UnreadableStreamException, E {
     lastTried = n;
+    if (n <= floor.n()) {
+      throw gone(null);
+    }
     StreamEntry entry = entry(sequence);
     StreamEntry original = entry instanceof StreamEntry.Copy copy ? copy.append() : entry;
     if (original instanceof Append append && append.end().n() == n) {
+      if (floor.hides(n, append.bytes())) {
+        throw gone(null);
+      }
       return append;
     }
     throw brokenLink(sequence, "append " + n);
@@ -323,7 +345,7 @@ public final class Links<E extends Exception> {
             ? null
             : log.payloadAt(sequence);
     if (payload == null) {
-      throw new UnreadableStreamException(Reason.TRIMMED, GONE);
+      throw gone(null);
     }
     return StreamEntry.decode(sequence, payload);
   }

@@ -13,28 +13,37 @@ import org.jspecify.annotations.Nullable;
  * lacks rows, whose appends would look dead. One thread at a time.
  */
 public final class Liveness {
+  /** What the log returns for an entry that may be live, but cannot be read. */
+  public static final byte[] UNREADABLE = {};
+
   private static final int MAX_CACHED = 20_000;
 
-  /**
-   * The live appends of one name.
-   *
-   * @param from earlier entries belong to an earlier stream of this name
-   * @param upTo the last append that the stream or one of its forks reads
-   * @param heldUpTo the same for those that are not trimmed with the log
-   */
-  private record Range(long from, long upTo, long heldUpTo) {}
+  /** The stream of a name, and the rows that read its own appends. */
+  private static final class Owner {
+    final List<Heir> readers = new ArrayList<>(1);
+    long inherited;
 
-  /** A row that reads the appends of an ancestor up to this number. */
+    /** Entries of this name from here on are the stream's. Earlier ones may be a predecessor's. */
+    long ownsFrom = Long.MAX_VALUE;
+  }
+
+  /** A row that reads the appends of itself or an ancestor, from its floor up to this number. */
   @SuppressWarnings("ArrayRecordComponent") // a decoded row can be far larger
-  private record Heir(byte[] row, long upTo) {}
+  private record Heir(byte[] row, Floor floor, long upTo, boolean isTrimmedWithLog) {
+    static Heir of(byte[] encoded, StreamRow row, long upTo) {
+      return new Heir(encoded, row.floor(), upTo, row.settings().trimmedWithLog());
+    }
+  }
 
   private final StreamTable.Snapshot table;
   private final Links.Lookup<RuntimeException> log;
-  private final Map<String, Range> ranges = new HashMap<>();
+  private final Map<String, Owner> owners = new HashMap<>();
   private @Nullable Map<String, List<byte[]>> forksBySource;
+  private @Nullable String undecided;
 
   /**
-   * @param log may return null for any entry, which keeps more appends
+   * @param log returns null only for a dead entry, and {@link #UNREADABLE} for any other that it
+   *     lacks
    */
   public Liveness(StreamTable.Snapshot table, Links.Lookup<RuntimeException> log) {
     this.table = table;
@@ -44,59 +53,82 @@ public final class Liveness {
   /**
    * Returns whether append {@code n} of a name is live, and with it its parts.
    *
+   * @param bytes the length of the stream up to the end of this append
    * @param messagesFrom streams that are trimmed with the log have given up earlier entries
    */
-  public boolean isLive(String name, long n, long sequence, long messagesFrom) {
-    if (ranges.size() == MAX_CACHED) {
-      ranges.clear();
+  public boolean isLive(String name, long n, long bytes, long sequence, long messagesFrom) {
+    if (owners.size() == MAX_CACHED) {
+      owners.clear();
     }
-    Range range = ranges.computeIfAbsent(name, this::rangeOf);
-    return sequence >= range.from()
-        && n <= (sequence < messagesFrom ? range.heldUpTo() : range.upTo());
+    Owner owner = owners.computeIfAbsent(name, this::ownerOf);
+    for (Heir reader : owner.readers) {
+      if (n > owner.inherited
+          && n <= reader.upTo()
+          && !reader.floor().hides(n, bytes)
+          && (sequence >= messagesFrom || !reader.isTrimmedWithLog())
+          && owns(owner, reader, n, sequence)) {
+        return true;
+      }
+    }
+    return false;
   }
 
-  private Range rangeOf(String name) {
+  /** Returns a fork with lost entries, for which a dead append may have passed as live; or null. */
+  public @Nullable String undecided() {
+    return undecided;
+  }
+
+  private Owner ownerOf(String name) {
+    Owner owner = new Owner();
     byte[] encoded = table.encodedRow(name);
     if (encoded == null) {
-      return new Range(0, 0, 0);
+      return owner;
     }
-    StreamRow owner = RowCodec.decode(encoded);
-    StreamRow reader = owner;
-    long upTo = 0;
-    long heldUpTo = 0;
-    ArrayDeque<Heir> heirs = new ArrayDeque<>(List.of(new Heir(encoded, owner.end().n())));
-    while (!heirs.isEmpty() && heldUpTo < owner.end().n()) {
+    StreamRow own = RowCodec.decode(encoded);
+    owner.inherited = inherited(own);
+    if (owner.inherited == 0) {
+      owner.ownsFrom = own.tail().first();
+    }
+    ArrayDeque<Heir> heirs = new ArrayDeque<>(List.of(Heir.of(encoded, own, own.end().n())));
+    long wholeUpTo = owner.inherited;
+    while (!heirs.isEmpty()) {
       Heir heir = heirs.removeFirst();
+      if (heir.upTo() <= wholeUpTo) {
+        continue;
+      }
       StreamRow row = RowCodec.decode(heir.row());
       if (!row.gone()) {
-        reader = heir.upTo() > upTo ? row : reader;
-        upTo = Math.max(upTo, heir.upTo());
-        heldUpTo = Math.max(heldUpTo, row.settings().trimmedWithLog() ? 0 : heir.upTo());
-      } else {
-        // forks of a row that is not gone read no more than that row, and for no longer
+        owner.readers.add(heir);
+        wholeUpTo = heir.floor().isNone() && !heir.isTrimmedWithLog() ? heir.upTo() : wholeUpTo;
+      }
+      // the forks of any other row read no more than that row, and for no longer
+      if (row.gone() || (row.forks() > 0 && !heir.floor().isNone())) {
         for (byte[] fork : forksOf(row.name())) {
           StreamRow next = RowCodec.decode(fork);
           if (!next.name().equals(name)) {
-            heirs.add(new Heir(fork, Math.min(heir.upTo(), inherited(next))));
+            heirs.add(Heir.of(fork, next, Math.min(heir.upTo(), inherited(next))));
           }
         }
       }
     }
-    return upTo <= inherited(owner)
-        ? new Range(0, 0, 0)
-        : new Range(firstOwn(owner, reader), upTo, heldUpTo);
+    return owner;
   }
 
-  /** A fork's {@code first} is its source's, so only the links tell where its own appends begin. */
-  private long firstOwn(StreamRow owner, StreamRow reader) {
-    if (inherited(owner) == 0) {
-      return owner.tail().first();
+  /** A fork's {@code first} is its source's, so only the links tell which appends are its own. */
+  private boolean owns(Owner owner, Heir reader, long n, long sequence) {
+    if (owner.inherited > 0 && sequence < owner.ownsFrom) {
+      StreamRow row = RowCodec.decode(reader.row());
+      try {
+        owner.ownsFrom = Math.min(owner.ownsFrom, Links.sequenceOf(row, n, log));
+      } catch (UnreadableStreamException e) {
+        // the way to an append above the floor never leads below it
+        if (e.reason() != UnreadableStreamException.Reason.TRIMMED || reader.floor().bytes() == 0) {
+          undecided = row.name();
+          return true;
+        }
+      }
     }
-    try {
-      return Links.sequenceOf(reader, inherited(owner) + 1, log);
-    } catch (UnreadableStreamException unknown) {
-      return 0;
-    }
+    return sequence >= owner.ownsFrom;
   }
 
   private List<byte[]> forksOf(String source) {

@@ -9,9 +9,9 @@ import io.replog.core.stream.StreamRequest.StoreReader;
 import io.replog.core.stream.UnreadableStreamException.Reason;
 
 /**
- * What a stream's entries say about the offset of a new fork or of a reader's position. This may
- * take reads of the log, so a reader thread prepares it. {@link StreamRules} then checks that the
- * name still belongs to the same stream.
+ * What a stream's entries say about the offset of a new fork, of a cut or of a reader's position.
+ * This may take reads of the log, so a reader thread prepares it. {@link StreamRules} then checks
+ * that the name still belongs to the same stream.
  */
 public sealed interface OffsetCheck {
   /** Returns the row from which this was read. */
@@ -28,6 +28,9 @@ public sealed interface OffsetCheck {
   /** A reader may store the offset. */
   record Valid(StreamRow source) implements OffsetCheck {}
 
+  /** A cut at the offset gives this floor. */
+  record CutAt(StreamRow source, Floor floor) implements OffsetCheck {}
+
   /** The request does not fit the stream. */
   record Refused(StreamRow source, StreamOutcome outcome) implements OffsetCheck {}
 
@@ -39,7 +42,9 @@ public sealed interface OffsetCheck {
         var _ = Links.page(source, requireNonNull(reader.offset()), 1, 0, log);
         return new Valid(source);
       }
-      return readFork(source, (Create) action, log);
+      return action instanceof StreamRequest.Cut cut
+          ? readCut(source, cut.offset(), log)
+          : readFork(source, (Create) action, log);
     } catch (UnreadableStreamException e) {
       if (e.reason() == Reason.TRIMMED && action instanceof StoreReader) {
         return new Valid(source); // the reader's next read will tell it what it has missed
@@ -51,6 +56,19 @@ public sealed interface OffsetCheck {
             case WRONG_OFFSET, WRONG_SUB_OFFSET -> new StreamOutcome.Invalid(why);
             case TRIMMED, BROKEN_LINK -> new StreamOutcome.Conflict(why);
           });
+    }
+  }
+
+  /** Nobody can check an offset whose append is gone, so it cuts nothing off. */
+  private static <E extends Exception> OffsetCheck readCut(
+      StreamRow source, Offset at, Links.Lookup<E> log) throws UnreadableStreamException, E {
+    try {
+      return new CutAt(source, Floor.after(Links.forkPoint(source, at, 0, log).tail()));
+    } catch (UnreadableStreamException e) {
+      if (e.reason() != Reason.TRIMMED || Links.hasDataBefore(source, at, log)) {
+        throw e;
+      }
+      return new CutAt(source, Floor.NONE);
     }
   }
 

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * A bounded cache of the data of streams, in front of {@link Links}. Reads fill it, and appends
  * extend the streams that somebody reads. It evicts the least recently read {@link CachedRun}.
  *
- * <p>The cache decides nothing. The reader's row says where the stream ends, a page has the bounds
- * that {@link Links} would give it, and every wrong offset is a miss. Thread-safe.
+ * <p>The cache decides nothing. The reader's row says where the stream begins and ends, a page has
+ * the bounds that {@link Links} would give it, and every wrong offset is a miss. Thread-safe.
  */
 public final class ReadCache {
   private static final int MAX_PAGE_BYTES = 2 * Links.PAGE_BYTES;
@@ -30,7 +30,10 @@ public final class ReadCache {
       StreamRow row, @Nullable Offset from, long last, int maxAppends, long maxBytes) {
     /** Returns the number of appends before the page, if the log has them all. */
     long before() {
-      return from == null ? Math.max(0, row.end().n() - last) : from.n();
+      Offset at = checked();
+      return at != null
+          ? at.n()
+          : Math.max(row.floor().n(), from == null ? row.end().n() - last : 0);
     }
 
     /** Returns the offset whose sum must match the stream, or null. */
@@ -84,6 +87,7 @@ public final class ReadCache {
     }
     if (found.isEmpty()
         || found.getLast().end() < before + count
+        || row.floor().hides(before + 1, found.getFirst().bytesUpTo(before + 1))
         || (checked != null && !checked.equals(found.getFirst().offset(before)))
         || length(found, before, before + count) > maxCopyBytes) {
       return null;
@@ -132,8 +136,13 @@ public final class ReadCache {
     if (after == null || after.anchor() != before.anchor()) {
       List.copyOf(runs.subMap(Place.of(before, 0), Place.of(before, Long.MAX_VALUE)).values())
           .forEach(this::remove);
-    } else if (body != null && body.storedBytes() <= CachedRun.MAX_BYTES) {
+      return;
+    }
+    if (body != null && body.storedBytes() <= CachedRun.MAX_BYTES) {
       extend(before.tail(), after, body);
+    }
+    if (after.forgets()) {
+      dropBelowFloor(after);
     }
   }
 
@@ -147,6 +156,14 @@ public final class ReadCache {
 
   public synchronized Stats stats() {
     return new Stats(bytes, limitBytes, hits, misses);
+  }
+
+  private void dropBelowFloor(StreamRow row) {
+    Floor floor = row.floor();
+    runs.subMap(Place.of(row, 0), Place.of(row, row.end().n())).values().stream()
+        .takeWhile(run -> floor.hides(run.end(), run.bytesUpTo(run.end())))
+        .toList()
+        .forEach(this::remove);
   }
 
   /** Returns the runs from a position on, until a gap or until they have enough for a page. */

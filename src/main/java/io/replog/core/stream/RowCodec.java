@@ -14,7 +14,8 @@ import java.util.function.Supplier;
 /**
  * Packs a row into one array for {@link StreamTable}, because a million rows as records would make
  * a full garbage collection outlast the election timeout. The array begins with the name. The file
- * {@code streams} stores these arrays, so a change of this form needs a new version of that file.
+ * {@code streams} stores these arrays, so a change of this form needs a new version of that file,
+ * or a flag that only a fenced directory can have.
  */
 final class RowCodec {
   private static final int CLOSED = 1;
@@ -24,6 +25,7 @@ final class RowCodec {
   private static final int EXPIRES = 16;
   private static final int FORK = 32;
   private static final int SEQ = 64;
+  private static final int FORGETS = 128;
 
   private ByteBuffer buffer;
 
@@ -58,7 +60,8 @@ final class RowCodec {
             | (settings.ttlSeconds() != null ? TTL : 0)
             | (settings.expiresAtMillis() != null ? EXPIRES : 0)
             | (settings.fork() != null ? FORK : 0)
-            | (row.seq() != null ? SEQ : 0));
+            | (row.seq() != null ? SEQ : 0)
+            | (row.forgets() ? FORGETS : 0));
     put(row.anchor());
     room(Integer.BYTES).putInt(row.id());
     put(settings.contentType());
@@ -72,6 +75,11 @@ final class RowCodec {
       put(settings.fork().source());
       put(settings.fork().offset());
       put(settings.fork().subOffset());
+    }
+    if (row.forgets()) {
+      put(settings.caps().appends());
+      put(settings.caps().bytes());
+      put(settings.caps().seconds());
     }
     put(row.end());
     put(row.tail().bytes());
@@ -93,6 +101,14 @@ final class RowCodec {
     }
     put(row.usedMillis());
     put(row.forks());
+    if (row.forgets()) {
+      put(row.front().cut());
+      put(row.front().cohorts().size());
+      for (Front.Cohort cohort : row.front().cohorts()) {
+        put(cohort.end());
+        put(cohort.millis());
+      }
+    }
   }
 
   private StreamRow read() {
@@ -106,7 +122,8 @@ final class RowCodec {
             (flags & TTL) == 0 ? null : number(),
             (flags & EXPIRES) == 0 ? null : number(),
             (flags & TRIMMED_WITH_LOG) != 0,
-            (flags & FORK) == 0 ? null : new Fork(text(), offset(), number()));
+            (flags & FORK) == 0 ? null : new Fork(text(), offset(), number()),
+            (flags & FORGETS) == 0 ? Caps.NONE : new Caps(number(), number(), number()));
     Offset end = offset();
     return new StreamRow(
         name,
@@ -120,7 +137,10 @@ final class RowCodec {
         number(),
         number(),
         (flags & GONE) != 0,
-        anchor);
+        anchor,
+        (flags & FORGETS) == 0
+            ? Front.WHOLE
+            : new Front(floor(), list(number(), () -> new Front.Cohort(floor(), number()))));
   }
 
   private void put(long number) {
@@ -142,6 +162,11 @@ final class RowCodec {
   private void put(Offset offset) {
     put(offset.n());
     room(Integer.BYTES).putInt(offset.sum());
+  }
+
+  private void put(Floor floor) {
+    put(floor.n());
+    put(floor.bytes());
   }
 
   private ByteBuffer room(int bytes) {
@@ -166,6 +191,10 @@ final class RowCodec {
     byte[] bytes = new byte[(int) number()];
     buffer.get(bytes);
     return new String(bytes, UTF_8);
+  }
+
+  private Floor floor() {
+    return new Floor(number(), number());
   }
 
   private Offset offset() {

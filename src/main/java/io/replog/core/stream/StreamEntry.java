@@ -92,6 +92,18 @@ public sealed interface StreamEntry {
     return EntryCodec.frameLength(firstPayload);
   }
 
+  /** Returns whether an entry has a cap or a floor, which releases up to 0.3.0 would ignore. */
+  static boolean needsFence(byte[] payload) {
+    return switch (decode(0, payload)) {
+      case Create create -> create.row().forgets();
+      case State state -> state.row().forgets();
+      case Update update -> update.change().cut() != null;
+      case Append append -> append.change().cut() != null;
+      case Copy _, Part _, Delete _ -> false;
+      case null -> false;
+    };
+  }
+
   /**
    * Returns the stream's row after this entry, or null if it then has none. An entry that does not
    * fit the row leaves it as it is.

@@ -15,7 +15,7 @@ public sealed interface StreamOutcome {
    * @param isNew false if it existed before; the master has then ignored the request's body
    * @param next the offset of the stream's end
    */
-  record Created(boolean isNew, String contentType, Offset next, boolean closed)
+  record Created(boolean isNew, String contentType, Offset next, boolean closed, Caps caps)
       implements StreamOutcome {}
 
   /**
@@ -29,6 +29,9 @@ public sealed interface StreamOutcome {
       implements StreamOutcome {}
 
   record Deleted() implements StreamOutcome {}
+
+  /** The stream begins at the requested offset, or later. */
+  record Cut() implements StreamOutcome {}
 
   /** The reader has the requested position, or is forgotten. */
   record ReaderStored() implements StreamOutcome {}

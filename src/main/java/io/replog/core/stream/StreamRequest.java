@@ -42,7 +42,8 @@ public record StreamRequest(
       @Nullable Long ttlSeconds,
       @Nullable Long expiresAtMillis,
       @Nullable ForkOf fork,
-      boolean trimmedWithLog)
+      boolean trimmedWithLog,
+      Caps caps)
       implements Action {
     /** Creates a stream that stays whole, unless its source does not. */
     public Create(
@@ -52,7 +53,7 @@ public record StreamRequest(
         @Nullable Long ttlSeconds,
         @Nullable Long expiresAtMillis,
         @Nullable ForkOf fork) {
-      this(contentType, body, closed, ttlSeconds, expiresAtMillis, fork, false);
+      this(contentType, body, closed, ttlSeconds, expiresAtMillis, fork, false, Caps.NONE);
     }
   }
 
@@ -126,6 +127,9 @@ public record StreamRequest(
     }
   }
 
+  /** Makes a stream forget the appends before an offset. Its forks keep theirs. */
+  public record Cut(Offset offset) implements Action {}
+
   /**
    * Deletes a stream.
    *
@@ -148,6 +152,7 @@ public record StreamRequest(
   /** Returns whether the master may have to read the log before it decides. */
   public boolean mayReadLog() {
     return action instanceof StoreReader
+        || action instanceof Cut
         || (action instanceof Create create && create.fork() != null);
   }
 

@@ -32,7 +32,8 @@ public record StreamRow(
     long usedMillis,
     long forks,
     boolean gone,
-    long anchor) {
+    long anchor,
+    Front front) {
 
   /** Number of producers that a stream remembers. It forgets the least recently active one. */
   public static final int MAX_PRODUCERS = 1000;
@@ -55,12 +56,47 @@ public record StreamRow(
     Tail tail =
         inherited == null || inherited.end().equals(Offset.BEGINNING) ? Tail.empty(id) : inherited;
     return new StreamRow(
-        name, id, settings, tail, false, null, List.of(), List.of(), usedMillis, 0, false, 0);
+        name,
+        id,
+        settings,
+        tail,
+        false,
+        null,
+        List.of(),
+        List.of(),
+        usedMillis,
+        0,
+        false,
+        0,
+        Front.WHOLE);
   }
 
   /** Returns the offset after the last append. */
   public Offset end() {
     return tail.end();
+  }
+
+  /** Returns what cuts and caps have taken. Caps on appends and bytes need no entry for that. */
+  public Floor floor() {
+    Caps caps = settings.caps();
+    return caps.isNone()
+        ? front.cut()
+        : front
+            .cut()
+            .max(
+                new Floor(
+                    caps.appends() == 0 ? 0 : end().n() - caps.appends(),
+                    caps.bytes() == 0 ? 0 : tail.bytes() - caps.bytes()));
+  }
+
+  /** Returns whether the stream has a cap, or has been cut. */
+  public boolean forgets() {
+    return !settings.caps().isNone() || !front.cut().isNone();
+  }
+
+  /** Returns the cut that the cap on age asks for at a time on the stream clock, or null. */
+  public @Nullable Floor cutDueAt(long clockMillis) {
+    return gone ? null : front.upTo(clockMillis - settings.caps().seconds() * 1000 - 1);
   }
 
   public boolean isJson() {
@@ -104,12 +140,12 @@ public record StreamRow(
 
   /** Returns this row with another count of forks, for {@link StreamFrame#state}. */
   public StreamRow withForks(long count) {
-    return with(count, gone, anchor);
+    return with(count, gone, anchor, front);
   }
 
   /** Returns this row as that of a deleted source of forks, for {@link StreamFrame#state}. */
   public StreamRow asGone() {
-    return with(forks, true, anchor);
+    return with(forks, true, anchor, front);
   }
 
   /**
@@ -129,11 +165,17 @@ public record StreamRow(
         usedMillis,
         forks,
         gone,
-        anchor);
+        anchor,
+        front);
+  }
+
+  /** Returns this new fork without what its source has forgotten. */
+  StreamRow withFloorOf(StreamRow source) {
+    return with(forks, gone, anchor, source.front.cutAt(source.floor()).within(tail));
   }
 
   StreamRow anchoredAt(long sequence) {
-    return with(forks, gone, sequence);
+    return with(forks, gone, sequence, front);
   }
 
   StreamRow after(Tail newTail, RowChange change) {
@@ -149,10 +191,11 @@ public record StreamRow(
         Math.max(usedMillis, change.usedMillis()),
         forks,
         gone,
-        anchor);
+        anchor,
+        frontAfter(newTail, change));
   }
 
-  private StreamRow with(long newForks, boolean newGone, long newAnchor) {
+  private StreamRow with(long newForks, boolean newGone, long newAnchor, Front newFront) {
     return new StreamRow(
         name,
         id,
@@ -165,7 +208,17 @@ public record StreamRow(
         usedMillis,
         newForks,
         newGone,
-        newAnchor);
+        newAnchor,
+        newFront);
+  }
+
+  private Front frontAfter(Tail newTail, RowChange change) {
+    long maxSeconds = settings.caps().seconds();
+    Front dated =
+        maxSeconds > 0 && newTail.end().n() > end().n()
+            ? front.afterAppend(newTail, Math.max(usedMillis, change.usedMillis()), maxSeconds)
+            : front;
+    return change.cut() == null ? dated : dated.cutAt(change.cut().within(newTail));
   }
 
   /** A closed stream keeps only the producer that closed it. */

@@ -75,7 +75,8 @@ public record StreamRules(
               ? delete(row)
               : new Answer(new StreamOutcome.WrongOffset(row.end()));
       case StoreReader reader when row != null && !row.gone() -> storeReader(row, reader, check);
-      case Append _, Delete _, StoreReader _ ->
+      case StreamRequest.Cut(Offset at) when row != null && !row.gone() -> cut(row, at, check);
+      case Append _, Delete _, StoreReader _, StreamRequest.Cut _ ->
           new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
     };
   }
@@ -166,8 +167,11 @@ public record StreamRules(
     if (has.trimmedWithLog() != wants.trimmedWithLog()) {
       return new Conflict("the stream exists with another Replog-Retention");
     }
+    if (!has.caps().equals(wants.caps()) || !create.caps().isPartOf(has.caps())) {
+      return new Conflict("the stream exists with other caps, and caps never change");
+    }
     return row.closed() == create.closed()
-        ? new Created(false, has.contentType(), row.end(), row.closed())
+        ? new Created(false, has.contentType(), row.end(), row.closed(), has.caps())
         : new Conflict("the stream exists, and is " + (row.closed() ? "closed" : "open"));
   }
 
@@ -208,14 +212,26 @@ public record StreamRules(
             || TextForms.relabels(create.contentType(), type))) {
       return new Answer(new StreamOutcome.WrongContentType(type));
     }
+    if (!create.caps().isPartOf(source.settings().caps())) {
+      return new Answer(
+          new StreamOutcome.Invalid(
+              "a fork inherits the caps of its source; leave out the Replog-Max headers"));
+    }
     if (check == null || check.source().id() != source.id()) {
       return new ReadSource(source);
     }
     if (!(check instanceof OffsetCheck.ForkStart(_, Links.ForkPoint point, StreamBody body))) {
       return new Answer(((OffsetCheck.Refused) check).outcome());
     }
-    Fork fork = new Fork(of.source(), point.tail().end(), of.subOffset());
-    StreamRow row = newRow(name, settings(create, source, fork), point.tail());
+    // the floor may have risen since the check, and compaction may have dropped what it hides
+    Tail tail = point.tail();
+    if (of.offset() == null && source.forgets()) {
+      tail = source.tail();
+    } else if (source.floor().hides(tail.end().n() + 1, point.bytesWithNext())) {
+      return new Answer(new Conflict(Links.FORGOTTEN));
+    }
+    Fork fork = new Fork(of.source(), tail.end(), of.subOffset());
+    StreamRow row = newRow(name, settings(create, source, fork), tail).withFloorOf(source);
     StreamFrame frame = new StreamFrame(nextSequence);
     frame.state(source.withForks(source.forks() + 1));
     return fill(frame, row, point.partial(), body, create);
@@ -231,7 +247,8 @@ public record StreamRules(
         hasExpiry ? create.ttlSeconds() : base.ttlSeconds(),
         hasExpiry ? create.expiresAtMillis() : base.expiresAtMillis(),
         create.trimmedWithLog() || base.trimmedWithLog(),
-        fork);
+        fork,
+        source == null ? create.caps() : base.caps());
   }
 
   private StreamRow newRow(String name, StreamSettings settings, @Nullable Tail inherited) {
@@ -247,7 +264,9 @@ public record StreamRules(
     if (!body.isEmpty() || create.closed()) {
       row = change(frame, row, body, new RowChange(create.closed(), null, null, 0, null));
     }
-    Created created = new Created(true, row.settings().contentType(), row.end(), row.closed());
+    Created created =
+        new Created(
+            true, row.settings().contentType(), row.end(), row.closed(), row.settings().caps());
     return new Write(frame, created, row.memoryBytes());
   }
 
@@ -326,6 +345,24 @@ public record StreamRules(
     return new Write(frame, new StreamOutcome.ReaderStored(), growth(row, after, stored == null));
   }
 
+  private Decision cut(StreamRow row, Offset at, @Nullable OffsetCheck check) {
+    if (at.equals(Offset.BEGINNING) || at.n() < row.floor().n()) {
+      return new Answer(new StreamOutcome.Cut());
+    }
+    if (check == null || check.source().id() != row.id()) {
+      return new ReadSource(row);
+    }
+    if (!(check instanceof OffsetCheck.CutAt(_, Floor floor))) {
+      return new Answer(((OffsetCheck.Refused) check).outcome());
+    }
+    if (row.floor().hides(floor.n(), floor.bytes())) {
+      return new Answer(new StreamOutcome.Cut());
+    }
+    StreamFrame frame = new StreamFrame(nextSequence);
+    frame.update(row, RowChange.cutAt(floor, used(row.settings())));
+    return new Write(frame, new StreamOutcome.Cut(), 0);
+  }
+
   /** Counts only what a client chooses. Most appends add nothing, and need no encoded row. */
   private static long growth(StreamRow before, StreamRow after, boolean addsMember) {
     boolean hasLongerSeq = utf8(after.seq()).length > utf8(before.seq()).length;
@@ -358,7 +395,7 @@ public record StreamRules(
   }
 
   private long used(StreamSettings settings) {
-    return settings.ttlSeconds() == null ? 0 : clockMillis;
+    return settings.ttlSeconds() == null && settings.caps().seconds() == 0 ? 0 : clockMillis;
   }
 
   private static boolean isSameType(String one, String other) {

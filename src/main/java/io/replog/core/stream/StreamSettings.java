@@ -17,7 +17,8 @@ public record StreamSettings(
     @Nullable Long ttlSeconds,
     @Nullable Long expiresAtMillis,
     boolean trimmedWithLog,
-    @Nullable Fork fork) {
+    @Nullable Fork fork,
+    Caps caps) {
 
   /** Maximum length of a content type in bytes of UTF-8. */
   public static final int MAX_CONTENT_TYPE_BYTES = 256;
@@ -28,6 +29,16 @@ public record StreamSettings(
    * @param subOffset bytes or JSON messages that the fork took from the append after the offset
    */
   public record Fork(String source, Offset offset, long subOffset) {}
+
+  /** Creates settings without caps. */
+  public StreamSettings(
+      String contentType,
+      @Nullable Long ttlSeconds,
+      @Nullable Long expiresAtMillis,
+      boolean trimmedWithLog,
+      @Nullable Fork fork) {
+    this(contentType, ttlSeconds, expiresAtMillis, trimmedWithLog, fork, Caps.NONE);
+  }
 
   /** Returns the settings of a stream that is no fork and never expires. */
   public static StreamSettings of(String contentType) {

@@ -92,6 +92,7 @@ public final class AccessTable {
           rule("PUT", "/v1/stream/{name}", Permission.APPEND),
           rule("POST", "/v1/stream/{name}", Permission.APPEND),
           rule("DELETE", "/v1/stream/{name}", Permission.APPEND),
+          rule("PUT", "/v1/starts/{name}", Permission.APPEND),
           rule("POST", "/secondaries", Permission.JOIN),
           rule("DELETE", "/secondaries/{id}", Permission.OPERATE),
           rule("POST", "/trim", Permission.OPERATE),

@@ -109,6 +109,7 @@ public final class AppendEndpoint {
     }
     String path = path(request);
     return path.startsWith(StreamPath.PREFIX)
+        || (request.method().equals(HttpMethod.PUT) && path.startsWith(StreamPath.STARTS))
         || (request.method().equals(HttpMethod.POST)
             ? ProblemResponses.APPEND_PATHS.contains(path)
             : path.startsWith(StreamPath.READERS));
@@ -132,10 +133,10 @@ public final class AppendEndpoint {
   public Exchange begin(HttpRequest request, Caller caller, ClientConnection connection) {
     String path = path(request);
     boolean isOfReader = path.startsWith(StreamPath.READERS);
-    boolean isOfStream = isOfReader || path.startsWith(StreamPath.PREFIX);
+    boolean isOfStream =
+        isOfReader || path.startsWith(StreamPath.PREFIX) || path.startsWith(StreamPath.STARTS);
     Permission needed = isOfReader ? Permission.READ : Permission.APPEND;
-    if (isOfStream
-        && !isOfReader
+    if (path.startsWith(StreamPath.PREFIX)
         && request.headers().contains(StreamRequestReader.PRODUCER_ID)
         && !(authenticator.allowsOnStreams(caller, needed)
             && (caller.scope() instanceof Scope.All || caller.reaches(StreamPath.name(path))))) {

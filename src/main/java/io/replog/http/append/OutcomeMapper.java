@@ -14,6 +14,7 @@ import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendOutcome.Injected;
 import io.replog.core.AppendOutcome.Refused;
 import io.replog.core.AppendOutcome.Unknown;
+import io.replog.core.Refusal;
 import io.replog.core.Refusal.BadImport;
 import io.replog.core.Refusal.DiskFailed;
 import io.replog.core.Refusal.DiskFull;
@@ -100,6 +101,7 @@ final class OutcomeMapper {
               .with("w", asked)
               .with("copies", declared)
               .response();
+      case Refused(Refusal.CompactionOff()) -> Problem.compactionOff().response();
       case Refused(BadImport(String why)) -> Problem.invalid(why).response();
       case Refused(NoEvidence(String why)) ->
           Problem.invalid("\"w\" is \"certified\", but " + why).response();

@@ -1,9 +1,11 @@
 package io.replog.http.append;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
 import io.micronaut.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
+import io.replog.core.stream.Caps;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.RowChange;
@@ -14,6 +16,7 @@ import io.replog.core.stream.StreamRequest.ForkOf;
 import io.replog.core.stream.StreamSettings;
 import io.replog.core.stream.TextForms;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.CapHeaders;
 import io.replog.http.request.ContentType;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
@@ -48,6 +51,9 @@ final class StreamRequestReader {
           HttpHeaders.CONTENT_TYPE,
           HttpHeaders.IF_MATCH,
           RETENTION,
+          CapHeaders.APPENDS,
+          CapHeaders.BYTES,
+          CapHeaders.AGE,
           CLOSED,
           PRODUCER_ID,
           PRODUCER_EPOCH,
@@ -106,6 +112,15 @@ final class StreamRequestReader {
     }
   }
 
+  /** Parses the request of a cut, like {@link #read}. */
+  static Action readCut(HttpHeaders headers, byte[] body) {
+    if (headers.contains(HttpHeaders.IF_MATCH)) {
+      throw ProblemException.invalid(
+          "a cut takes no If-Match; the offset in its body fits only one stream");
+    }
+    return new StreamRequest.Cut(offsetIn(body));
+  }
+
   static boolean isFork(HttpHeaders headers) {
     return headers.contains(FORKED_FROM);
   }
@@ -124,7 +139,11 @@ final class StreamRequestReader {
         ttl,
         expiresAt,
         fork(),
-        header(RETENTION, StreamRequestReader::checkRetention) != null);
+        header(RETENTION, StreamRequestReader::checkRetention) != null,
+        new Caps(
+            cap(CapHeaders.APPENDS, MAX_NUMBER),
+            cap(CapHeaders.BYTES, MAX_NUMBER),
+            cap(CapHeaders.AGE, StreamRequest.MAX_TTL_SECONDS)));
   }
 
   private Action append(byte[] bytes) {
@@ -231,15 +250,23 @@ final class StreamRequestReader {
     return null;
   }
 
+  private long cap(String name, long max) {
+    return requireNonNullElse(number(name, 1, max), 0L);
+  }
+
   private @Nullable Long number(String name, long max) {
+    return number(name, 0, max);
+  }
+
+  private @Nullable Long number(String name, long min, long max) {
     return header(
         name,
         text -> {
           long value = NUMBER.matcher(text).matches() ? Long.parseLong(text) : -1;
-          if (value < 0 || value > max) {
+          if (value < min || value > max) {
             throw new IllegalArgumentException(
-                "%s must be a whole number from 0 to %d, without a sign or leading zeros"
-                    .formatted(name, max));
+                "%s must be a whole number from %d to %d, without a sign or leading zeros"
+                    .formatted(name, min, max));
           }
           return value;
         });

@@ -9,11 +9,13 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.AppendOutcome;
+import io.replog.core.stream.Caps;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.request.CapHeaders;
 import io.replog.http.request.StreamPath;
 
 /** Maps the outcome of a write to a stream to the response of the Durable Streams protocol. */
@@ -30,11 +32,22 @@ final class StreamResponses {
   static MutableHttpResponse<?> of(
       String name, StreamOutcome outcome, boolean hasData, boolean isOfReader) {
     return switch (outcome) {
-      case StreamOutcome.Created(boolean isNew, String type, Offset next, boolean closed) ->
-          withEnd(HttpResponse.status(isNew ? HttpStatus.CREATED : HttpStatus.OK), next, closed)
+      case StreamOutcome.Created(
+              boolean isNew,
+              String type,
+              Offset next,
+              boolean closed,
+              Caps caps) ->
+          CapHeaders.echo(
+                  caps,
+                  withEnd(
+                      HttpResponse.status(isNew ? HttpStatus.CREATED : HttpStatus.OK),
+                      next,
+                      closed))
               .header(HttpHeaders.CONTENT_TYPE, type);
       case StreamOutcome.Appended appended -> appended(appended, hasData);
-      case StreamOutcome.Deleted(), StreamOutcome.ReaderStored() -> HttpResponse.noContent();
+      case StreamOutcome.Deleted(), StreamOutcome.Cut(), StreamOutcome.ReaderStored() ->
+          HttpResponse.noContent();
       case StreamOutcome.NotFound() ->
           Problem.notFound("there is no stream " + StreamPath.of(name) + "; PUT creates it")
               .response();

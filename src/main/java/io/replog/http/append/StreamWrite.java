@@ -7,6 +7,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
 import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.http.access.RequestAuthenticator;
@@ -23,9 +24,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code PUT}, {@code POST} and {@code DELETE} of a named stream, and the changes of its readers'
- * positions. The protocol makes a server ignore unknown query parameters, and these requests have
- * no others.
+ * {@code PUT}, {@code POST} and {@code DELETE} of a named stream, its cuts, and the changes of its
+ * readers' positions. The protocol makes a server ignore unknown query parameters, and these
+ * requests have no others.
  */
 final class StreamWrite implements Write<StreamOutcome> {
   private final HttpMethod method;
@@ -37,6 +38,7 @@ final class StreamWrite implements Write<StreamOutcome> {
   private final Caller caller;
   private final Executor readers;
   private final boolean isFork;
+  private final boolean isCut;
   private final boolean isOfProducer;
   private final boolean mustBeNew;
 
@@ -59,12 +61,17 @@ final class StreamWrite implements Write<StreamOutcome> {
       Executor readers) {
     this.method = method;
     this.position = path.startsWith(StreamPath.READERS) ? StreamPath.position(path) : null;
-    this.name = position == null ? StreamPath.name(path) : position.name();
+    this.isCut = path.startsWith(StreamPath.STARTS);
+    this.name =
+        position == null
+            ? StreamPath.name(
+                isCut ? StreamPath.PREFIX + path.substring(StreamPath.STARTS.length()) : path)
+            : position.name();
     RequestAuthenticator.requireReach(caller, name);
     this.caller = caller;
     this.readers = readers;
     this.isOfProducer = headers.contains(StreamRequestReader.PRODUCER_ID);
-    boolean creates = position == null && method.equals(HttpMethod.PUT);
+    boolean creates = position == null && !isCut && method.equals(HttpMethod.PUT);
     this.isFork = creates && StreamRequestReader.isFork(headers);
     this.mustBeNew = creates && "*".equals(headers.get(HttpHeaders.IF_NONE_MATCH));
     this.location = creates ? origin(headers, connection) + StreamPath.of(name) : null;
@@ -75,8 +82,10 @@ final class StreamWrite implements Write<StreamOutcome> {
     var request =
         new StreamRequest(
             name,
-            StreamRequestReader.read(
-                method, position == null ? null : position.reader(), headers, body),
+            isCut
+                ? StreamRequestReader.readCut(headers, body)
+                : StreamRequestReader.read(
+                    method, position == null ? null : position.reader(), headers, body),
             null,
             token);
     if (request.action() instanceof StreamRequest.Create create && create.fork() != null) {
@@ -92,7 +101,7 @@ final class StreamWrite implements Write<StreamOutcome> {
         () ->
             new ForwardedRequest(
                 method,
-                position == null ? StreamPath.of(name) : position.path(),
+                path(),
                 ForwardedRequest.select(headers, StreamRequestReader.HEADERS),
                 body,
                 null,
@@ -113,7 +122,7 @@ final class StreamWrite implements Write<StreamOutcome> {
           measurement.finish(created.isNew() ? Outcome.SATISFIED : Outcome.REPLAYED);
       case StreamOutcome.Appended appended ->
           measurement.finish(appended.isDuplicate() ? Outcome.REPLAYED : Outcome.SATISFIED);
-      case StreamOutcome.Deleted _, StreamOutcome.ReaderStored _ ->
+      case StreamOutcome.Deleted _, StreamOutcome.Cut _, StreamOutcome.ReaderStored _ ->
           measurement.finish(Outcome.SATISFIED);
       default -> measurement.finish(Outcome.REFUSED);
     }
@@ -144,7 +153,14 @@ final class StreamWrite implements Write<StreamOutcome> {
 
   @Override
   public boolean mayBeOvertaken() {
-    return isFork || position != null;
+    return isFork || isCut || position != null;
+  }
+
+  private String path() {
+    if (isCut) {
+      return StreamPath.STARTS + StreamName.toPath(name);
+    }
+    return position == null ? StreamPath.of(name) : position.path();
   }
 
   /** Returns the scheme and the host that the client has used; empty if it has named no host. */

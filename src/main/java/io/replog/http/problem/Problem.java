@@ -116,6 +116,12 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     return new Problem(Kind.NOT_FOUND, detail);
   }
 
+  public static Problem compactionOff() {
+    return new Problem(
+        Kind.CONFLICT,
+        "caps, cuts and erasure need replog.compaction.enabled on the active master");
+  }
+
   /** Rejects a read of an entry before {@code firstSequence}, the first entry of the log. */
   public static Problem trimmed(long sequence, long firstSequence) {
     return new Problem(

@@ -56,7 +56,7 @@ final class ReadProblems {
     String detail =
         "%s; it continues at the offset %s. To skip what is gone, read from there, or store that offset with PUT %s"
             .formatted(cause, resume, position);
-    if (row.settings().trimmedWithLog()) {
+    if (row.settings().trimmedWithLog() || row.forgets()) {
       detail += ". After DELETE " + position + ", a reader begins with the oldest remaining append";
     }
     return new Problem(Kind.GONE, detail).with("resumeOffset", resume.toString());

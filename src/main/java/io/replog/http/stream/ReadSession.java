@@ -307,7 +307,10 @@ final class ReadSession implements Cancellable {
         if (doubt != null && start instanceof Start.Last) {
           return failedFuture(new ProblemException(doubt));
         }
-        return waiter != null && start instanceof Start.At(Offset at) && at.n() < known.end().n()
+        return waiter != null
+                && start instanceof Start.At(Offset at)
+                && at.n() < known.end().n()
+                && at.n() >= known.floor().n()
             ? loader.loadShared(known, at)
             : loader.load(known, start, Links.PAGE_APPENDS);
       } catch (RuntimeException failure) {

@@ -2,6 +2,7 @@ package io.replog.http.stream;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.replog.core.stream.Caps;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.UnreadableStreamException;
@@ -18,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What retention has left of a stream with {@code Replog-Retention: log}. The row does not tell, so
- * a list searches the log for it.
+ * What is left of a stream. Under {@code Replog-Retention: log} or a cap on appends or bytes, the
+ * row does not tell exactly, so a list searches the log for it.
  *
  * @param skipped the number of appends that are gone
  * @param bytes the length of the others
@@ -28,6 +29,17 @@ record Remainder(long skipped, long bytes) {
   private static final Logger LOG = LoggerFactory.getLogger(Remainder.class);
 
   private static final int MAX_SEARCH_SECONDS = 2;
+
+  /** Returns at least what is left, from the row alone. */
+  static Remainder atMost(StreamRow row) {
+    return new Remainder(row.floor().n(), row.tail().bytes() - row.floor().bytes());
+  }
+
+  /** Returns whether {@link #atMost} is exact, apart from retention. */
+  static boolean isExact(StreamRow row) {
+    Caps caps = row.settings().caps();
+    return row.floor().isNone() || (caps.appends() == 0 && caps.bytes() == 0);
+  }
 
   /**
    * Returns the remainders of the streams that have lost appends, by name. A list must not depend
@@ -46,7 +58,7 @@ record Remainder(long skipped, long bytes) {
       search =
           search.thenCompose(
               _ ->
-                  row.tail().first() >= first.resultNow()
+                  row.tail().first() >= first.resultNow() && isExact(row)
                       ? completedFuture(null)
                       : log.walk(payloads -> of(row, payloads), () -> !result.isDone())
                           .thenAccept(remainder -> found.put(row.name(), remainder)));

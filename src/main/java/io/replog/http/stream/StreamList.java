@@ -42,7 +42,7 @@ final class StreamList {
     if (firstOmitted != null && row.name().compareTo(firstOmitted) > 0) {
       return;
     }
-    int bytes = Json.bytes(json -> write(json, row, row.readers(), null)).length;
+    int bytes = Json.bytes(json -> write(json, row, row.readers(), Remainder.atMost(row))).length;
     kept.put(row.name(), new Listed(row.forReads(), row.readers(), bytes));
     keptBytes += bytes;
     while (kept.size() > limit || (keptBytes > MAX_BYTES && kept.size() > 1)) {
@@ -56,11 +56,13 @@ final class StreamList {
     return keptBytes;
   }
 
-  /** Returns the listed streams whose appends retention may have taken. */
+  /** Returns the listed streams whose appends retention or a cap may have taken. */
   List<StreamRow> aging() {
     return kept.values().stream()
         .map(Listed::row)
-        .filter(row -> row.settings().trimmedWithLog() && row.end().n() > 0)
+        .filter(
+            row ->
+                (row.settings().trimmedWithLog() || !Remainder.isExact(row)) && row.end().n() > 0)
         .toList();
   }
 
@@ -70,7 +72,11 @@ final class StreamList {
           json.writeStartObject();
           json.writeArrayFieldStart("streams");
           for (Listed stream : kept.values()) {
-            write(json, stream.row(), stream.readers(), remainders.get(stream.row().name()));
+            write(
+                json,
+                stream.row(),
+                stream.readers(),
+                remainders.getOrDefault(stream.row().name(), Remainder.atMost(stream.row())));
           }
           json.writeEndArray();
           json.writeStringField("next", firstOmitted == null ? null : kept.lastKey());
@@ -79,7 +85,7 @@ final class StreamList {
   }
 
   private static void write(
-      JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, @Nullable Remainder left)
+      JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, Remainder left)
       throws IOException {
     StreamSettings settings = row.settings();
     json.writeStartObject();
@@ -99,7 +105,10 @@ final class StreamList {
     if (settings.trimmedWithLog()) {
       json.writeStringField("retention", "log");
     }
-    if (left != null && left.skipped() > 0) {
+    writeCap(json, "maxAppends", settings.caps().appends());
+    writeCap(json, "maxBytes", settings.caps().bytes());
+    writeCap(json, "maxAgeSeconds", settings.caps().seconds());
+    if (left.skipped() > 0) {
       json.writeNumberField("skipped", left.skipped());
       json.writeNumberField("remainingBytes", left.bytes());
     }
@@ -109,13 +118,20 @@ final class StreamList {
       json.writeStartObject();
       json.writeStringField("name", reader.name());
       json.writeStringField("offset", offset.toString());
-      json.writeNumberField("lag", row.end().n() - offset.n());
-      if (left != null && offset.n() < left.skipped() && !offset.equals(Offset.BEGINNING)) {
+      json.writeNumberField(
+          "lag", row.end().n() - Math.max(offset.n(), row.forgets() ? left.skipped() : 0));
+      if (offset.n() < left.skipped() && !offset.equals(Offset.BEGINNING)) {
         json.writeBooleanField("behindRetention", true);
       }
       json.writeEndObject();
     }
     json.writeEndArray();
     json.writeEndObject();
+  }
+
+  private static void writeCap(JsonGenerator json, String name, long cap) throws IOException {
+    if (cap > 0) {
+      json.writeNumberField(name, cap);
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.replog.http.stream;
 
+import io.replog.core.stream.Floor;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Page;
@@ -27,7 +28,7 @@ public final class StreamPages {
   /** The table of streams may take a third of the heap, and the clients a quarter. */
   private static final long CACHE_BYTES = Runtime.getRuntime().maxMemory() / 12;
 
-  private record Key(String name, int id, Offset from) {}
+  private record Key(String name, int id, Offset from, Floor floor) {}
 
   private final ReadableLog log;
   private final MemoryBudget memory;
@@ -70,7 +71,7 @@ public final class StreamPages {
    * Returns at least one append for a live reader. The readers at one offset share one read of the
    * log, and one copy of a long page.
    *
-   * @param from an offset before the row's end
+   * @param from an offset before the row's end, and not below its floor
    * @return a page that may end before or after the row's end
    */
   CompletableFuture<Page> readShared(StreamRow row, Offset from) {
@@ -79,7 +80,7 @@ public final class StreamPages {
     if (cached != null) {
       return CompletableFuture.completedFuture(cached);
     }
-    Key start = new Key(row.name(), row.id(), from);
+    Key start = new Key(row.name(), row.id(), from, row.floor());
     CompletableFuture<Page> result =
         reading.computeIfAbsent(
             start, _ -> log.walk(payloads -> page(request, payloads), () -> true));

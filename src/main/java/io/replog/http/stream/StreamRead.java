@@ -10,6 +10,7 @@ import io.replog.core.stream.StreamRow;
 import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.CapHeaders;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.stream.ReadResult.Data;
@@ -69,14 +70,17 @@ final class StreamRead {
             });
   }
 
-  /** Has the tag of a read of the whole stream. */
+  /**
+   * Has the tag of a read of the whole stream, unless only the log tells where a cap lets it begin.
+   */
   private MutableHttpResponse<?> metadata(StreamRow row) {
-    long commas = row.isJson() ? Math.max(1, row.end().n()) + 1 : 0;
+    long commas = row.isJson() ? Math.max(1, row.end().n() - row.floor().n()) + 1 : 0;
     MutableHttpResponse<?> response =
-        tagged(row, row.tail().bytes() + commas, row.end(), true)
+        tagged(row, row.tail().bytes() - row.floor().bytes() + commas, row.end(), true)
             .header(HttpHeaders.CONTENT_TYPE, row.settings().contentType())
             .header(HttpHeaders.CACHE_CONTROL, "no-store")
             .header("Stream-Next-Offset", row.end().toString());
+    CapHeaders.echo(row.settings().caps(), response);
     Long ttl = row.settings().ttlSeconds();
     if (ttl != null) {
       response.header("Stream-TTL", ttl.toString());
@@ -122,7 +126,11 @@ final class StreamRead {
 
   private MutableHttpResponse<?> noContent(Data data) {
     var response = HttpResponse.noContent().header(HttpHeaders.CACHE_CONTROL, "no-store");
-    return position(response, data.row(), data.page().next(), true);
+    return position(
+        data.row().forgets() ? skipped(response, data) : response,
+        data.row(),
+        data.page().next(),
+        true);
   }
 
   /** Names can be reused, so a cache must ask again each time. */

@@ -56,7 +56,7 @@ public final class StreamWaiters implements StreamApi.Listener {
    * changes that it has missed.
    *
    * @param row what the reader knows
-   * @param wake called after an append, the closure or the end of the stream; must not block
+   * @param wake called after an append, a cut, the closure or the end of the stream; must not block
    */
   Waiter add(StreamRow row, Runnable wake) {
     Key key = new Key(row.name(), row.id());
@@ -176,7 +176,9 @@ public final class StreamWaiters implements StreamApi.Listener {
     private synchronized boolean advance(@Nullable StreamRow now) {
       if (now == null || now.id() != row.id() || now.gone()) {
         isOver = true;
-      } else if (now.end().n() > row.end().n() || (now.closed() && !row.closed())) {
+      } else if (now.end().n() > row.end().n()
+          || (now.closed() && !row.closed())
+          || now.floor().n() > row.floor().n()) {
         row = now.forReads();
       } else {
         return false;

@@ -70,6 +70,7 @@ public final class Compactor {
   private final StepSearch search;
   private @Nullable CatalogEntry lastKept;
   private boolean hasStarted;
+  private boolean isFenceWanted;
   private boolean isAppending;
   private boolean hasEnded;
   private long appendedNanos;
@@ -140,6 +141,21 @@ public final class Compactor {
             missingAt));
   }
 
+  /**
+   * Returns why the master takes no cap, cut or erasure now, or null. An import asks with streams
+   * disabled, and so starts the fence.
+   */
+  public @Nullable Refusal admitForgetting() {
+    if (!context.config().compacts()) {
+      return new Refusal.CompactionOff();
+    }
+    isFenceWanted = true;
+    return hasStarted || holders.isQuorumFenced()
+        ? null
+        : new Refusal.NotActive(
+            "compaction is still starting" + (heldBy == null ? "" : ": " + heldBy));
+  }
+
   /** Names a file as lost, in a keep that waits for no node's files. */
   public void giveUp(Hash name, Consumer<CompactionApi.GiveUpResult> onResult) {
     CatalogEntry entry = saved();
@@ -206,7 +222,7 @@ public final class Compactor {
 
   private @Nullable String fence() {
     if (!context.state().usesKeptFiles()) {
-      if (!context.config().streams().enabled()) {
+      if (!context.config().streams().enabled() && !isFenceWanted) {
         return STREAMS_DISABLED; // without steps, the fence would end all trimming
       }
       boolean isFounding =

@@ -13,8 +13,10 @@ import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.KeptStatus;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +67,20 @@ final class Holders {
         ? firstObjection(
             (node, status) -> status.isFenced() ? null : explain(node + what, status.problem()))
         : explain(context.config().id() + what, own.problem());
+  }
+
+  /**
+   * Returns whether every node that could commit an entry now has saved the format. So caps and
+   * cuts go on after a takeover, although a secondary is absent.
+   */
+  boolean isQuorumFenced() {
+    List<UUID> fenced =
+        statuses().values().stream().filter(KeptStatus::isFenced).map(KeptStatus::store).toList();
+    return context.state().usesKeptFiles()
+        && context.state().membership().writeQuorum(fenced::contains)
+        && replicators.stream()
+            .filter(SecondaryReplicator::isStreaming)
+            .allMatch(replicator -> fenced.contains(replicator.store()));
   }
 
   /**

@@ -59,13 +59,14 @@ record Round(
   private static byte @Nullable [] payloadAt(
       long sequence, SegmentedLog log, KeptLookup lookup, Situation now) {
     if (sequence >= now.boundary()) {
-      return log.entryAt(sequence).map(Entry::payload).orElse(null);
+      return log.entryAt(sequence).map(Entry::payload).orElse(Liveness.UNREADABLE);
     }
     Catalog.File file = now.catalog().fileOf(sequence);
-    if (file == null
-        || file.last() < now.catalog().localFrom()
-        || now.lost().contains(file.name())) {
-      return null;
+    if (file == null) {
+      return now.catalog().covers(sequence) ? null : Liveness.UNREADABLE;
+    }
+    if (file.last() < now.catalog().localFrom() || now.lost().contains(file.name())) {
+      return Liveness.UNREADABLE;
     }
     try {
       return lookup.payloadAt(sequence);

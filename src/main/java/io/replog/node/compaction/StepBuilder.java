@@ -149,8 +149,9 @@ final class StepBuilder {
     }
     StreamEntry original = decoded instanceof StreamEntry.Copy copy ? copy.append() : decoded;
     if (original instanceof StreamEntry.Append append
-        && liveness.isLive(append.name(), append.end().n(), entry.sequence(), messagesFrom)) {
-      writer.addAppend(append.name(), append.end().n(), parts);
+        && liveness.isLive(
+            append.name(), append.end().n(), append.bytes(), entry.sequence(), messagesFrom)) {
+      writer.addAppend(append.name(), append.end().n(), append.bytes(), parts);
     }
     parts.clear();
   }

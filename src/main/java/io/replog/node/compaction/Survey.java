@@ -39,7 +39,8 @@ final class Survey {
   /**
    * @param stream null unless the sample has hit an append or its part
    */
-  private record Hit(long sequence, boolean isMessage, @Nullable String stream, long n) {}
+  private record Hit(
+      long sequence, boolean isMessage, @Nullable String stream, long n, long bytes) {}
 
   private record Judged(long applied, double deadShare) {}
 
@@ -110,7 +111,12 @@ final class Survey {
     return kept.readLocal(file, KeptFile::samples).stream()
         .mapToInt(
             sample ->
-                liveness.isLive(sample.stream(), sample.n(), sample.sequence(), messagesFrom)
+                liveness.isLive(
+                        sample.stream(),
+                        sample.n(),
+                        sample.bytes(),
+                        sample.sequence(),
+                        messagesFrom)
                     ? 0
                     : 1)
         .average()
@@ -126,7 +132,7 @@ final class Survey {
         passed++;
       } else if (stream == null
           ? !hit.isMessage()
-          : !liveness.isLive(stream, hit.n(), hit.sequence(), messagesFrom)) {
+          : !liveness.isLive(stream, hit.n(), hit.bytes(), hit.sequence(), messagesFrom)) {
         dead++;
       }
     }
@@ -165,13 +171,13 @@ final class Survey {
       if (left < 0 || entry.sequence() == frame.header().lastSequence()) {
         StreamEntry decoded = StreamEntry.decode(entry.sequence(), entry.payload());
         if (decoded instanceof StreamEntry.Append append) {
-          return new Hit(entry.sequence(), false, append.name(), append.end().n());
+          return new Hit(entry.sequence(), false, append.name(), append.end().n(), append.bytes());
         }
         if (!(decoded instanceof StreamEntry.Part)) {
           break;
         }
       }
     }
-    return new Hit(frame.header().firstSequence(), entries.isEmpty(), null, 0);
+    return new Hit(frame.header().firstSequence(), entries.isEmpty(), null, 0, 0);
   }
 }

@@ -168,7 +168,8 @@ public final class StreamHold {
 
   /** Nobody reads a deleted source: each fork has the beginning that it needs in its own row. */
   private static long beginningOf(StreamRow row) {
-    boolean needsData = row.end().n() > 0 && !row.gone() && !row.settings().trimmedWithLog();
+    boolean needsData =
+        row.end().n() > row.floor().n() && !row.gone() && !row.settings().trimmedWithLog();
     return needsData ? row.tail().first() : Long.MAX_VALUE;
   }
 }

@@ -155,10 +155,12 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             appends.confirmed(),
             reconfiguration::isLeaving,
             headroom);
-    this.admission = new Admission(context, availability, appends);
+    this.admission =
+        new Admission(context, availability, appends, () -> compactor().admitForgetting());
     this.appendFaults = new AppendFaults(context.faults(), appends);
     MasterLog log = new ActiveLog(availability, appends, appendFaults, reads);
-    this.streamWrites = new StreamWrites(context, log, headroom, overlay);
+    this.streamWrites =
+        new StreamWrites(context, log, headroom, overlay, () -> compactor().admitForgetting());
     this.certification =
         new Certification(
             context, mastership, replicators.values(), tracker, this::scheduleEvaluation);

@@ -8,6 +8,7 @@ import io.replog.core.WriteConcern;
 import io.replog.core.stream.StreamEntry;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.stream.StreamImport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,8 +36,17 @@ final class Admission {
   private final MasterContext context;
   private final Availability availability;
   private final Appends appends;
+  private final Supplier<@Nullable Refusal> fence;
 
-  Admission(MasterContext context, Availability availability, Appends appends) {
+  /**
+   * @param fence returns why the master takes no caps and floors now
+   */
+  Admission(
+      MasterContext context,
+      Availability availability,
+      Appends appends,
+      Supplier<@Nullable Refusal> fence) {
+    this.fence = fence;
     this.context = context;
     this.availability = availability;
     this.appends = appends;
@@ -56,6 +66,9 @@ final class Admission {
     boolean isImport = StreamEntry.KEY.equals(request.key());
     if (refusal == null && isImport) {
       refusal = StreamImport.check(request, context.config().streams().enabled());
+      if (refusal == null && request.payloads().stream().anyMatch(StreamEntry::needsFence)) {
+        refusal = fence.get();
+      }
     }
     if (refusal != null) {
       return reject(refusal);

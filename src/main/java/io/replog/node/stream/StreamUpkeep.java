@@ -50,6 +50,7 @@ final class StreamUpkeep {
   private final StreamHeadroom headroom;
   private final StreamClock clock;
   private final UnrecordedUses uses;
+  private final StreamAging aging;
   private final BiConsumer<StreamFrame, Consumer<AppendOutcome>> append;
   private final long beganNanos;
   private final TreeSet<Due> deadlines =
@@ -86,6 +87,7 @@ final class StreamUpkeep {
     this.clock = new StreamClock(context);
     this.uses = new UnrecordedUses(headroom);
     this.append = append;
+    this.aging = new StreamAging(context, log, overlay, headroom, clock, this::mayAppend, append);
     this.beganNanos = context.loop().nanoTime();
   }
 
@@ -127,6 +129,7 @@ final class StreamUpkeep {
     }
     run();
     correctCounts();
+    aging.tick();
   }
 
   /** Restarts the TTL of a stream that a client has read, or has tried to write. */
@@ -158,6 +161,7 @@ final class StreamUpkeep {
   /** Notes when a new stream expires, if that is soon. */
   void watch(String name) {
     StreamRow row = overlay.row(name);
+    aging.onCreated(row);
     if (row != null && hasExpiry(row)) {
       mayHaveExpiries = true;
       lastExpiringCreation = row.anchor();

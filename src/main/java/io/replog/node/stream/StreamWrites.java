@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,7 @@ public final class StreamWrites {
   private final StreamOverlay overlay;
   private final StreamUpkeep upkeep;
   private final OffsetChecks checks;
+  private final Supplier<@Nullable Refusal> fence;
   private final Set<Wait> waits = new LinkedHashSet<>();
 
   /** A request that waits without having written anything, so that its client may repeat it. */
@@ -105,8 +107,16 @@ public final class StreamWrites {
     }
   }
 
+  /**
+   * @param fence returns why the master takes no caps and cuts now
+   */
   public StreamWrites(
-      MasterContext context, MasterLog log, StreamHeadroom headroom, StreamOverlay overlay) {
+      MasterContext context,
+      MasterLog log,
+      StreamHeadroom headroom,
+      StreamOverlay overlay,
+      Supplier<@Nullable Refusal> fence) {
+    this.fence = fence;
     this.context = context;
     this.log = log;
     this.headroom = headroom;
@@ -160,7 +170,7 @@ public final class StreamWrites {
         switch (request.action()) {
           case Create create -> create.fork() == null ? name : create.fork().source();
           case StreamRequest.Delete _ -> null;
-          case StreamRequest.Append _, StreamRequest.StoreReader _ -> name;
+          case StreamRequest.Append _, StreamRequest.StoreReader _, StreamRequest.Cut _ -> name;
         };
     return admit(
         request,
@@ -180,6 +190,7 @@ public final class StreamWrites {
     return outcome instanceof StreamOutcome.Failed
         || outcome instanceof StreamOutcome.TableFull
         || outcome instanceof StreamOutcome.ReaderStored
+        || outcome instanceof StreamOutcome.Cut
         || (outcome instanceof StreamOutcome.Appended appended && appended.isDuplicate());
   }
 
@@ -197,7 +208,19 @@ public final class StreamWrites {
           new Refusal.NotActive("this master still reads its log to find the streams in it"),
           onResult);
     }
-    return decide(request, null, onResult, readers);
+    Refusal unfenced = needsFence(request) ? fence.get() : null;
+    return unfenced == null
+        ? decide(request, null, onResult, readers)
+        : refuseNow(unfenced, onResult);
+  }
+
+  /** A client may repeat the creation of a stream with caps while compaction is paused. */
+  private boolean needsFence(StreamRequest request) {
+    if (request.action() instanceof Create create && !create.caps().isNone()) {
+      StreamRow row = overlay.row(request.name());
+      return row == null || row.settings().caps().isNone();
+    }
+    return request.action() instanceof StreamRequest.Cut;
   }
 
   private Cancellable decide(
@@ -259,7 +282,7 @@ public final class StreamWrites {
     return handle;
   }
 
-  /** A reader that exists may move on within the reserve, so that a worker can drain its stream. */
+  /** Cuts and readers that exist may use the reserve, so that a worker can drain its stream. */
   private @Nullable Refusal refusal(StreamRequest request, long frameBytes, long tableBytes) {
     if (overlay.isCrowded()) {
       return new Refusal.NotActive(
@@ -272,7 +295,8 @@ public final class StreamWrites {
     if (refusal != null) {
       return refusal;
     }
-    return request.action() instanceof StreamRequest.StoreReader && tableBytes == 0
+    return request.action() instanceof StreamRequest.Cut
+            || (request.action() instanceof StreamRequest.StoreReader && tableBytes == 0)
         ? headroom.refusalWithinShare(frameBytes)
         : headroom.refusalOfStream(frameBytes, tableBytes);
   }

@@ -20,7 +20,10 @@ final class Block {
     STREAMS,
     /** The number of the block that has a stream entry, in two bytes. */
     DIRECTORY,
-    /** The number of an append in eight bytes, and the name of its stream. */
+    /**
+     * The {@code n} and the {@code bytes} of an append in eight bytes each, and the name of its
+     * stream.
+     */
     SAMPLES
   }
 

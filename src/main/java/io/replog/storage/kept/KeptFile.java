@@ -47,7 +47,7 @@ public final class KeptFile {
   public record Run(Hash hashBefore, LogRead.Frames frames) {}
 
   /** An append that stands for an equal share of the bytes of all stream entries. */
-  public record Sample(long sequence, String stream, long n) {}
+  public record Sample(long sequence, String stream, long n, long bytes) {}
 
   private record Index(List<Block.Slot> slots) {}
 
@@ -120,7 +120,8 @@ public final class KeptFile {
         (block, i) -> {
           ByteBuffer value = block.value(i);
           long n = value.getLong();
-          samples.add(new Sample(block.sequence(i), UTF_8.decode(value).toString(), n));
+          long bytes = value.getLong();
+          samples.add(new Sample(block.sequence(i), UTF_8.decode(value).toString(), n, bytes));
         });
     return samples;
   }

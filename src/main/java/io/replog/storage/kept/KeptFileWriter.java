@@ -35,10 +35,12 @@ public final class KeptFileWriter {
     final KeptEntry entry;
     final String stream;
     final long n;
+    final long bytes;
     final long append;
     char block;
 
-    Pending(KeptEntry entry, String stream, long n, long append) {
+    Pending(KeptEntry entry, String stream, long n, long bytes, long append) {
+      this.bytes = bytes;
       this.append = append;
       this.entry = entry;
       this.stream = stream;
@@ -97,12 +99,15 @@ public final class KeptFileWriter {
     openMaxMillis = Math.max(openMaxMillis, header.timestamp());
   }
 
-  /** Adds append {@code n} of a stream: its parts, and then the append itself. */
-  public void addAppend(String stream, long n, List<KeptEntry> entries) {
+  /**
+   * Adds append {@code n} of a stream, which then has so many bytes: its parts, and then the append
+   * itself.
+   */
+  public void addAppend(String stream, long n, long bytes, List<KeptEntry> entries) {
     List<Pending> ofStream = byStream.computeIfAbsent(stream, _ -> new ArrayList<>(1));
     String shared = ofStream.isEmpty() ? stream : ofStream.getFirst().stream;
     for (KeptEntry entry : entries) {
-      pending.add(new Pending(entry, shared, n, entries.getLast().sequence()));
+      pending.add(new Pending(entry, shared, n, bytes, entries.getLast().sequence()));
       ofStream.add(pending.getLast());
       streamBytes += weight(entry);
     }
@@ -200,7 +205,11 @@ public final class KeptFileWriter {
       values.add(
           new KeptEntry(
               hit.append,
-              ByteBuffer.allocate(Long.BYTES + name.length).putLong(hit.n).put(name).array()));
+              ByteBuffer.allocate(2 * Long.BYTES + name.length)
+                  .putLong(hit.n)
+                  .putLong(hit.bytes)
+                  .put(name)
+                  .array()));
     }
     write(Block.Kind.SAMPLES, values);
   }

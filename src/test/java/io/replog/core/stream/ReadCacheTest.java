@@ -22,7 +22,7 @@ class ReadCacheTest {
   private final List<StreamRow> seen = new ArrayList<>();
 
   @Test
-  void cachedReadsEqualUncachedOnesOverDeletionsForksTrimsAndResets() {
+  void cachedReadsEqualUncachedOnesOverDeletionsForksFloorsTrimsAndResets() {
     for (int seed = 0; seed < 12; seed++) {
       random = new SplittableRandom(seed);
       long limit = seed % 2 == 0 ? 6000 : 4 << 20;
@@ -65,6 +65,14 @@ class ReadCacheTest {
   }
 
   @Test
+  void aCutFreesWhatItHides() {
+    StreamRow row = append(create("s", TEXT, null), "secret");
+    assertThat(cached(whole(row))).endsWith("secret");
+    write(frame -> frame.update(row, RowChange.cutAt(Floor.after(row.tail()), 0)));
+    assertThat(cache.stats().bytes()).isZero();
+  }
+
+  @Test
   void aScanEvictsNothingAndAPageThatIsReadTwiceGetsIn() {
     List<Request> pages =
         IntStream.range(0, 100)
@@ -104,6 +112,11 @@ class ReadCacheTest {
       write(frame -> frame.delete(name));
     } else if (dice < 20) {
       write(frame -> frame.state(row));
+    } else if (dice < 40) {
+      StreamRow earlier = recentRow(30);
+      if (earlier.anchor() == row.anchor()) {
+        write(frame -> frame.update(row, RowChange.cutAt(Floor.after(earlier.tail()), 0)));
+      }
     } else {
       String filler = row.isJson() || random.nextBoolean() ? "x" : "ÿ"; // stored as base64
       append(row, "\"" + dice + filler.repeat(random.nextInt(dice < 22 ? 300_000 : 60)) + "\"");
@@ -113,10 +126,24 @@ class ReadCacheTest {
   private void createOrFork(String name, StreamRow source) {
     if (source == null) {
       String type = random.nextBoolean() ? "application/json" : "text/plain";
-      create(name, new StreamSettings(type, null, null, random.nextBoolean(), null), null);
+      Caps caps = new Caps(random.nextInt(3) * 8L, random.nextInt(3) * 300L, 0);
+      create(
+          name,
+          new StreamSettings(
+              type,
+              null,
+              null,
+              random.nextBoolean(),
+              null,
+              random.nextBoolean() ? caps : Caps.NONE),
+          null);
     } else {
       StreamRow earlier = recentRow(20);
-      create(name, earlier.settings(), earlier.tail());
+      write(
+          frame ->
+              frame.create(
+                  StreamRow.of(name, 7, earlier.settings(), earlier.tail(), 0)
+                      .withFloorOf(earlier)));
     }
   }
 

@@ -7,6 +7,7 @@ import io.replog.core.FrameCodec;
 import io.replog.core.stream.StreamRow.Reader;
 import io.replog.core.stream.StreamSettings.Fork;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +80,13 @@ class StreamEntryTest {
         new StreamRow(
             name,
             0,
-            new StreamSettings(type, most, most, true, new Fork(name, end, most)),
+            new StreamSettings(
+                type,
+                most,
+                most,
+                true,
+                new Fork(name, end, most),
+                new Caps(most, most, StreamRequest.MAX_TTL_SECONDS)),
             new Tail(end, most / 2, IntStream.range(0, 53).mapToObj(_ -> 1L).toList(), 1),
             false,
             seq,
@@ -88,7 +95,10 @@ class StreamEntryTest {
             most,
             most,
             true,
-            1);
+            1,
+            new Front(
+                new Floor(most, most),
+                Collections.nCopies(13, new Front.Cohort(new Floor(most, most), most))));
     StreamFrame frame = new StreamFrame(most / 2);
     StreamBody body = StreamBody.of(new byte[StreamBody.MAX_PART_BYTES], false);
     frame.append(frame.state(row), body, new RowChange(true, producer, seq, most, null));

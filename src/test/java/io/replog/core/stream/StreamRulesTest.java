@@ -40,7 +40,7 @@ class StreamRulesTest {
     send("s", put("a"));
 
     assertThat(send("s", new Create("Text/Plain; charset=x", body("b"), false, null, null, null)))
-        .isEqualTo(new Created(false, TEXT, end("s"), false));
+        .isEqualTo(new Created(false, TEXT, end("s"), false, Caps.NONE));
     assertThat(
             List.of(
                 new Create(JSON, StreamBody.EMPTY, false, null, null, null),

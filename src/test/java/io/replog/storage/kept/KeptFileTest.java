@@ -59,6 +59,7 @@ class KeptFileTest {
           writer.addAppend(
               "é" + random.nextInt(4),
               left,
+              left,
               frame.entries().stream()
                   .map(entry -> new KeptEntry(entry.sequence(), entry.payload()))
                   .toList());

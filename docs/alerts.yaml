@@ -165,6 +165,15 @@ groups:
           summary: The compaction of replog waits
           description: It cannot start, or cannot free over 1 GiB. replog status names the cause.
           runbook: docs/operations.md#compaction-waits
+      - alert: ReplogErasureOverdue
+        expr: max(max_over_time(replog_erasure_requested[1h] offset 30h)) > max(max_over_time(replog_erasure_completed[31h]))
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: An erasure of replog is overdue
+          description: It has not ended within 30 hours. replog status names the cause.
+          runbook: docs/operations.md#an-erasure-is-overdue
       - alert: ReplogKeptFileMissing
         expr: max(replog_compaction_missing_files) > 0
         for: 30m

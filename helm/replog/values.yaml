@@ -135,6 +135,14 @@ compaction:
   # -- Free the disk space of deleted streams, even behind older live data. Once this has been on, the cluster cannot return to 0.3.0: upgrade first, and switch it on separately
   enabled: false
 
+erase:
+  # -- Cron schedule of a job that runs `replog erase`: `0 3 * * 0`. Requires `compaction.enabled`; with `auth.existingSecret`, `client-token` needs the role `operate`. Empty: no job
+  schedule: ""
+  # -- Agree that each erasure deletes the earlier restore points of the archive. Required with an archive
+  giveUpHistory: false
+  # -- The job fails if the erasure takes longer. The default outlasts the deduplication window
+  waitSeconds: 108000
+
 restore:
   # -- Archive from which a new Helm release with one master takes its log, with the endpoint and credentials of `archive`. Entries that the archive lacks are lost. Has no effect once the cluster exists
   url: ""

@@ -203,6 +203,15 @@ spec:
             summary: The compaction of {{ include "replog.fullname" $ }} waits
             description: It cannot start, or cannot free over 1 GiB. replog status names the cause.
             runbook: docs/operations.md#compaction-waits
+        - alert: ReplogErasureOverdue
+          expr: max(max_over_time(replog_erasure_requested{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1h] offset 30h)) > max(max_over_time(replog_erasure_completed{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[31h]))
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: An erasure of {{ include "replog.fullname" $ }} is overdue
+            description: It has not ended within 30 hours. replog status names the cause.
+            runbook: docs/operations.md#an-erasure-is-overdue
         - alert: ReplogKeptFileMissing
           expr: max(replog_compaction_missing_files{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0
           for: 30m

@@ -558,6 +558,9 @@ paths:
             Stream-Closed: {schema: {type: string, enum: ["true"]}}
             Stream-TTL: {description: Seconds for which the stream may be idle, schema: {type: integer, format: int64}}
             Stream-Expires-At: {schema: {type: string, format: date-time}}
+            Replog-Max-Appends: {schema: {type: integer, format: int64}}
+            Replog-Max-Bytes: {schema: {type: integer, format: int64}}
+            Replog-Max-Age: {schema: {type: integer, format: int64}}
         "304": {description: The stream has the ETag of If-None-Match}
         "400": {description: The name is not valid}
         "404": {description: There is no such stream}
@@ -569,7 +572,7 @@ paths:
       summary: Create a stream or a fork
       description: >-
         The Content-Type, by default application/octet-stream, becomes that of the stream. Any media type
-        is allowed. A body is the first append.
+        is allowed. A body is the first append. The Replog-Max headers need replog.compaction.enabled, and the response echoes them.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - name: Stream-TTL
@@ -580,6 +583,9 @@ paths:
         - &streamClosed {name: Stream-Closed, in: header, description: true closes the stream after this body, schema: {type: boolean}}
         - {name: If-None-Match, in: header, description: "With *, a stream that exists gets 412 in place of 200", schema: {type: string}}
         - {name: Replog-Retention, in: header, description: The stream and its forks lose their oldest appends with the log, schema: {type: string, enum: [log]}}
+        - {name: Replog-Max-Appends, in: header, description: The stream keeps so many of its last appends, schema: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991}}
+        - {name: Replog-Max-Bytes, in: header, description: The stream keeps just enough of its last appends to reach this size, schema: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991}}
+        - {name: Replog-Max-Age, in: header, description: The stream keeps each append for so many seconds, schema: {type: integer, format: int64, minimum: 1, maximum: 3153600000}}
         - {name: Stream-Forked-From, in: header, description: "The path of the fork's source, such as /v1/stream/chat/42", schema: {type: string}}
         - {name: Stream-Fork-Offset, in: header, description: "Where the fork leaves its source, by default at the end", schema: {type: string}}
         - name: Stream-Fork-Sub-Offset
@@ -772,6 +778,32 @@ paths:
       summary: Forget a reader
       parameters: *positionParameters
       responses: *positionResponses
+  /v1/starts/{name}:
+    put:
+      tags: [streams]
+      operationId: cutStream
+      summary: Make a stream forget everything before an offset
+      description: Needs replog.compaction.enabled, and the role append. Existing forks keep their data.
+      parameters:
+        - {$ref: "#/components/parameters/StreamName"}
+      requestBody:
+        required: true
+        content:
+          text/plain: {schema: {type: string, description: An offset of the stream}, example: 0000000000000006-27e6437b}
+          application/json: {schema: {type: string}, example: 0000000000000006-27e6437b}
+      responses:
+        "204": {description: "The stream begins at the offset, or later"}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "403": {$ref: "#/components/responses/StreamForbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "500": {$ref: "#/components/responses/Failed"}
+        "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
+        "507": {$ref: "#/components/responses/DiskFull"}
   /v1/claims/{reader}:
     post:
       tags: [streams]
@@ -854,6 +886,65 @@ paths:
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "421": {$ref: "#/components/responses/NotMaster"}
         "503": {$ref: "#/components/responses/NotNow"}
+  /erase:
+    post:
+      tags: [operating]
+      operationId: erase
+      summary: Begin to erase all dead stream data from the disks and the archive
+      description: Needs replog.compaction.enabled. The erasure is complete once erasedBefore of GET /erase has reached the returned sequence.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                giveUpHistory: {type: boolean, description: The archive may lose all earlier restore points. Required with an archive}
+              additionalProperties: false
+            examples:
+              withoutArchive: {value: {giveUpHistory: false}}
+      responses:
+        "202":
+          description: The seal is committed, so every later master goes on with the erasure
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [sequence]
+                properties:
+                  sequence: {type: integer, format: int64}
+                additionalProperties: false
+              examples:
+                sealed: {value: {sequence: 900}}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "503": {$ref: "#/components/responses/NotNow"}
+    get:
+      tags: [operating]
+      operationId: erasure
+      summary: How far the erasures have come
+      responses:
+        "200":
+          description: The erasures since the last restore or recovery
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [sequence, erasedBefore, checked, unchecked]
+                properties:
+                  sequence: {type: integer, format: int64, description: "The newest seal, or 0"}
+                  erasedBefore: {type: integer, format: int64, description: "The seal of the last complete erasure, or 0"}
+                  waitsFor: {type: string, description: What a running erasure does or needs now}
+                  checked: {type: array, items: {type: string}, description: The nodes that have reported the last complete erasure}
+                  unchecked: {type: array, items: {type: string}, description: "The other known nodes, such as departed standbys"}
+                  archive: {type: string, description: The URL of the archive}
+                additionalProperties: false
+              examples:
+                done: {value: {sequence: 900, erasedBefore: 900, checked: [master-0, secondary-0], unchecked: []}}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "421": {$ref: "#/components/responses/NotMaster"}
   /read-index:
     post:
       tags: [operating]
@@ -1795,7 +1886,10 @@ components:
               ttlSeconds: {type: integer, format: int64}
               expiresAt: {type: string}
               retention: {type: string, enum: [log]}
-              skipped: {type: integer, format: int64, description: "The appends that retention has taken, if the node finds that out within 2 s"}
+              maxAppends: {type: integer, format: int64}
+              maxBytes: {type: integer, format: int64}
+              maxAgeSeconds: {type: integer, format: int64}
+              skipped: {type: integer, format: int64, description: "The appends that retention, caps and cuts have taken, as far as the node finds that out within 2 s"}
               remainingBytes: {type: integer, format: int64, description: The length of the other appends}
               readers:
                 type: array
@@ -1805,8 +1899,8 @@ components:
                   properties:
                     name: {type: string}
                     offset: {type: string}
-                    lag: {type: integer, format: int64, description: The appends after the offset}
-                    behindRetention: {type: boolean, description: "Retention has passed the offset, so a read there gets 410"}
+                    lag: {type: integer, format: int64, description: "The appends after the offset, without those that caps and cuts have taken"}
+                    behindRetention: {type: boolean, description: "Retention, a cap or a cut has passed the offset, so a read there gets 410"}
         next: {type: [string, "null"], description: For the parameter after; null on the last page}
     Page:
       type: object
@@ -1945,6 +2039,8 @@ components:
             heldBy: {type: string, description: Why no step is possible}
             missingFiles: {type: integer, description: Kept files that this node still has to fetch or repair}
             lostFiles: {type: integer, description: Kept files that an operator has given up}
+            erasedBefore: {type: integer, format: int64, description: As in GET /erase}
+            erasureWaitsFor: {type: string, description: What a running erasure does or needs now}
         streams:
           type: object
           description: The table of named streams on this node; absent while it is empty

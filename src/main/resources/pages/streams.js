@@ -171,13 +171,14 @@ function drawSummary() {
 }
 
 function drawCompaction() {
-  const { state, liveBytes, deadBytes, heldBy } = cluster.lead?.compaction ?? {};
+  const { state, liveBytes, deadBytes, heldBy, erasureWaitsFor } = cluster.lead?.compaction ?? {};
   const line = byId('compaction');
   line.hidden = !state;
   if (!state) return;
   byId('streams-panel').hidden = false;
   line.className = heldBy ? 'warn' : 'hint';
-  show(line, `Compaction is ${state}: ${size(liveBytes)} live, ${size(deadBytes)} dead.${heldBy ? ` It waits: ${heldBy}.` : ''}`);
+  show(line, `Compaction is ${state}: ${size(liveBytes)} live, ${size(deadBytes)} dead.${heldBy ? ` It waits: ${heldBy}.` : ''}`,
+    erasureWaitsFor ? ` An erasure runs: ${erasureWaitsFor}.` : '');
 }
 
 export function start() {

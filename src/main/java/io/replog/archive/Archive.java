@@ -12,7 +12,9 @@ import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -22,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +51,7 @@ public final class Archive {
   private final ObjectStore readStore;
   private final AtomicLong failures = new AtomicLong();
   private final BoundedCache<Opening, ArchivedLog> logs = new BoundedCache<>(1, _ -> 1);
+  private final AtomicInteger endingArchivers = new AtomicInteger();
   private final AtomicLong newOrigins = new AtomicLong();
   private volatile long floorExpiresNanos = System.nanoTime();
   private volatile Status status;
@@ -165,6 +169,11 @@ public final class Archive {
     }
   }
 
+  /** Returns whether this node may still upload for a mastership that it has lost. */
+  public boolean hasLateUploads() {
+    return endingArchivers.get() > 0;
+  }
+
   public Status status() {
     return status;
   }
@@ -244,6 +253,35 @@ public final class Archive {
         run.bytes().slice(), run.start().sequence(), run.end().before(), run.end().hashBefore());
   }
 
+  /** Consecutive frames of the packs, whose array nobody may change. */
+  public record Packed(LogStart start, ByteBuffer frames) {}
+
+  /**
+   * Returns the last frames before a sequence, in order: about so many bytes, and none if the
+   * archive has no earlier entry. Passes over accepted gaps.
+   */
+  public List<Packed> framesBefore(long sequence, int bytes) {
+    ArchivedLog log = log();
+    log.readFloor();
+    List<Packed> found = new ArrayList<>();
+    long first = log.first();
+    long left = bytes;
+    for (long last = sequence - 1; last >= first; ) {
+      try {
+        FrameRun run = log.read(last, null, last).upTo(last).from(first);
+        left -= run.size();
+        if (left < 0 && !found.isEmpty()) {
+          break;
+        }
+        found.add(new Packed(run.start(), run.bytes().slice()));
+        last = run.start().before();
+      } catch (EntriesLostException gap) {
+        last = gap.first() - 1;
+      }
+    }
+    return found.reversed();
+  }
+
   /**
    * Fetches the blocks after that of an entry in the background. Returns their last sequence, or
    * the highest long if the local log has all later entries.
@@ -259,6 +297,10 @@ public final class Archive {
       status = next;
       listener.run();
     }
+  }
+
+  void countEnding(int change) {
+    endingArchivers.addAndGet(change);
   }
 
   void countFailure() {

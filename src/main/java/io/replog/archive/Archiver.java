@@ -1,9 +1,11 @@
 package io.replog.archive;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.replog.core.DamagedFrameException;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.Erasure;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.log.SegmentedLog;
@@ -57,12 +59,16 @@ public final class Archiver {
   private volatile boolean isConfirming;
   private volatile boolean isConfirmingFiles;
   private volatile boolean hasEnded;
+  private volatile @Nullable ArchiveEraser eraser;
+  private volatile long erasedBefore;
+  private volatile @Nullable String erasing;
   private volatile Progress progress = new Progress(null, null, null, List.of(), List.of());
 
   /** On the upload thread only. */
   private @Nullable Uploader uploader;
 
   private long surveyedNanos;
+  private @Nullable Long eraserFailedNanos;
   private @Nullable Long downloadedNanos;
 
   /** The master first saw this sequence committed at this time. */
@@ -135,6 +141,22 @@ public final class Archiver {
   /** Returns whether the store has the files that an offer proposes, and their catalog. */
   public boolean hasKeptFiles(CatalogEntry offer) {
     return kept.has(offer);
+  }
+
+  /**
+   * Lets the next rounds delete what an erasure has replaced. Returns what is left to do, or null.
+   * Each later survey looks again, because an upload can arrive late.
+   */
+  public @Nullable String erase(Erasure erasure) {
+    ArchiveEraser running = eraser;
+    if (running == null || running.seal() != erasure.compacted()) {
+      eraser = new ArchiveEraser(directory, kept, erasure, options.packBytes());
+    }
+    if (erasedBefore == erasure.compacted()) {
+      return null;
+    }
+    return requireNonNullElse(
+        progress.problem(), requireNonNullElse(erasing, "the archive has not answered yet"));
   }
 
   /** Starts a round of uploads unless one runs. Called at every heartbeat. */
@@ -277,6 +299,7 @@ public final class Archiver {
   public void end(long committedNow) {
     committed = committedNow;
     hasEnded = true;
+    archive.countEnding(1);
     archive.publish(Archive.Status.notLeading(options.url()));
     options
         .uploadThread()
@@ -286,6 +309,7 @@ public final class Archiver {
                 var _ = attempt(to -> upload(to, committedNow, committedNow));
                 uploader = null;
               }
+              archive.countEnding(-1);
             });
   }
 
@@ -296,7 +320,44 @@ public final class Archiver {
     to.deleteTails();
     if (uploader == null || isSurveyDue(to.inspector())) {
       survey(to);
+      erasedBefore = 0;
     }
+    ArchiveEraser running = eraser;
+    if (running != null
+        && erasedBefore != running.seal()
+        && (eraserFailedNanos == null
+            || nowNanos - eraserFailedNanos >= SURVEY_PAUSE_WITH_GAP.toNanos())) {
+      eraseNext(running, to);
+    }
+  }
+
+  /** A failure to delete holds only the erasure, and no upload. */
+  private void eraseNext(ArchiveEraser running, Uploader to) throws DamagedFrameException {
+    CatalogEntry keep = kept.storedKeep(to.inspector());
+    if (keep != null) {
+      to.upload(keep.sequence(), keep.sequence());
+      to.packBefore(running.seal());
+    }
+    if (keep == null
+        || keep.erasure().compacted() < running.seal()
+        || to.archived() < keep.sequence()
+        || !to.inspector().gaps().isEmpty()) {
+      erasing = "the archive does not have the newest catalog with all its files yet";
+      eraserFailedNanos = progress.problem() == null ? null : Long.valueOf(nowNanos);
+      return;
+    }
+    try {
+      erasing = running.round(keep, to);
+      erasedBefore = erasing == null ? running.seal() : 0;
+    } catch (ArchiveException e) {
+      String why = String.valueOf(e.getMessage());
+      if (!why.equals(erasing)) {
+        LOG.warn("cannot erase in the archive why={}", why);
+      }
+      erasing = why;
+      eraserFailedNanos = nowNanos;
+    }
+    archive.onFloorRaised();
   }
 
   /** Kept files go first, because nobody could restore the entries without them. */

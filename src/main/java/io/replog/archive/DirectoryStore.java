@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /** An {@link ObjectStore} with one file for each object. */
 record DirectoryStore(Path root) implements ObjectStore {
+  private static final String UPLOAD = ".upload-";
+
   @Override
   public boolean create(String key, ByteBuffer... content) {
     Path file = root.resolve(key);
@@ -26,7 +29,7 @@ record DirectoryStore(Path root) implements ObjectStore {
     try {
       createDirectory(directory);
       // unlike Files.createTempFile, this lets the umask decide who may read the object
-      Path temporary = Files.createFile(directory.resolve(".upload-" + UUID.randomUUID()));
+      Path temporary = Files.createFile(directory.resolve(UPLOAD + UUID.randomUUID()));
       try (FileChannel out = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
         for (ByteBuffer part : content) {
           // in small writes, because the JDK copies each one to a direct buffer and keeps that
@@ -92,6 +95,22 @@ record DirectoryStore(Path root) implements ObjectStore {
       Files.deleteIfExists(root.resolve(key));
     } catch (IOException e) {
       throw failure("delete", key, e);
+    }
+  }
+
+  @Override
+  public void settle(String directory) {
+    Path path = root.resolve(directory);
+    if (Files.notExists(path)) {
+      return;
+    }
+    try (DirectoryStream<Path> unfinished = Files.newDirectoryStream(path, UPLOAD + "*")) {
+      for (Path file : unfinished) {
+        Files.deleteIfExists(file);
+      }
+      sync(path);
+    } catch (IOException e) {
+      throw failure("clean", directory, e);
     }
   }
 

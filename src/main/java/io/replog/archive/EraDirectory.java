@@ -20,7 +20,7 @@ record EraDirectory(ObjectStore store, UUID cluster, long era, IntSupplier versi
   static final int PAGE = 1000;
   private static final String FLOOR = "floor/";
   private static final String GAP = "gap/";
-  private static final String DAMAGED = "damaged/";
+  static final String DAMAGED = "damaged/";
   private static final String ORIGIN = "origin";
 
   @SuppressWarnings("UnnecessaryLambda") // one instance, so that equal directories are equal

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -120,6 +121,12 @@ final class KeptUploader {
             .distinct()
             .toList();
     due.stream().limit(FILES_PER_ROUND).forEach(file -> uploadFile(file, inspector));
+    Catalog offered = catalogs.get(entry.next());
+    // an erasure builds files of which the store will have the only copy
+    due.stream()
+        .limit(FILES_PER_ROUND)
+        .filter(file -> offered != null && file.last() < offered.localFrom())
+        .forEach(this::download);
     Catalog inForce = catalogs.get(entry.catalog());
     // this master may still fetch the other files from a node
     missing =
@@ -202,6 +209,23 @@ final class KeptUploader {
       throw new ArchiveException("the archive does not have all kept files of the newest catalog");
     }
     return Math.min(wanted, requireNonNull(catalogs.get(keep.catalog())).boundary().sequence());
+  }
+
+  /** Returns the newest keep that has a marker, if the listing has all its files now; else null. */
+  @Nullable CatalogEntry storedKeep(Inspector inspector) {
+    forgetStore();
+    var _ = upload(inspector);
+    return marked != null && isStored(marked, marked.catalog()) ? marked : null;
+  }
+
+  /** Returns whether the store's copy is intact. The next round replaces one that is not. */
+  boolean isIntact(Catalog.File file) {
+    return isStored(file) && (hasLocalMd5(file) || download(file));
+  }
+
+  /** Returns the files of the newest entry. */
+  Stream<Catalog.File> namedFiles() {
+    return catalogs.values().stream().flatMap(catalog -> catalog.files().stream());
   }
 
   /** A marker precedes its files, so that no restore takes the packs alone for the whole log. */

@@ -49,4 +49,7 @@ public interface ObjectStore {
 
   /** Deletes an object, if it exists. */
   void delete(String key);
+
+  /** Deletes the unfinished uploads in a directory, and makes all deletions in it durable. */
+  default void settle(String directory) {}
 }

@@ -121,11 +121,16 @@ final class Uploader {
 
   /** See {@link Inspector#confirm}. */
   void confirm(long before, long committed) throws DamagedFrameException {
+    packBefore(before);
+    inspector.confirm(before, archived, committed);
+  }
+
+  /** Writes the entries below a sequence, so that no later pack has them. */
+  void packBefore(long before) throws DamagedFrameException {
     upload(before - 1, 0);
     if (packStart.sequence() < before && pack.position() > 0) {
       putPack(collected());
     }
-    inspector.confirm(before, archived, committed);
   }
 
   void raiseFloor(long sequence) {

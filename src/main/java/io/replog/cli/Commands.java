@@ -8,6 +8,7 @@ import io.replog.cli.bench.BenchCommand;
 import io.replog.cli.client.AppendCommand;
 import io.replog.cli.client.AtRiskCommand;
 import io.replog.cli.client.ClientCommand;
+import io.replog.cli.client.EraseCommand;
 import io.replog.cli.client.ReadCommand;
 import io.replog.cli.client.RemoveSecondaryCommand;
 import io.replog.cli.client.StatusCommand;
@@ -152,6 +153,10 @@ public final class Commands {
             new Listed("restore", "Restore a log from its archive", RestoreCommand::new),
             new Listed("archive", "List, check or prune an archive", ArchiveCommand::new),
             new Listed("trim", "Delete old entries on all nodes", TrimCommand::new),
+            new Listed(
+                "erase",
+                "Remove dead stream data from all disks and the archive",
+                EraseCommand::new),
             new Listed(
                 "give-up-file", "Go on without a kept file that is lost", GiveUpFileCommand::new),
             new Listed(

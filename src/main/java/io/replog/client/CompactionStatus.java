@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param heldBy why no step is possible; null if nothing holds compaction
  * @param missingFiles kept files that the node still has to fetch or repair
  * @param lostFiles kept files that an operator has given up
+ * @param erasedBefore see {@link ErasureStatus}
+ * @param erasureWaitsFor null unless an erasure runs
  */
 public record CompactionStatus(
     @Nullable String state,
@@ -22,7 +24,9 @@ public record CompactionStatus(
     long deadBytes,
     @Nullable String heldBy,
     long missingFiles,
-    long lostFiles) {
+    long lostFiles,
+    long erasedBefore,
+    @Nullable String erasureWaitsFor) {
 
   /** Returns the status in a view; null if compaction has never been on. */
   public static @Nullable CompactionStatus of(ClusterView view) {
@@ -41,7 +45,9 @@ public record CompactionStatus(
             number(json, "deadBytes"),
             json.text("heldBy"),
             number(json, "missingFiles"),
-            number(json, "lostFiles"));
+            number(json, "lostFiles"),
+            number(json, "erasedBefore"),
+            json.text("erasureWaitsFor"));
   }
 
   private static long number(Json object, String name) {

@@ -358,6 +358,30 @@ public final class ReplogClient implements AutoCloseable {
         });
   }
 
+  /**
+   * Begins to erase all stream data that is dead now, and returns the sequence that {@link
+   * ErasureStatus#erasedBefore} has to reach.
+   *
+   * @param giveUpHistory whether the archive may lose its earlier restore points
+   * @throws ProblemException with status 409 without compaction, or for an archive without that
+   *     consent
+   */
+  public long erase(boolean giveUpHistory) throws ClientException {
+    String json = Json.write(out -> out.writeBooleanField("giveUpHistory", giveUpHistory));
+    return retries.<Long>send(
+        Kind.REPEATABLE_WRITE,
+        node -> {
+          HttpResponse<InputStream> response =
+              node.expect(202, request(node, "POST", "/erase", json));
+          return node.parse(
+              response, node.body(response), (answer, text) -> answer.number("sequence"));
+        });
+  }
+
+  public ErasureStatus erasure() throws ClientException {
+    return get("/erase", ErasureStatus::of);
+  }
+
   /** Returns what a node tells about its kept files; null if its log is not compacted. */
   public @Nullable KeptFiles keptFiles() throws ClientException {
     try {

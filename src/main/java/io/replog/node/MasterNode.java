@@ -376,6 +376,18 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   @Override
+  public void erase(boolean givesUpHistory, Consumer<EraseResult> onResult) {
+    loop.execute(
+        () -> {
+          if (phases.phase() instanceof ActiveMaster active) {
+            active.compactor().erase(givesUpHistory, onResult);
+          } else {
+            onResult.accept(new EraseResult.NotMaster());
+          }
+        });
+  }
+
+  @Override
   public void giveUpFile(Hash name, Consumer<GiveUpResult> onResult) {
     loop.execute(
         () -> {

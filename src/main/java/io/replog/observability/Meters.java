@@ -63,6 +63,8 @@ public final class Meters {
   public static final String COMPACTION_STEPS = "replog.compaction.steps";
   public static final String COMPACTION_HELD = "replog.compaction.held";
   public static final String COMPACTION_MISSING = "replog.compaction.missing.files";
+  public static final String ERASURE_REQUESTED = "replog.erasure.requested";
+  public static final String ERASURE_COMPLETED = "replog.erasure.completed";
   public static final String ARCHIVE_SEQUENCE = "replog.archive.sequence";
   public static final String ARCHIVE_LAG = "replog.archive.lag.seconds";
   public static final String ARCHIVE_MISSING = "replog.archive.missing.entries";

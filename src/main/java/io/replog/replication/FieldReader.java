@@ -11,6 +11,7 @@ import io.replog.evidence.Equivocation;
 import io.replog.evidence.LogHead;
 import io.replog.evidence.Signature;
 import io.replog.evidence.Signed;
+import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.Heads;
 import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReplicaStatus;
@@ -139,6 +140,18 @@ final class FieldReader {
       heads.add(head());
     }
     return heads;
+  }
+
+  DiskReport disk() throws MalformedMessageException {
+    return new DiskReport(text(), number(), number(), flag(), textOrNull());
+  }
+
+  List<DiskReport> disks() throws MalformedMessageException {
+    List<DiskReport> disks = new ArrayList<>();
+    for (int left = count(DiskReport.MAX_MASTERS, "disks"); left > 0; left--) {
+      disks.add(disk());
+    }
+    return disks;
   }
 
   Signed<Attestation> attestation() throws MalformedMessageException {

@@ -11,12 +11,14 @@ import io.replog.evidence.Equivocation;
 import io.replog.evidence.LogHead;
 import io.replog.evidence.Signature;
 import io.replog.evidence.Signed;
+import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the fields of a message into a buffer. Without a buffer, it only counts the bytes. */
@@ -169,11 +171,27 @@ final class FieldWriter {
   }
 
   FieldWriter heads(List<Signed<LogHead>> values) {
+    return list(values, this::head);
+  }
+
+  FieldWriter disk(DiskReport value) {
+    return truncatedText(value.node())
+        .number(value.era())
+        .number(value.erasedBefore())
+        .flag(value.hasDeparted())
+        .truncatedTextOrNull(value.problem());
+  }
+
+  FieldWriter disks(List<DiskReport> values) {
+    return list(values, this::disk);
+  }
+
+  private <T> FieldWriter list(List<T> values, Consumer<T> write) {
     size += Short.BYTES;
     if (out != null) {
       out.putShort((short) values.size());
     }
-    values.forEach(this::head);
+    values.forEach(write);
     return this;
   }
 

@@ -376,6 +376,8 @@ public sealed interface PeerMessage {
    * @param next the same for the offered catalog
    * @param missingFiles what it lacks of the catalog in force
    * @param problem why it makes no progress, in one line
+   * @param erasedBefore the seal of the last erasure that it knows as complete
+   * @param masters from a secondary that knows of an erasure: the disks of the master-capable nodes
    */
   record KeptStatus(
       UUID clusterId,
@@ -389,11 +391,33 @@ public sealed interface PeerMessage {
       @Nullable Hash catalog,
       @Nullable Hash next,
       long missingFiles,
-      @Nullable String problem)
+      @Nullable String problem,
+      long erasedBefore,
+      DiskReport disk,
+      List<DiskReport> masters)
       implements KeptMessage {
     /** Returns whether the node has a catalog with all its files. */
     public boolean has(Hash name) {
       return name.equals(catalog) || name.equals(next);
+    }
+  }
+
+  /**
+   * How far a node has erased its disk.
+   *
+   * @param erasedBefore a seal of this era, or 0
+   * @param hasDeparted whether the node has been silent for so long that no erasure waits for it
+   */
+  record DiskReport(
+      String node, long era, long erasedBefore, boolean hasDeparted, @Nullable String problem) {
+    public static final int MAX_MASTERS = 100;
+
+    public boolean hasErased(long ofEra, long seal) {
+      return era == ofEra && erasedBefore >= seal;
+    }
+
+    public DiskReport asDeparted() {
+      return new DiskReport(node, era, erasedBefore, true, null);
     }
   }
 

@@ -242,7 +242,10 @@ public final class PeerMessageCodec {
               .hashOrNull(m.catalog())
               .hashOrNull(m.next())
               .number(m.missingFiles())
-              .truncatedTextOrNull(m.problem());
+              .truncatedTextOrNull(m.problem())
+              .number(m.erasedBefore())
+              .disk(m.disk())
+              .disks(m.masters());
       case KeptRequest m ->
           out.type(KEPT_REQUEST).hash(m.name()).number(m.position()).flag(m.isSuspect());
       case KeptChunk m ->
@@ -347,7 +350,10 @@ public final class PeerMessageCodec {
               fields.hashOrNull(),
               fields.hashOrNull(),
               fields.number(),
-              fields.textOrNull());
+              fields.textOrNull(),
+              fields.number(),
+              fields.disk(),
+              fields.disks());
       case KEPT_REQUEST -> new KeptRequest(fields.hash(), fields.number(), fields.flag());
       case KEPT_CHUNK ->
           new KeptChunk(fields.hash(), fields.number(), fields.number(), frames(in, owned));

@@ -107,6 +107,14 @@ public final class StreamTableFile {
     }
   }
 
+  /** Deletes what an interrupted write has left, and if asked the file too. */
+  public void delete(boolean alsoTheFile) throws IOException {
+    disk.delete(TEMPORARY);
+    if (alsoTheFile) {
+      disk.delete(NAME);
+    }
+  }
+
   private byte[] bytes(DataInputStream in, int length) throws IOException {
     require(length > 0 && length <= FrameCodec.MAX_PAYLOAD, "has a row of a wrong length");
     byte[] bytes = new byte[length];

@@ -8,6 +8,7 @@ import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.Erasure;
 import io.replog.core.stream.StreamEntry;
 import io.replog.storage.SimDisk;
 import io.replog.storage.kept.Catalog;
@@ -159,7 +160,13 @@ final class CompactedLog {
     SegmentedLog log = source.log;
     newest =
         new CatalogEntry(
-            SourceLog.CLUSTER, source.epoch, log.lastSequence() + 1, inForce, next, lost);
+            SourceLog.CLUSTER,
+            source.epoch,
+            log.lastSequence() + 1,
+            inForce,
+            next,
+            lost,
+            Erasure.NONE);
     log.append(
         FrameCodec.encode(
             new HashChain(),

@@ -101,4 +101,14 @@ class DirectoryArchiveTest extends ArchiveContract {
     assertThat(code).as("%s", text).isEqualTo(exitCode);
     return text.toString();
   }
+
+  @Test
+  void settlingDeletesOnlyUnfinishedUploads(@TempDir Path place) throws IOException {
+    ObjectStore files = ObjectStore.of(place.toUri());
+    assertThat(files.create("pack/whole", ByteBuffer.allocate(1))).isTrue();
+    Files.writeString(place.resolve("pack/.upload-1"), "secret");
+    files.settle("pack/");
+    files.settle("tail/");
+    assertThat(place.resolve("pack").toFile().list()).containsExactly("whole");
+  }
 }

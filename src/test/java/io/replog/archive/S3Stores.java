@@ -8,7 +8,7 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.regions.Region;
 
 /** Connects to S3 servers on loopback, whatever the environment of this machine says. */
-final class S3Stores {
+public final class S3Stores {
   private S3Stores() {}
 
   /**
@@ -16,7 +16,7 @@ final class S3Stores {
    *
    * @param variables stand in for the environment of the HTTP client
    */
-  static ObjectStore connect(
+  public static ObjectStore connect(
       String endpoint, String place, String secret, Map<String, String> variables) {
     return new S3Store(
         SettingType.archiveUrl().require("URL", "s3://" + place),

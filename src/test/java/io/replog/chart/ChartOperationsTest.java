@@ -1,6 +1,7 @@
 package io.replog.chart;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -111,6 +112,28 @@ class ChartOperationsTest {
     ChartTest.assertRestricted(container);
     assertThat(objects("archive: {url: none, verify: {schedule: '@daily'}}"))
         .noneMatch(object -> object.kind().equals("CronJob"));
+  }
+
+  @Test
+  void aScheduleAddsAJobThatErasesWithTheTokenOfTheRelease() throws IOException {
+    String values =
+        "{security: {enabled: true}, archive: {url: 's3://a/b'}, compaction: {enabled: %s}, erase:"
+            + " {schedule: '@weekly', giveUpHistory: %s}}";
+    Manifest container =
+        Chart.one(objects(values.formatted(true, true)), "CronJob", "replog-erase")
+            .part("spec.jobTemplate.spec.template.spec")
+            .parts("containers")
+            .getFirst();
+
+    assertThat(container.at("args"))
+        .isEqualTo(
+            List.of("erase", "--url=https://replog:8080", "--wait=108000s", "--give-up-history"));
+    assertThat(container.text("env")).contains("REPLOG_TOKEN_FILE");
+    ChartTest.assertRestricted(container);
+    assertThatThrownBy(() -> objects(values.formatted(false, true)))
+        .hasMessageContaining("requires compaction.enabled");
+    assertThatThrownBy(() -> objects(values.formatted(true, false)))
+        .hasMessageContaining("restore points");
   }
 
   @Test

@@ -152,7 +152,9 @@ class CompactedBackupTest {
   @Test
   void anImportWarnsWhileTheTargetMayTakeAStep() {
     export(0);
-    var on = new CompactionApi.Progress(CompactionApi.State.ON, 0, 0, 0, null, Map.of());
+    var on =
+        new CompactionApi.Progress(
+            CompactionApi.State.ON, 0, 0, 0, null, Map.of(), CompactionApi.ErasureProgress.NONE);
     target.node.compaction = new CompactionApi.Status(1, List.of(), List.of(), on);
     assertThat(replog(0, target, "import", file.toString(), "--renumber"))
         .contains("Warning", "replog.streams.enabled=false");

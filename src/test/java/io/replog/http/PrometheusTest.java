@@ -173,7 +173,13 @@ class PrometheusTest {
             List.of(),
             List.of(),
             new CompactionApi.Progress(
-                CompactionApi.State.ON, 5, 7, 1, "s-0 lacks 12 bytes", Map.of()));
+                CompactionApi.State.ON,
+                5,
+                7,
+                1,
+                "s-0 lacks 12 bytes",
+                Map.of(),
+                CompactionApi.ErasureProgress.NONE));
     assertThat(api.get("/cluster").body())
         .contains(
             "\"compaction\":{\"state\":\"on\",\"boundary\":9,\"liveBytes\":5,\"deadBytes\":7,\"heldBy\":\"s-0");

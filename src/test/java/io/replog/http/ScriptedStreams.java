@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.Floor;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.RowChange;
 import io.replog.core.stream.StreamBody;
@@ -81,6 +82,14 @@ final class ScriptedStreams implements StreamApi {
   /** Tells the listeners that the node has discarded its table. */
   void reset() {
     node.run(() -> listeners.forEach(Listener::reset));
+  }
+
+  void cutAtEnd(String name) {
+    change(
+        frame -> {
+          StreamRow row = rows.get(name);
+          frame.update(row, RowChange.cutAt(new Floor(row.end().n(), row.tail().bytes()), 0));
+        });
   }
 
   void delete(String name) {

@@ -134,7 +134,7 @@ class ClientsPageIT {
     master.process().kill();
     write();
     Program bank = recipe("Event sourcing");
-    Program eraser = recipe("Erase a person's data");
+    Program eraser = recipe("A key for each person");
     for (Program writer : writers) {
       writer.finish();
     }
@@ -333,11 +333,7 @@ class ClientsPageIT {
   }
 
   private static Program recipe(String heading, String url, String setup) throws IOException {
-    String source =
-        blocks("stream-recipes.md", "Recipes for streams", "js").getFirst()
-            + String.join("\n", blocks("stream-recipes.md", heading, "js"));
-    return programs.start(
-        "recipe.mjs", source.replace(PRINTED, url), setup + "exec node recipe.mjs");
+    return programs.recipe(heading, url, setup);
   }
 
   private static String client(String heading, String language, String url) throws IOException {

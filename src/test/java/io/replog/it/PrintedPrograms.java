@@ -64,6 +64,15 @@ final class PrintedPrograms implements AutoCloseable {
         .toList();
   }
 
+  /** Starts a program of {@code stream-recipes.md} against a URL, after a shell's commands. */
+  Program recipe(String heading, String url, String setup) throws IOException {
+    String source =
+        blocks("stream-recipes.md", "Recipes for streams", "js").getFirst()
+            + String.join("\n", blocks("stream-recipes.md", heading, "js"));
+    return start(
+        "recipe.mjs", source.replace("http://localhost:8080", url), setup + "exec node recipe.mjs");
+  }
+
   /** Saves a file and starts a shell line, which must end with an {@code exec}. */
   Program start(String file, String source, String line) throws IOException {
     Path directory = Files.createDirectories(processes.newDirectory(file));

@@ -21,8 +21,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Directed runs of compaction. {@link KeptInvariants} checks every turn of them too. */
@@ -119,7 +117,7 @@ class CompactionTest {
       run.commit(master, i + "x".repeat(600));
     }
     run.pass(Duration.ofSeconds(3));
-    MasterApi.TrimResult result = answer(then -> master.node().trim(master.committed(), then));
+    MasterApi.TrimResult result = run.answer(then -> master.node().trim(master.committed(), then));
     assertThat(((MasterApi.TrimResult.Done) result).firstSequence()).isGreaterThan(10);
     assertThat(progress().heldBy()).contains("replog.streams.enabled");
     assertThat(run.cluster().nodes()).noneMatch(any -> any.state().usesKeptFiles());
@@ -208,7 +206,7 @@ class CompactionTest {
 
     long boundary = run.active().node().compaction().boundary();
     MasterApi.TrimResult result =
-        answer(then -> run.active().node().trim(run.active().committed(), then));
+        run.answer(then -> run.active().node().trim(run.active().committed(), then));
     assertThat(((MasterApi.TrimResult.Done) result).firstSequence())
         .isGreaterThan(boundary)
         .isEqualTo(run.active().node().log().firstSequence());
@@ -269,7 +267,7 @@ class CompactionTest {
 
   private void write(StreamWrite write) {
     StreamOutcome outcome =
-        answer(
+        run.answer(
             then ->
                 run.active()
                     .node()
@@ -280,7 +278,7 @@ class CompactionTest {
 
   private List<String> read(SimNode node) {
     StreamApi.Lookup lookup =
-        answer(then -> node.node().streams().lookUp("old", run.active().committed(), then));
+        run.answer(then -> node.node().streams().lookUp("old", run.active().committed(), then));
     try {
       return Links.page(
               lookup.row(),
@@ -298,14 +296,7 @@ class CompactionTest {
   }
 
   private CompactionApi.GiveUpResult giveUp(Hash name) {
-    return answer(then -> run.active().node().giveUpFile(name, then));
-  }
-
-  private <T> T answer(Consumer<Consumer<T>> request) {
-    AtomicReference<T> answer = new AtomicReference<>();
-    request.accept(answer::set);
-    run.await("an answer", () -> answer.get() != null);
-    return answer.get();
+    return run.answer(then -> run.active().node().giveUpFile(name, then));
   }
 
   private Hash firstFile() {

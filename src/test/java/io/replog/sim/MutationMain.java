@@ -116,6 +116,7 @@ final class MutationMain {
         switch (names) {
           case RecoveryRun.NAME -> List.of(seed -> new RecoveryRun(seed).run());
           case ClaimRun.NAME -> List.of(seed -> new ClaimRun(seed).run());
+          case ForgettingRun.NAME -> List.of(seed -> new ForgettingRun(seed).run());
           case "all" -> Profile.ALL.stream().map(MutationMain::runOf).toList();
           default ->
               Stream.of(names.split(",", -1)).map(Profile::named).map(MutationMain::runOf).toList();

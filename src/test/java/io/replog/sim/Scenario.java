@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * A directed run of a simulated cluster: the test decides what fails and when, and {@link
@@ -124,6 +125,14 @@ final class Scenario {
       throw new AssertionError(
           "not within " + PATIENCE.toSeconds() + " s: " + what + "\n" + describe());
     }
+  }
+
+  /** Sends a request with a callback, and waits for its answer. */
+  <T> T answer(Consumer<Consumer<T>> request) {
+    AtomicReference<T> answer = new AtomicReference<>();
+    request.accept(answer::set);
+    await("an answer", () -> answer.get() != null);
+    return answer.get();
   }
 
   /** Waits until a node is active and accepts appends. */

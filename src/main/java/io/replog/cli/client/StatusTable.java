@@ -160,6 +160,14 @@ final class StatusTable {
           "Compaction waits: %s.%n",
           TerminalWriter.escapeLine(out, TerminalWriter.escapeLineFeeds(heldBy)));
     }
+    String erasing = status.erasureWaitsFor();
+    if (erasing != null) {
+      out.printf(
+          "An erasure runs: %s.%n",
+          TerminalWriter.escapeLine(out, TerminalWriter.escapeLineFeeds(erasing)));
+    } else if (status.erasedBefore() > 0) {
+      out.printf("Erased: the stream data that was dead at entry %d.%n", status.erasedBefore());
+    }
     if (status.missingFiles() + status.lostFiles() > 0) {
       out.printf(
           "Kept files: %d still to fetch, %d given up.%n",

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.stream.Collectors.joining;
 
 import io.replog.core.Entry;
+import io.replog.core.Era;
 import io.replog.core.Frame;
 import io.replog.core.Hash;
 import java.util.HashMap;
@@ -28,7 +29,8 @@ public record CatalogEntry(
     long sequence,
     @Nullable Hash catalog,
     @Nullable Hash next,
-    List<Hash> lost) {
+    List<Hash> lost,
+    Erasure erasure) {
   private static final String OFFER = "\u001estream offer __ds ";
   private static final String KEEP = "\u001estream keep __ds ";
 
@@ -59,6 +61,7 @@ public record CatalogEntry(
     }
     String catalog = fields.get("catalog");
     String lost = fields.get("lost");
+    String erasure = fields.get("erasure");
     try {
       return new CatalogEntry(
           UUID.fromString(fields.getOrDefault("cluster", "")),
@@ -66,10 +69,25 @@ public record CatalogEntry(
           Long.parseLong(fields.getOrDefault("at", "")),
           catalog == null ? null : Hash.parse(catalog),
           isOffer ? Hash.parse(fields.getOrDefault("next", "")) : null,
-          lost == null ? List.of() : Stream.of(lost.split(",", -1)).map(Hash::parse).toList());
+          lost == null ? List.of() : Stream.of(lost.split(",", -1)).map(Hash::parse).toList(),
+          erasure == null ? Erasure.NONE : Erasure.parse(erasure));
     } catch (IllegalArgumentException malformed) {
       return null;
     }
+  }
+
+  /** Returns whether a frame is the keep that begins an erasure. */
+  public static boolean isSeal(Frame frame) {
+    CatalogEntry entry = StreamEntry.isStreamFrame(frame) ? decode(frame.first().payload()) : null;
+    return entry != null && entry.erasure.requested() == frame.first().sequence();
+  }
+
+  /**
+   * Returns the erasures that count in an era. After a restore or a recovery, an earlier one would
+   * delete history that nobody has given up.
+   */
+  public static Erasure erasureIn(long era, @Nullable CatalogEntry entry) {
+    return entry != null && Era.of(entry.epoch) == era ? entry.erasure : Erasure.NONE;
   }
 
   public byte[] encode() {
@@ -85,7 +103,8 @@ public record CatalogEntry(
             + (next == null ? "" : " next=" + next)
             + (lost.isEmpty()
                 ? ""
-                : " lost=" + lost.stream().map(Hash::toString).collect(joining(",")));
+                : " lost=" + lost.stream().map(Hash::toString).collect(joining(",")))
+            + (erasure.equals(Erasure.NONE) ? "" : " erasure=" + erasure.text());
     return text.getBytes(US_ASCII);
   }
 

@@ -283,7 +283,7 @@ final class EntryCodec {
     return new Front.Cohort(new Floor(values[0], values[1]), values[2]);
   }
 
-  private static long[] numbers(String text, int count) {
+  static long[] numbers(String text, int count) {
     long[] values = Stream.of(text.split(",", -1)).mapToLong(EntryHeader::parseNumber).toArray();
     if (values.length != count) {
       throw new IllegalArgumentException("not " + count + " numbers");

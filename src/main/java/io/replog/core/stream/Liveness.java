@@ -73,6 +73,16 @@ public final class Liveness {
     return false;
   }
 
+  /** Returns the append that an entry is or repeats, if that is live; else null. */
+  public StreamEntry.@Nullable Append liveAppend(
+      @Nullable StreamEntry entry, long sequence, long messagesFrom) {
+    StreamEntry original = entry instanceof StreamEntry.Copy copy ? copy.append() : entry;
+    return original instanceof StreamEntry.Append append
+            && isLive(append.name(), append.end().n(), append.bytes(), sequence, messagesFrom)
+        ? append
+        : null;
+  }
+
   /** Returns a fork with lost entries, for which a dead append may have passed as live; or null. */
   public @Nullable String undecided() {
     return undecided;

@@ -142,7 +142,9 @@ record ClusterDocument(
       @Nullable Long deadBytes,
       @Nullable String heldBy,
       int missingFiles,
-      int lostFiles) {
+      int lostFiles,
+      @Nullable Long erasedBefore,
+      @Nullable String erasureWaitsFor) {
     static @Nullable Compaction of(CompactionApi.@Nullable Status status) {
       if (status == null) {
         return null;
@@ -155,7 +157,9 @@ record ClusterDocument(
           led == null ? null : led.deadBytes(),
           led == null ? null : led.heldBy(),
           status.missing().size(),
-          status.lost().size());
+          status.lost().size(),
+          led == null || led.erasure().sequence() == 0 ? null : led.erasure().erasedBefore(),
+          led == null ? null : led.erasure().waitsFor());
     }
   }
 

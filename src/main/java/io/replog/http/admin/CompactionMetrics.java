@@ -63,6 +63,14 @@ final class CompactionMetrics {
         Meters.COMPACTION_MISSING,
         "Kept files that this node has to fetch or repair",
         () -> status().map(now -> (long) now.missing().size()));
+    gauge(
+        Meters.ERASURE_REQUESTED,
+        "Sequence of the newest erasure's seal",
+        () -> progress().map(led -> led.erasure().sequence()));
+    gauge(
+        Meters.ERASURE_COMPLETED,
+        "Sequence of the last complete erasure's seal",
+        () -> progress().map(led -> led.erasure().erasedBefore()));
     held =
         MultiGauge.builder(Meters.COMPACTION_HELD)
             .description("1 while the label's cause holds compaction")

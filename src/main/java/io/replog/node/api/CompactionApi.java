@@ -19,6 +19,15 @@ public interface CompactionApi {
   }
 
   /**
+   * Begins to erase the stream data that is dead now. Calls back on the node's thread.
+   *
+   * @param givesUpHistory whether the archive may lose its earlier restore points
+   */
+  default void erase(boolean givesUpHistory, Consumer<EraseResult> onResult) {
+    onResult.accept(new EraseResult.NotMaster());
+  }
+
+  /**
    * Compaction as one node sees it.
    *
    * @param missing the files that this node still has to fetch or repair
@@ -40,7 +49,43 @@ public interface CompactionApi {
       long deadBytes,
       long steps,
       @Nullable String heldBy,
-      Map<String, Long> missingAt) {}
+      Map<String, Long> missingAt,
+      ErasureProgress erasure) {}
+
+  /**
+   * The erasures since the last restore or recovery.
+   *
+   * @param sequence the newest seal, or 0
+   * @param erasedBefore the seal of the last complete erasure, or 0
+   * @param waitsFor what a running erasure does or needs now, in one line for operators
+   * @param checked the nodes that have reported the complete erasure to this master
+   * @param unchecked the other known nodes
+   * @param archive the archive's URL, or null
+   */
+  record ErasureProgress(
+      long sequence,
+      long erasedBefore,
+      @Nullable String waitsFor,
+      List<String> checked,
+      List<String> unchecked,
+      @Nullable String archive) {
+    public static final ErasureProgress NONE =
+        new ErasureProgress(0, 0, null, List.of(), List.of(), null);
+  }
+
+  sealed interface EraseResult {
+    /** The seal is committed, so every later master goes on with the erasure. */
+    record Sealed(long sequence) implements EraseResult {}
+
+    record CompactionOff() implements EraseResult {}
+
+    /** The cluster has an archive, and the request has not given up its history. */
+    record KeepsHistory() implements EraseResult {}
+
+    record TryAgain(String why) implements EraseResult {}
+
+    record NotMaster() implements EraseResult {}
+  }
 
   enum State {
     /** The switch is on, and not every seat has saved the new format yet. */

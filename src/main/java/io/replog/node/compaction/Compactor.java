@@ -9,8 +9,10 @@ import io.replog.core.Hash;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.Erasure;
 import io.replog.core.stream.StreamEntry;
 import io.replog.node.api.CompactionApi;
+import io.replog.node.api.CompactionApi.EraseResult;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.membership.MasterContext;
@@ -68,6 +70,7 @@ public final class Compactor {
   private final Holders holders;
   private final KeptRetention retention;
   private final StepSearch search;
+  private final Erasures erasures;
   private @Nullable CatalogEntry lastKept;
   private boolean hasStarted;
   private boolean isFenceWanted;
@@ -97,7 +100,9 @@ public final class Compactor {
     this.archive = context.localLog().archiveLifecycle();
     this.holders = new Holders(context, replicators);
     this.retention = retention;
-    this.search = new StepSearch(context, holders, anchors, trimming, retention);
+    ErasureSteps erasing = new ErasureSteps(context);
+    this.search = new StepSearch(context, holders, anchors, trimming, retention, erasing);
+    this.erasures = new Erasures(context, mastership.epoch(), holders, anchors, trimming, erasing);
     this.appendedNanos = context.loop().nanoTime();
     this.freeNanos = appendedNanos;
   }
@@ -112,6 +117,7 @@ public final class Compactor {
     hasEnded = true;
     own.lead(null);
     search.end();
+    erasures.end();
     retention.answerTrims("this master has lost its role");
   }
 
@@ -126,6 +132,7 @@ public final class Compactor {
     freeNanos = heldBy == null ? now : freeNanos;
     String shown = !hasStarted || now - freeNanos >= PATIENCE.toNanos() ? heldBy : null;
     retention.answerOverdueTrims(heldBy);
+    erasures.refuseOverdue(heldBy);
     Map<String, Long> missingAt = new TreeMap<>();
     holders.statuses().forEach((node, status) -> missingAt.put(node, status.missingFiles()));
     missingAt.values().removeIf(count -> count == 0);
@@ -138,7 +145,8 @@ public final class Compactor {
             search.deadBytes(),
             steps,
             shown,
-            missingAt));
+            missingAt,
+            erasures.progress(shown)));
   }
 
   /**
@@ -154,6 +162,18 @@ public final class Compactor {
         ? null
         : new Refusal.NotActive(
             "compaction is still starting" + (heldBy == null ? "" : ": " + heldBy));
+  }
+
+  /** See {@link CompactionApi#erase}. */
+  public void erase(boolean givesUpHistory, Consumer<EraseResult> onResult) {
+    if (!context.config().compacts()) {
+      onResult.accept(new EraseResult.CompactionOff());
+    } else if (!givesUpHistory && context.localLog().archiveNote().hasArchive()) {
+      onResult.accept(new EraseResult.KeepsHistory());
+    } else {
+      erasures.request(onResult);
+      advance();
+    }
   }
 
   /** Names a file as lost, in a keep that waits for no node's files. */
@@ -190,7 +210,7 @@ public final class Compactor {
 
   /** Does what is due, and returns what holds the rest. */
   private @Nullable String proceed() {
-    hasStarted |= saved() != null;
+    hasStarted |= saved() != null || (erasures.isRequested() && holders.isQuorumFenced());
     String why = hasStarted ? null : fence();
     if (why != null) {
       return why;
@@ -214,8 +234,20 @@ public final class Compactor {
     if (why != null) {
       return why;
     }
-    if (entry != null && (entry.next() != null || !isInLog(entry))) {
-      return closeOffer(entry);
+    boolean isOpen = entry != null && (entry.next() != null || !isInLog(entry));
+    erasures.trim();
+    Erasures.Change change = erasures.advance(log.nextSequence(), isOpen);
+    if (change != null) {
+      append(
+          entry == null ? null : entry.catalog(),
+          null,
+          entry == null ? List.of() : entry.lost(),
+          change.erasure(),
+          change.onResult());
+      return null;
+    }
+    if (isOpen) {
+      return closeOffer(requireNonNull(entry));
     }
     return beginStep(entry);
   }
@@ -245,7 +277,8 @@ public final class Compactor {
     String why = holders.lacking(inForce, keep == null ? 0 : keep.sequence());
     if (why != null) {
       if (own.isComplete(inForce) && context.loop().nanoTime() - freeNanos >= PATIENCE.toNanos()) {
-        search.run(inForce == null ? null : own.catalog(inForce), lost, null);
+        search.run(
+            inForce == null ? null : own.catalog(inForce), lost, erasures.sealToReach(), null);
       }
       return why;
     }
@@ -257,6 +290,7 @@ public final class Compactor {
       search.run(
           inForce == null ? null : own.catalog(inForce),
           lost,
+          erasures.sealToReach(),
           next -> {
             if (!isAppending
                 && own.isSettled()
@@ -275,6 +309,7 @@ public final class Compactor {
     if (next == null
         || offer.epoch() != mastership.epoch()
         || !own.isComplete(next)
+        || !own.canUploadOffer()
         || isOlderThan(OFFER_TIMEOUT)) {
       append(offer.catalog(), null, offer.lost(), _ -> {});
       return null;
@@ -300,9 +335,24 @@ public final class Compactor {
 
   private void append(
       @Nullable Hash catalog, @Nullable Hash next, List<Hash> lost, Consumer<Boolean> onResult) {
+    append(catalog, next, lost, erasures.current(), onResult);
+  }
+
+  private void append(
+      @Nullable Hash catalog,
+      @Nullable Hash next,
+      List<Hash> lost,
+      Erasure erasure,
+      Consumer<Boolean> onResult) {
     var entry =
         new CatalogEntry(
-            mastership.clusterId(), mastership.epoch(), log.nextSequence(), catalog, next, lost);
+            mastership.clusterId(),
+            mastership.epoch(),
+            log.nextSequence(),
+            catalog,
+            next,
+            lost,
+            erasure);
     isAppending = true;
     appendedNanos = context.loop().nanoTime();
     log.appendOwn(

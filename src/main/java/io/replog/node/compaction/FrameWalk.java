@@ -8,7 +8,6 @@ import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
 import io.replog.core.FrameHeader;
 import io.replog.storage.disk.StorageException;
-import io.replog.storage.kept.KeptFile;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogRead;
@@ -18,7 +17,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Visits the frames of a committed range of the log, or of a run in a kept file. */
+/** Visits the frames of a committed range of the log, or of a run in a kept file or a pack. */
 final class FrameWalk {
   private static final int READ_BYTES = 256 << 10;
 
@@ -51,8 +50,8 @@ final class FrameWalk {
         });
   }
 
-  static FrameWalk of(KeptFile.Run run) {
-    ByteBuffer all = run.frames().bytes().duplicate();
+  static FrameWalk of(ByteBuffer run) {
+    ByteBuffer all = run.duplicate();
     return new FrameWalk(() -> all);
   }
 

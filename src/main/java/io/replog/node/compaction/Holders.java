@@ -8,8 +8,10 @@ import io.replog.core.Seat;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.DiskSpace;
 import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerFeature;
+import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.KeptStatus;
 import java.util.Collection;
@@ -102,6 +104,47 @@ final class Holders {
                 : explain(node + what, status.problem()));
   }
 
+  /** Checks that these nodes, and all standbys that they know, have erased their disks. */
+  @Nullable String unerased(long era, long seal) {
+    String why = firstObjection((_, status) -> unerased(status.disk(), era, seal));
+    for (PeerSession session : context.secondaries().all()) {
+      if (why == null && replicators.stream().noneMatch(one -> one.session() == session)) {
+        why = session.node() + " is absent" + REMEDY;
+      }
+    }
+    for (DiskReport disk : disks(era, seal)) {
+      if (why == null && !disk.hasDeparted()) {
+        why = unerased(disk, era, seal);
+        if (why != null && disk.problem() == null && !disk.node().equals(context.config().id())) {
+          why += "; start this standby if it is down, or it counts as departed after ten minutes";
+        }
+      }
+    }
+    return why;
+  }
+
+  /** Returns one report for each known node. Secondaries may have older ones of a standby. */
+  Collection<DiskReport> disks(long era, long seal) {
+    Map<String, DiskReport> all = new TreeMap<>();
+    for (KeptStatus status : statuses().values()) {
+      status
+          .masters()
+          .forEach(
+              disk ->
+                  all.merge(
+                      disk.node(),
+                      disk,
+                      (one, other) ->
+                          other.hasErased(era, seal)
+                                  || (one.hasDeparted() && !one.hasErased(era, seal))
+                              ? other
+                              : one));
+      all.put(status.disk().node(), status.disk());
+    }
+    all.put(own.disk().node(), own.disk());
+    return all.values();
+  }
+
   /** Returns the latest beginning of a log. Earlier entries are given up or archived. */
   long latestStart() {
     return statuses().values().stream()
@@ -165,6 +208,12 @@ final class Holders {
     return status == null || !replicator.isStreaming()
         ? node + " does not follow the master's log yet"
         : check.apply(node, status);
+  }
+
+  private static @Nullable String unerased(DiskReport disk, long era, long seal) {
+    return disk.hasErased(era, seal)
+        ? null
+        : explain(disk.node() + " has not erased its disk yet", disk.problem());
   }
 
   private static String needsUpgrade(@Nullable String node) {

@@ -1,13 +1,9 @@
 package io.replog.node.compaction;
 
-import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.stream.Liveness;
-import io.replog.storage.disk.StorageException;
 import io.replog.storage.kept.Catalog;
-import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptLog;
-import io.replog.storage.kept.KeptLookup;
 import io.replog.storage.log.SealedSegment;
 import io.replog.storage.log.SegmentedLog;
 import java.util.List;
@@ -29,9 +25,8 @@ record Round(
 
   /** Blocks, so it belongs on a background thread. */
   static Round run(SegmentedLog log, KeptLog kept, Survey survey, Situation now, boolean mayBuild) {
-    KeptLookup lookup = kept.lookup(false);
-    Liveness liveness =
-        new Liveness(now.table(), sequence -> payloadAt(sequence, log, lookup, now));
+
+    Liveness liveness = new Liveness(now.table(), new StepLookup(log, kept, now, null));
     survey.update(now, liveness);
     StepPlanner.Plan plan = new StepPlanner(now, survey, log.segmentBytes()).plan();
     List<Catalog.File> files = now.catalog().localFiles();
@@ -52,27 +47,6 @@ record Round(
       return new Round(plan, next, live, dead, step == null && survey.isComplete(), false);
     } catch (StepBuilder.NoRoomException e) {
       return new Round(plan, null, live, dead, false, true);
-    }
-  }
-
-  /** Never reads the archive: what only the archive has precedes all entries that a step judges. */
-  private static byte @Nullable [] payloadAt(
-      long sequence, SegmentedLog log, KeptLookup lookup, Situation now) {
-    if (sequence >= now.boundary()) {
-      return log.entryAt(sequence).map(Entry::payload).orElse(Liveness.UNREADABLE);
-    }
-    Catalog.File file = now.catalog().fileOf(sequence);
-    if (file == null) {
-      return now.catalog().covers(sequence) ? null : Liveness.UNREADABLE;
-    }
-    if (file.last() < now.catalog().localFrom() || now.lost().contains(file.name())) {
-      return Liveness.UNREADABLE;
-    }
-    try {
-      return lookup.payloadAt(sequence);
-    } catch (KeptLog.NeedsArchive e) {
-      throw new StorageException(
-          KeptDirectory.path(file.name()), KeptDirectory.path(file.name()) + " needs repair", e);
     }
   }
 }

@@ -19,6 +19,7 @@ import java.util.OptionalDouble;
  * @param firstHeld only streams that are trimmed with the log have earlier appends
  * @param minDeadShare the share that is worth a step; empty while the switch is off
  * @param roomBytes what a new file may take on the fullest disk
+ * @param seal where an erasure needs the boundary, or 0
  */
 record Situation(
     Catalog catalog,
@@ -33,7 +34,8 @@ record Situation(
     long firstHeld,
     Goals goals,
     OptionalDouble minDeadShare,
-    long roomBytes) {
+    long roomBytes,
+    long seal) {
 
   /**
    * What retention and trims ask for.

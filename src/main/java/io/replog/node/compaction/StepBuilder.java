@@ -1,5 +1,6 @@
 package io.replog.node.compaction;
 
+import io.replog.archive.Archive;
 import io.replog.core.ElapsedTime;
 import io.replog.core.FrameHeader;
 import io.replog.core.Hash;
@@ -58,6 +59,7 @@ final class StepBuilder {
     try (draft) {
       return switch (step) {
         case Step.FromLog(long before) -> fromLog(before);
+        case Step.FromPacks(List<Archive.Packed> runs) -> fromPacks(runs);
         case Step.Rewrite(List<Catalog.File> files) -> rewrite(files);
         case Step.Release(LogStart messagesFrom, long localFrom, List<Catalog.File> remaining) ->
             new Catalog(
@@ -82,17 +84,7 @@ final class StepBuilder {
     while (frames.next()
         && (writer.bytes() == 0 || writer.bytes() + frames.header().size() <= fileBytes)) {
       FrameHeader header = frames.header();
-      if (frames.streamEntries().isEmpty() && !givesUp) {
-        writer.addMessages(end.hashBefore(), header, frames.bytes());
-      }
-      parts.clear();
-      frames
-          .streamEntries()
-          .forEach(
-              entry -> addIfLive(new KeptEntry(entry.sequence(), entry.payload()), messagesFrom));
-      end =
-          new LogStart(
-              header.lastSequence() + 1, header.lastHash(), header.epoch(), header.timestamp());
+      end = addFrame(frames, end, messagesFrom);
       elapsed = catalog.elapsedMillis() + time.upTo(header.epoch(), header.timestamp());
     }
     List<Catalog.File> files = new ArrayList<>(catalog.files());
@@ -106,11 +98,49 @@ final class StepBuilder {
         files);
   }
 
+  private Catalog fromPacks(List<Archive.Packed> runs) {
+    LogStart start = runs.getFirst().start();
+    LogStart messagesFrom =
+        catalog.messagesFrom().sequence() == catalog.start() ? start : catalog.messagesFrom();
+    LogStart end = start;
+    for (Archive.Packed run : runs) {
+      end = run.start();
+      for (FrameWalk frames = FrameWalk.of(run.frames()); frames.next(); ) {
+        end = addFrame(frames, end, messagesFrom.sequence());
+      }
+    }
+    List<Catalog.File> files = new ArrayList<>(finish(end, 0));
+    files.addAll(catalog.files());
+    return new Catalog(
+        start.sequence(),
+        catalog.boundary(),
+        messagesFrom,
+        catalog.localFrom(),
+        catalog.elapsedMillis(),
+        files);
+  }
+
+  /** Adds what is live of the frame at a place, and returns the place after it. */
+  private LogStart addFrame(FrameWalk frame, LogStart at, long messagesFrom) {
+    FrameHeader header = frame.header();
+    if (frame.streamEntries().isEmpty() && at.sequence() >= messagesFrom) {
+      writer.addMessages(at.hashBefore(), header, frame.bytes());
+    }
+    parts.clear();
+    frame
+        .streamEntries()
+        .forEach(
+            entry -> addIfLive(new KeptEntry(entry.sequence(), entry.payload()), messagesFrom));
+    return new LogStart(
+        header.lastSequence() + 1, header.lastHash(), header.epoch(), header.timestamp());
+  }
+
   private Catalog rewrite(List<Catalog.File> replaced) {
     for (Catalog.File file : replaced) {
       var _ =
-          kept.readLocal(
+          kept.read(
               file,
+              true,
               open -> {
                 open.forEachRun(this::addIfLive);
                 open.streamEntries()
@@ -133,7 +163,9 @@ final class StepBuilder {
 
   private void addIfLive(KeptFile.Run run) {
     Hash before = run.hashBefore();
-    for (FrameWalk frames = FrameWalk.of(run); frames.next(); before = frames.header().lastHash()) {
+    for (FrameWalk frames = FrameWalk.of(run.frames().bytes());
+        frames.next();
+        before = frames.header().lastHash()) {
       if (frames.header().lastSequence() >= catalog.messagesFrom().sequence()) {
         writer.addMessages(before, frames.header(), frames.bytes());
       }
@@ -147,10 +179,8 @@ final class StepBuilder {
     if (decoded instanceof StreamEntry.Part) {
       return;
     }
-    StreamEntry original = decoded instanceof StreamEntry.Copy copy ? copy.append() : decoded;
-    if (original instanceof StreamEntry.Append append
-        && liveness.isLive(
-            append.name(), append.end().n(), append.bytes(), entry.sequence(), messagesFrom)) {
+    StreamEntry.Append append = liveness.liveAppend(decoded, entry.sequence(), messagesFrom);
+    if (append != null) {
       writer.addAppend(append.name(), append.end().n(), append.bytes(), parts);
     }
     parts.clear();

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the next step: first what retention asks for, then the highest dead share, then the
- * beginning of a long log, and last a merge of small files.
+ * Chooses the next step: first what retention or an erasure asks for, then the highest dead share,
+ * then the beginning of a long log, and last a merge of small files.
  */
 final class StepPlanner {
   /** A longer log is compacted even if it is live, so that an empty master has little to copy. */
@@ -56,12 +56,13 @@ final class StepPlanner {
     step = step == null ? withoutGivenUpMessages() : step;
     boolean isRetaining =
         step != null || prefixEnd(Math.min(retained, now.limit())) > now.boundary();
+    step = step == null ? towardsSeal() : step;
     if (step == null && now.minDeadShare().isPresent()) {
       step = mostDead();
       step = step == null ? fromLog(longLogEnd()) : step;
       step = step == null ? merge() : step;
     }
-    return new Plan(step, wanted, isRetaining);
+    return new Plan(step, Math.max(wanted, now.seal()), isRetaining);
   }
 
   private @Nullable Step release() {
@@ -178,12 +179,21 @@ final class StepPlanner {
     return null;
   }
 
+  /** Unlike other steps, this one is due however little it takes from the log. */
+  private @Nullable Step towardsSeal() {
+    return now.seal() <= Math.min(now.limit(), now.firstAnchor()) ? fromLogUpTo(now.seal()) : null;
+  }
+
   private @Nullable Step fromLog(long wanted) {
+    return fromLogUpTo(prefixEnd(Math.min(wanted, Math.min(now.limit(), now.firstAnchor()))));
+  }
+
+  private @Nullable Step fromLogUpTo(long end) {
     long reach =
         now.segments().size() > MAX_SEGMENTS_PER_STEP
             ? now.segments().get(MAX_SEGMENTS_PER_STEP).first()
             : Long.MAX_VALUE;
-    long end = prefixEnd(Math.min(wanted, Math.min(now.limit(), now.firstAnchor())));
+
     return end > now.boundary() ? new Step.FromLog(Math.min(end, reach)) : null;
   }
 

@@ -1,5 +1,7 @@
 package io.replog.node.compaction;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.node.kept.BackgroundJob;
@@ -36,7 +38,8 @@ final class StepSearch {
       long firstAnchor,
       long firstHeld,
       Situation.Goals goals,
-      boolean isTight) {}
+      boolean isTight,
+      long seal) {}
 
   private final MasterContext context;
   private final LocalLog localLog;
@@ -46,6 +49,7 @@ final class StepSearch {
   private final Compactor.Trimming trimming;
   private final KeptRetention retention;
   private final Survey survey;
+  private final ErasureSteps erasure;
   private final BackgroundJob job;
 
   /** The inputs of the last round, if it has found nothing. */
@@ -55,6 +59,8 @@ final class StepSearch {
   private long liveBytes;
   private long deadBytes;
   private long wantedBoundary;
+  private long seal;
+  private boolean wasErasing;
   private @Nullable String heldBy;
   private boolean isWindowInTheWay;
   private boolean hasEnded;
@@ -64,7 +70,9 @@ final class StepSearch {
       Holders holders,
       StreamRetention anchors,
       Compactor.Trimming trimming,
-      KeptRetention retention) {
+      KeptRetention retention,
+      ErasureSteps erasure) {
+    this.erasure = erasure;
     this.context = context;
     this.localLog = context.localLog();
     this.log = localLog.log();
@@ -89,7 +97,10 @@ final class StepSearch {
     return heldBy;
   }
 
-  /** Returns whether the deduplication window keeps a step from freeing a nearly full disk. */
+  /**
+   * Returns whether the deduplication window holds an erasure, or a step that would free a nearly
+   * full disk.
+   */
   boolean isWindowInTheWay() {
     return isWindowInTheWay && !job.isRunning();
   }
@@ -102,18 +113,36 @@ final class StepSearch {
    * Begins a round, if one is due. The table must have all committed entries.
    *
    * @param inForce null before the first step
+   * @param toReach the seal of an erasure that needs steps, or 0
    * @param onBuilt receives the next catalog; null to renew only the estimates
    */
-  void run(@Nullable Catalog inForce, List<Hash> lost, @Nullable Consumer<Hash> onBuilt) {
+  void run(
+      @Nullable Catalog inForce, List<Hash> lost, long toReach, @Nullable Consumer<Hash> onBuilt) {
     long began = context.loop().nanoTime();
-    if (job.isRunning() || began - nextNanos < 0) {
+    boolean isPausing = began - nextNanos < 0;
+    if (job.isRunning() || (isPausing && toReach == 0)) {
       return;
     }
+    seal = toReach;
     moveAnchors();
     Catalog catalog = inForce == null ? Catalog.emptyAt(placeAt(holders.latestStart())) : inForce;
     Holders.Fullest disk = holders.fullest();
     Inputs inputs = inputs(catalog, disk);
-    if (inputs.equals(exhausted) && !retention.hasTrims()) {
+    boolean isIdle = isPausing || (inputs.equals(exhausted) && !retention.hasTrims());
+    // the two kinds take turns, so that a long erasure lets no disk fill up
+    wasErasing = onBuilt != null && erasure.isDue(seal, catalog) && (isIdle || !wasErasing);
+    if (wasErasing) {
+      erasure.run(
+          job,
+          situation(catalog, lost, inputs, disk),
+          inForce == null,
+          next -> {
+            if (!hasEnded) {
+              requireNonNull(onBuilt).accept(next);
+            }
+          });
+    }
+    if (wasErasing || isIdle) {
       return;
     }
     Situation now = situation(catalog, lost, inputs, disk);
@@ -152,7 +181,8 @@ final class StepSearch {
         applier.hold().anchors().keepFrom(),
         applier.hold().beginnings().keepFrom(),
         retention.goals(),
-        isTight);
+        isTight,
+        seal);
   }
 
   /** Returns whether the log still has a segment that kept files have replaced. */
@@ -183,7 +213,8 @@ final class StepSearch {
         context.config().compacts()
             ? OptionalDouble.of(inputs.isTight() ? 1.0 / 20 : 1.0 / 3)
             : OptionalDouble.empty(),
-        disk.freeBytes() - StepPlanner.fileBytes(log.segmentBytes()) / 8);
+        disk.freeBytes() - StepPlanner.fileBytes(log.segmentBytes()) / 8,
+        inputs.seal());
   }
 
   private void onRound(Round round, Situation now, Inputs inputs, Holders.Fullest disk) {
@@ -191,7 +222,8 @@ final class StepSearch {
     wantedBoundary = round.plan().wantedBoundary();
     moveAnchors();
     boolean isHeld = round.next() == null && wantedBoundary > now.boundary();
-    isWindowInTheWay = isHeld && inputs.isTight() && trimming.oldestKey() < wantedBoundary;
+    isWindowInTheWay =
+        isHeld && trimming.oldestKey() < (inputs.isTight() ? wantedBoundary : now.seal());
     if (round.lacksRoom()) {
       heldBy = holders.needsRoom(disk);
     } else {
@@ -226,6 +258,9 @@ final class StepSearch {
   }
 
   private void moveAnchors() {
+    if (seal > 0) {
+      anchors.moveAnchorsPast(seal);
+    }
     anchors.moveAnchors(
         trimming.limitWithoutAnchors(wantedBoundary).keepFrom(), TrimPurpose.FREE_DISK);
   }

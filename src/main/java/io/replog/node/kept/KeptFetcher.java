@@ -82,6 +82,10 @@ final class KeptFetcher {
     this.job = new BackgroundJob(loop);
   }
 
+  boolean isIdle() {
+    return transfer == null && !job.isRunning();
+  }
+
   boolean needsRoom() {
     return needsRoom;
   }

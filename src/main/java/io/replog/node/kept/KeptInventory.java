@@ -74,6 +74,36 @@ final class KeptInventory {
     return entries.isSaved() && !job.isRunning() && !isSweepDue();
   }
 
+  /** Returns whether the last sweep has left only the files of the saved entry. */
+  boolean isSwept() {
+    CatalogEntry entry = entries.saved();
+    return entry != null
+        && !needsSweep
+        && !job.isRunning()
+        && Objects.equals(servedName, entry.catalog());
+  }
+
+  void sweepAgain() {
+    needsSweep = true;
+  }
+
+  /**
+   * Returns the new files of an offer that only the archive will keep. Only their builder has them.
+   */
+  List<Hash> toUpload() {
+    CatalogEntry entry = entries.saved();
+    Catalog next = entry == null ? null : catalogs.get(entry.next());
+    Catalog inForce = entry == null ? null : catalogs.get(entry.catalog());
+    return next == null || inForce == null
+        ? List.of()
+        : next.files().stream()
+            .filter(
+                file ->
+                    file.last() < next.localFrom() && !file.equals(inForce.fileOf(file.first())))
+            .map(Catalog.File::name)
+            .toList();
+  }
+
   @Nullable String problem() {
     return problem;
   }
@@ -171,6 +201,7 @@ final class KeptInventory {
 
   private void sweep() {
     Set<Hash> names = new HashSet<>(catalogs.keySet());
+    names.addAll(toUpload());
     if (servedName != null) {
       names.add(servedName); // an export asks for it
     }

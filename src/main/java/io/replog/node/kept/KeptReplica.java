@@ -4,11 +4,13 @@ import io.replog.core.Hash;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.Erasure;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.local.CatalogEntries;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
+import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.KeptChunk;
 import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.KeptRequest;
@@ -50,6 +52,8 @@ public final class KeptReplica {
   private final Map<String, KeptPeer> peers = new TreeMap<>();
   private final KeptInventory inventory;
   private final KeptFetcher fetcher;
+  private final DiskEraser eraser;
+  private final MasterDisks masters;
   private final BackgroundJob check;
 
   /** The active master's listener, if this node is that master. */
@@ -87,6 +91,8 @@ public final class KeptReplica {
     this.fetcher =
         new KeptFetcher(
             config, loop, localLog, inventory.missing(), peers.values(), this::onChange);
+    this.eraser = new DiskEraser(localLog, loop, inventory, fetcher, this::onChange);
+    this.masters = new MasterDisks(localLog.kept().directory(), loop);
     this.check = new BackgroundJob(loop);
     var _ = localLog.subscribe(this::onLogAdvanced);
     localLog.onDurable(this::onLogAdvanced);
@@ -102,11 +108,19 @@ public final class KeptReplica {
     fetcher.tick();
     sent = null;
     advance();
+    if (isFenced()) {
+      masters.save();
+    }
   }
 
   /** Sets a master without kept files that has a link to this secondary; null if none has. */
   public void setOldMaster(@Nullable String node) {
     oldMaster = node;
+  }
+
+  /** A master-capable node of this cluster has reached this secondary, so it may copy the log. */
+  public void onMasterHeard(String node) {
+    masters.heard(node);
   }
 
   /** Tells a peer of the format before that peer copies anything. */
@@ -136,6 +150,9 @@ public final class KeptReplica {
       case KeptStatus status -> {
         UUID cluster = localLog.state().clusterId();
         if (cluster == null || cluster.equals(status.clusterId())) {
+          if (role == NodeRole.SECONDARY) {
+            masters.heard(status.disk());
+          }
           KeptPeer before = peers.put(node, new KeptPeer(node, status, loop.nanoTime(), link));
           if (before == null || !before.status().equals(status)) {
             fetcher.tick();
@@ -152,7 +169,10 @@ public final class KeptReplica {
     }
   }
 
-  /** Returns whether this node has had all files since its start. From any thread. */
+  /**
+   * Returns whether this node has had all files since its start, and has missed no erasure. From
+   * any thread.
+   */
   public boolean isReady() {
     return isReady;
   }
@@ -202,6 +222,15 @@ public final class KeptReplica {
 
   public boolean isComplete(@Nullable Hash catalog) {
     return inventory.isComplete(catalog);
+  }
+
+  /** Returns whether this master has the offered files that go only to the archive. */
+  public boolean canUploadOffer() {
+    return inventory.toUpload().stream().allMatch(localLog.kept().directory()::has);
+  }
+
+  public DiskReport disk() {
+    return eraser.report();
   }
 
   /** Returns whether this node has obeyed the newest committed entry, apart from fetching. */
@@ -268,6 +297,12 @@ public final class KeptReplica {
       }
     }
     inventory.advance(fetcher.needsRoom());
+    eraser.advance(
+        role == NodeRole.SECONDARY
+            ? 0
+            : peers.values().stream()
+                .mapToLong(peer -> peer.status().disk().era())
+                .reduce(eraser.era(), Math::max));
     fetcher.advance();
     publish();
     boolean isAsked = role == NodeRole.SECONDARY ? !peers.isEmpty() : progress != null;
@@ -298,7 +333,7 @@ public final class KeptReplica {
         served == null
             ? entries.applied() != null && !expectsCatalog
             : isComplete(inForce) && served.boundary().sequence() >= first;
-    isReady = hasBeenComplete || !expectsCatalog;
+    isReady = (hasBeenComplete || !expectsCatalog) && !hasMissedErasure();
     if (isFenced() || progress != null) {
       List<Hash> missing =
           inventory.missing().values().stream()
@@ -315,6 +350,17 @@ public final class KeptReplica {
     } else {
       shown = null;
     }
+  }
+
+  private boolean hasMissedErasure() {
+    return erasure().erased() > eraser.purgedBefore()
+        || anyPeer(
+            peer ->
+                peer.disk().era() == eraser.era() && peer.erasedBefore() > eraser.purgedBefore());
+  }
+
+  private Erasure erasure() {
+    return CatalogEntry.erasureIn(eraser.era(), entries.applied());
   }
 
   private boolean anyPeer(Predicate<KeptStatus> condition) {
@@ -339,7 +385,10 @@ public final class KeptReplica {
         entry != null && isComplete(entry.catalog()) ? entry.catalog() : null,
         entry != null && isComplete(entry.next()) ? entry.next() : null,
         inventory.missing().values().stream().filter(MissingFile::isInForce).count(),
-        problem());
+        problem(),
+        erasure().erased(),
+        eraser.report(),
+        erasure().equals(Erasure.NONE) ? List.of() : masters.reports());
   }
 
   private KeptChunk chunk(KeptRequest request) {

@@ -7,6 +7,7 @@ import io.replog.archive.ArchiveNote;
 import io.replog.archive.Archiver;
 import io.replog.core.Seat;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.Erasure;
 import io.replog.core.stream.StreamName;
 import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.ReplicaStatus;
@@ -171,6 +172,11 @@ public final class ArchiveLifecycle {
             before,
             first -> answer.accept(() -> onDone.accept(first)),
             why -> answer.accept(() -> onError.accept(why)));
+  }
+
+  /** See {@link Archiver#erase}. Only while this node {@link #isUploading}. */
+  public @Nullable String erase(Erasure erasure) {
+    return requireNonNull(archiver).erase(erasure);
   }
 
   /** This node is no longer the active master. */

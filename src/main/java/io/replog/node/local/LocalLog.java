@@ -11,6 +11,7 @@ import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
 import io.replog.node.api.NodeStats;
 import io.replog.storage.DataDirectory;
+import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
@@ -148,6 +149,15 @@ public final class LocalLog {
     checkpoints.tick();
     incomplete.tick(durableSequence());
     archiveLifecycle.tick();
+  }
+
+  /** Deletes a saved table of streams from before a sequence. Returns false to be called again. */
+  public boolean deleteTableBefore(long sequence) throws IOException {
+    return checkpoints.deleteBefore(sequence);
+  }
+
+  public Disk disk() {
+    return directory.disk();
   }
 
   /** Returns the free space on the disk of this log, in bytes. */

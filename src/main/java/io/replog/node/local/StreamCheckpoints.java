@@ -65,6 +65,15 @@ final class StreamCheckpoints {
     }
   }
 
+  /** Deletes a table from before a sequence. Returns false while a write is in the way. */
+  boolean deleteBefore(long sequence) throws IOException {
+    if (isWriting) {
+      return false;
+    }
+    file.delete(savedSequence < sequence);
+    return true;
+  }
+
   /** Waits for a write that runs, and saves the table a last time. */
   synchronized void close() {
     try {

@@ -280,6 +280,7 @@ public final class SecondaryRole {
       }
       kept.greet(request.node(), request.store(), status -> send(peer, status));
       if (cluster != null && cluster.equals(request.clusterId())) {
+        kept.onMasterHeard(request.node());
         peers.except(peer).forEach(other -> send(other, request));
       }
     }

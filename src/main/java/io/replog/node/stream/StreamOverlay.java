@@ -6,7 +6,9 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,6 +81,14 @@ public final class StreamOverlay {
         .filter(name -> newest(name) == null)
         .limit(limit)
         .toList();
+  }
+
+  /** Returns whether a deleted source without forks still waits for its {@code delete}. */
+  boolean hasUnusedRows() {
+    return Stream.of(recounted.keySet(), written.keySet(), unwritten.keySet())
+        .flatMap(Set::stream)
+        .map(this::row)
+        .anyMatch(row -> row != null && row.isUnused());
   }
 
   /**

@@ -42,6 +42,7 @@ public final class StreamRetention {
   private long movingBefore;
 
   private boolean hasMoreNames;
+  private boolean isErasing;
   private boolean hasEnded;
 
   /**
@@ -98,11 +99,19 @@ public final class StreamRetention {
     long allowed =
         purpose == DELETE ? Math.min(wanted, applier.hold().beginnings().keepFrom()) : wanted;
     long before = endOfSegments(Math.min(allowed, log.startKeeping(4 * applier.memoryBytes())));
-    StreamHold.Limit oldest = applier.hold().anchors();
-    if (oldest.stream() != null && oldest.keepFrom() < before) {
-      movingBefore = before;
-      findNames();
+    moveBefore(before, false);
+  }
+
+  /** Like {@link #moveAnchors}, for an erasure, which waits for no further entries. */
+  public void moveAnchorsPast(long seal) {
+    if (movingBefore == 0 && writes.isReady()) {
+      moveBefore(seal, true);
     }
+  }
+
+  /** Returns whether no later entry will name a stream that is dead now. */
+  public boolean maySeal() {
+    return writes.isReady() && !overlay.hasUnusedRows();
   }
 
   /**
@@ -114,6 +123,15 @@ public final class StreamRetention {
         oldest != null && oldest.stream() != null && oldest.keepFrom() < endOfSegments(wanted)
             ? new StreamApi.Hold(oldest.stream(), oldest.keepFrom())
             : null);
+  }
+
+  private void moveBefore(long before, boolean forErasure) {
+    StreamHold.Limit oldest = applier.hold().anchors();
+    if (oldest.stream() != null && oldest.keepFrom() < before) {
+      movingBefore = before;
+      isErasing = forErasure;
+      findNames();
+    }
   }
 
   private static String why(StreamHold.Limit limit, String ofStream) {
@@ -154,7 +172,8 @@ public final class StreamRetention {
     while (!names.isEmpty() && bytes < ROW_BYTES_PER_FRAME) {
       StreamRow row = overlay.row(names.removeFirst());
       if (row != null && row.anchor() < movingBefore) {
-        bytes += frame.state(row).memoryBytes();
+        // forks need neither the producers nor the readers of a deleted source
+        bytes += frame.state(isErasing && row.gone() ? row.forReads() : row).memoryBytes();
       }
     }
     if (frame.size() == 0) {

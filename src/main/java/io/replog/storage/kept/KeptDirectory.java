@@ -1,6 +1,7 @@
 package io.replog.storage.kept;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
@@ -33,11 +34,13 @@ public final class KeptDirectory {
 
   private static final Logger LOG = LoggerFactory.getLogger(KeptDirectory.class);
   private static final String CURRENT = NAME + "/current";
+  private static final String MASTERS = NAME + "/masters";
   private static final String DRAFT = ".tmp";
   private static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
 
   private final Disk disk;
   private final Set<Hash> intact = ConcurrentHashMap.newKeySet();
+  private final Set<String> openDrafts = ConcurrentHashMap.newKeySet();
   private final AtomicLong drafts = new AtomicLong();
   private final AtomicLong changes = new AtomicLong();
   private volatile boolean exists;
@@ -53,7 +56,9 @@ public final class KeptDirectory {
     private @Nullable DiskFile file;
     private long size;
 
-    private Draft() {}
+    private Draft() {
+      openDrafts.add(path);
+    }
 
     public long size() {
       return size;
@@ -100,6 +105,8 @@ public final class KeptDirectory {
         }
       } catch (IOException e) {
         LOG.warn("the next start deletes an unfinished file file={} why={}", path, e.getMessage());
+      } finally {
+        openDrafts.remove(path);
       }
     }
 
@@ -238,13 +245,18 @@ public final class KeptDirectory {
 
   /** The entry is durable on return. */
   public void saveCurrent(CatalogEntry entry) {
-    try (Draft draft = draft()) {
-      draft.write(withHash(entry.encode()));
-      change(CURRENT, () -> draft.file().force());
-      synchronized (this) {
-        draft.rename(CURRENT);
-      }
-    }
+    replace(CURRENT, withHash(entry.encode()));
+  }
+
+  /** Returns the master-capable nodes that this secondary has noted for erasures. */
+  public List<String> readMasters() throws IOException {
+    return disk.exists(MASTERS)
+        ? new String(read(MASTERS, 0, FrameCodec.MAX_PAYLOAD), UTF_8).lines().toList()
+        : List.of();
+  }
+
+  public void saveMasters(List<String> nodes) {
+    replace(MASTERS, String.join("\n", nodes).getBytes(UTF_8));
   }
 
   /** Makes a catalog durable, and returns its name. */
@@ -280,9 +292,44 @@ public final class KeptDirectory {
         });
   }
 
+  public boolean hasOpenDrafts() {
+    return !openDrafts.isEmpty();
+  }
+
+  /**
+   * Deletes abandoned drafts and the remains of given-up files, and makes all deletions durable.
+   */
+  public synchronized void purge(List<Hash> lost) {
+    change(
+        NAME,
+        () -> {
+          for (String name : disk.list(NAME)) {
+            if (name.endsWith(DRAFT) && !openDrafts.contains(NAME + "/" + name)) {
+              disk.delete(NAME + "/" + name);
+            }
+          }
+          for (Hash name : lost) {
+            intact.remove(name);
+            changes.incrementAndGet();
+            disk.delete(path(name));
+          }
+          disk.syncDirectory(NAME); // also for the deletions of retain
+        });
+  }
+
   /** Waits for a rename or deletion that runs, and makes all later changes fail. */
   public synchronized void close() {
     isClosed = true;
+  }
+
+  private void replace(String target, byte[] content) {
+    try (Draft draft = draft()) {
+      draft.write(content);
+      change(target, () -> draft.file().force());
+      synchronized (this) {
+        draft.rename(target);
+      }
+    }
   }
 
   private List<Hash> list() throws IOException {

@@ -20,7 +20,7 @@ public final class LogFiles {
 
   public static final String RESERVE = "reserve";
   public static final String RESERVE_PROBE = LOG + "/reserve.tmp";
-  static final String ROLLED_BACK_TEMPORARY = "rolled-back.tmp";
+  public static final String ROLLED_BACK_TEMPORARY = "rolled-back.tmp";
 
   private static final int DIGITS = 20;
   private static final String SEGMENT_EXTENSION = ".log";
@@ -54,6 +54,19 @@ public final class LogFiles {
   /** Lists the first sequences of all index files, ascending. */
   public static List<Long> indexes(Disk disk) throws IOException {
     return firstSequences(disk, INDEX_EXTENSION);
+  }
+
+  /**
+   * Deletes every file of the segments before a log's start, also a half-rebuilt one. That is
+   * durable on return.
+   */
+  public static void deleteBefore(Disk disk, long first) throws IOException {
+    for (String name : disk.list(LOG)) {
+      if (name.matches("00[0-9]{18}\\..*") && Long.parseLong(name.substring(0, DIGITS)) < first) {
+        disk.delete(LOG + "/" + name);
+      }
+    }
+    disk.syncDirectory(LOG);
   }
 
   private static List<Long> firstSequences(Disk disk, String extension) throws IOException {

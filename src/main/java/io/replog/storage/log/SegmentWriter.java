@@ -3,6 +3,7 @@ package io.replog.storage.log;
 import io.replog.core.Frame;
 import io.replog.core.FrameHeader;
 import io.replog.core.Hash;
+import io.replog.core.stream.CatalogEntry;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import java.io.IOException;
@@ -71,9 +72,12 @@ final class SegmentWriter {
     return view.active() != null && (view.end() == SegmentHeader.BYTES || fits(view.end(), frame));
   }
 
-  /** Returns whether a frame still fits into a segment that ends at a position. */
+  /**
+   * Returns whether a frame still fits into a segment that ends at a position. A seal begins a new
+   * one, so that an erasure can trim the log exactly there.
+   */
   boolean fits(long end, Frame frame) {
-    return end + frame.size() <= options.segmentBytes();
+    return end + frame.size() <= options.segmentBytes() && !CatalogEntry.isSeal(frame);
   }
 
   /**

@@ -13,6 +13,7 @@ import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.Erasure;
 import io.replog.storage.SimDisk;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -174,7 +175,9 @@ class KeptFileTest {
   void theSavedEntryIsReadWholeOrRefused() throws Exception {
     SimDisk disk = new SimDisk("disk");
     Hash hash = HashChain.ofContent(new byte[1]);
-    var entry = new CatalogEntry(new UUID(1, 2), 3, 4, hash, hash, List.of(hash, hash));
+    var entry =
+        new CatalogEntry(
+            new UUID(1, 2), 3, 4, hash, hash, List.of(hash, hash), new Erasure(4, 3, 1, 2, 1));
     KeptDirectory directory = KeptDirectory.recover(disk);
     directory.saveCurrent(entry);
     assertThat(new KeptDirectory(disk.afterPowerFailure()).readCurrent()).isEqualTo(entry);
@@ -196,7 +199,7 @@ class KeptFileTest {
 
   @Test
   void anImportedKeepHasNoEffect() {
-    var keep = new CatalogEntry(new UUID(1, 2), 3, 4, null, null, List.of());
+    var keep = new CatalogEntry(new UUID(1, 2), 3, 4, null, null, List.of(), Erasure.NONE);
     assertThat(CatalogEntry.of(frame(keep, 3, 4, ""), keep.cluster())).isEqualTo(keep);
     assertThat(CatalogEntry.of(frame(keep, 3, 4, ""), new UUID(1, 3))).isNull();
     assertThat(CatalogEntry.of(frame(keep, 5, 4, ""), keep.cluster())).isNull();

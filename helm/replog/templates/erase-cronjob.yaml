@@ -1,0 +1,79 @@
+{{- $erase := .Values.erase -}}
+{{- if ($erase).schedule -}}
+{{- if not (.Values.compaction).enabled -}}
+{{- fail "erase.schedule requires compaction.enabled" -}}
+{{- end -}}
+{{- if not (or $erase.giveUpHistory (has ((.Values.archive).url | default "") (list "" "none"))) -}}
+{{- fail "erase.giveUpHistory: each erasure deletes the earlier restore points of the archive. Set this value to agree" -}}
+{{- end -}}
+{{- $wait := int ($erase.waitSeconds | default 108000) -}}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ include "replog.fullname" . }}-erase
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "replog.labels" . | nindent 4 }}
+    app.kubernetes.io/component: erase
+spec:
+  schedule: {{ quote $erase.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      # the master may have been away
+      backoffLimit: 3
+      activeDeadlineSeconds: {{ add $wait 600 }}
+      template:
+        metadata:
+          # the NetworkPolicy of the masters admits these labels
+          labels:
+            {{- include "replog.podLabels" . | nindent 12 }}
+            app.kubernetes.io/component: erase
+        spec:
+          restartPolicy: Never
+          serviceAccountName: {{ include "replog.secondary.serviceAccount" . }}
+          automountServiceAccountToken: false
+          enableServiceLinks: false
+          nodeSelector: {{ toJson .Values.secondaries.nodeSelector }}
+          tolerations: {{ toJson .Values.secondaries.tolerations }}
+          imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+          securityContext:
+            {{- include "replog.podSecurityContext" . | nindent 12 }}
+          containers:
+            - name: erase
+              image: {{ include "replog.image" . | quote }}
+              imagePullPolicy: {{ .Values.image.pullPolicy }}
+              args:
+                - erase
+                - --url={{ include "replog.scheme" . }}://{{ include "replog.fullname" . }}:{{ int .Values.service.port }}
+                - --wait={{ $wait }}s
+                {{- if $erase.giveUpHistory }}
+                - --give-up-history
+                {{- end }}
+              {{- with include "replog.clientEnv" . | trim }}
+              env:
+                {{- . | nindent 16 }}
+              {{- end }}
+              terminationMessagePolicy: FallbackToLogsOnError
+              resources:
+                requests:
+                  cpu: 100m
+                  memory: 128Mi
+                limits:
+                  memory: 256Mi
+              securityContext:
+                {{- include "replog.securityContext" . | nindent 16 }}
+              volumeMounts:
+                - name: tmp
+                  mountPath: /tmp
+                {{- with include "replog.trustMounts" . | trim }}
+                {{- . | nindent 16 }}
+                {{- end }}
+          volumes:
+            - name: tmp
+              emptyDir:
+                sizeLimit: 64Mi
+            {{- with include "replog.trustVolumes" . | trim }}
+            {{- . | nindent 12 }}
+            {{- end }}
+{{- end }}

@@ -1,0 +1,199 @@
+package io.replog.node.compaction;
+
+import io.replog.archive.Archive;
+import io.replog.core.Hash;
+import io.replog.core.stream.Liveness;
+import io.replog.core.stream.StreamEntry;
+import io.replog.core.stream.StreamName;
+import io.replog.node.kept.BackgroundJob;
+import io.replog.node.local.LocalLog;
+import io.replog.node.membership.MasterContext;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.KeptEntry;
+import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.KeptLog;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps of an erasure after the boundary has reached its seal. They judge every entry of every
+ * kept file, also of those that only the archive has, and then extend the catalog over the packs
+ * before its start. A new master reads the files again.
+ *
+ * <p>On the node's thread only, except for the task of a round.
+ */
+final class ErasureSteps {
+  private static final long BYTES_PER_ROUND = 64 << 20;
+  private static final Duration RETRY = Duration.ofSeconds(5);
+
+  /**
+   * @param next the catalog to offer, or null
+   */
+  private record Result(
+      long cleanBefore, Catalog.@Nullable File built, @Nullable Hash next, boolean isLast) {}
+
+  private final MasterContext context;
+  private final LocalLog localLog;
+
+  /** Earlier entries are clean: their files have been read, or were made of files that had been. */
+  private long cleanBefore;
+
+  /** The file that this erasure has built last, which is clean if its offer wins. */
+  private Catalog.@Nullable File built;
+
+  private int filesLeft;
+
+  private long seal;
+  private boolean isDone;
+  private long retryNanos;
+  private @Nullable String failure;
+
+  ErasureSteps(MasterContext context) {
+    this.context = context;
+    this.localLog = context.localLog();
+    this.retryNanos = context.loop().nanoTime();
+  }
+
+  boolean isDone(long ofSeal) {
+    return seal == ofSeal && isDone;
+  }
+
+  /** Returns whether a round is due for the seal to work on, which may be 0. */
+  boolean isDue(long toReach, Catalog catalog) {
+    if (seal != toReach) {
+      seal = toReach;
+      isDone = false;
+      failure = null;
+      cleanBefore = 0;
+      built = null;
+    }
+    return seal > 0
+        && !isDone
+        && catalog.boundary().sequence() >= seal
+        && context.loop().nanoTime() - retryNanos >= 0;
+  }
+
+  /**
+   * Runs one round.
+   *
+   * @param isFirst whether no catalog is in force yet
+   */
+  void run(BackgroundJob job, Situation now, boolean isFirst, Consumer<Hash> onBuilt) {
+    if (built != null && built.equals(now.catalog().fileOf(built.first()))) {
+      cleanBefore = Math.max(cleanBefore, built.end().sequence());
+    }
+    List<Catalog.File> files =
+        now.catalog().filesFrom(cleanBefore).stream()
+            .filter(
+                file ->
+                    Math.max(file.first(), cleanBefore) < seal
+                        && file.streamBytes() > 0
+                        && !now.lost().contains(file.name()))
+            .toList();
+    filesLeft = files.size();
+    cleanBefore = files.isEmpty() ? seal : cleanBefore;
+    job.run(
+        () ->
+            isFirst
+                ? new Result(0, null, localLog.kept().directory().save(now.catalog()), false)
+                : round(now, files),
+        result -> {
+          failure = null;
+          cleanBefore = Math.max(cleanBefore, result.cleanBefore());
+          built = result.built();
+          isDone = result.isLast();
+          Optional.ofNullable(result.next()).ifPresent(onBuilt);
+        },
+        why -> {
+          failure = why;
+          retryNanos = context.loop().nanoTime() + RETRY.toNanos();
+        });
+  }
+
+  String describe(long toReach) {
+    Catalog catalog = localLog.kept().published();
+    long boundary =
+        catalog == null ? localLog.log().firstSequence() : catalog.boundary().sequence();
+    if (failure != null) {
+      return failure;
+    }
+    if (catalog == null || boundary < toReach) {
+      return "the master still compacts " + (toReach - boundary) + " entries of the log";
+    }
+    return filesLeft == 0
+        ? "the master looks for archived entries before " + catalog.start()
+        : "the master still reads " + filesLeft + " kept files";
+  }
+
+  private Result round(Situation now, List<Catalog.File> files) {
+    KeptLog kept = localLog.kept();
+    Archive archive = localLog.archive();
+    Liveness liveness =
+        new Liveness(now.table(), new StepLookup(localLog.log(), kept, now, archive));
+    long clean = 0;
+    Step step = null;
+    long bytes = 0;
+    for (int i = 0; i < files.size() && step == null && bytes < BYTES_PER_ROUND; i++) {
+      Catalog.File file = files.get(i);
+      bytes += file.bytes();
+      if (kept.read(
+          file, true, open -> isClean(open, liveness, now.catalog().messagesFrom().sequence()))) {
+        clean = file.end().sequence();
+      } else {
+        step = new Step.Rewrite(List.of(file));
+      }
+    }
+    if (files.isEmpty() && archive != null) {
+      List<Archive.Packed> packed =
+          archive.framesBefore(
+              now.catalog().start(), StepPlanner.fileBytes(localLog.log().segmentBytes()));
+      step = packed.isEmpty() ? null : new Step.FromPacks(packed);
+    }
+    try {
+      Catalog next =
+          step == null ? null : new StepBuilder(localLog.log(), kept, now, liveness).build(step);
+      requireDecided(liveness);
+      return next == null
+          ? new Result(clean, null, null, files.isEmpty())
+          : new Result(
+              clean,
+              step instanceof Step.Rewrite(List<Catalog.File> old)
+                  ? next.fileOf(old.getFirst().last())
+                  : null,
+              kept.directory().save(next),
+              false);
+    } catch (StepBuilder.NoRoomException e) {
+      throw new StorageException(
+          KeptDirectory.NAME, "a disk has no room for a kept file; enlarge it", e);
+    }
+  }
+
+  /** An append that nobody can judge stays, so the erasure would prove nothing. */
+  private static void requireDecided(Liveness liveness) {
+    String fork = liveness.undecided();
+    if (fork != null) {
+      throw new StorageException(
+          KeptDirectory.NAME,
+          "the stream "
+              + StreamName.toPath(fork)
+              + " is a fork that has lost entries; cut it after the loss, or delete it",
+          null);
+    }
+  }
+
+  private static boolean isClean(KeptFile file, Liveness liveness, long messagesFrom) {
+    for (KeptEntry entry : file.streamEntries()) {
+      StreamEntry decoded = StreamEntry.decode(entry.sequence(), entry.payload());
+      if (!(decoded instanceof StreamEntry.Part)
+          && liveness.liveAppend(decoded, entry.sequence(), messagesFrom) == null) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

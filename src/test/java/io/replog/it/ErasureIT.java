@@ -1,0 +1,176 @@
+package io.replog.it;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.archive.ObjectStore;
+import io.replog.archive.S3Stores;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Erases, searches every stored byte, and restores. The archive is on the server of {@code
+ * src/build/s3-server} if that runs, otherwise in a directory. Nothing is stored compressed, so the
+ * encodings are base64 for bodies and percent signs for names.
+ */
+@Tag("slow")
+class ErasureIT {
+  private static final String ENDPOINT = System.getenv("TEST_S3_ENDPOINT");
+  private static final String BYTES = "application/octet-stream";
+  private static final Pattern WORD = Pattern.compile("(?:dead|live)-[a-z]{4}");
+  private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]{12,}");
+
+  @RegisterExtension final Processes processes = Processes.ofOneTest();
+  private TestCluster cluster;
+  private ObjectStore store;
+
+  @Test
+  void nothingDeadRemainsAndARestoreHasAllThatLives() throws Exception {
+    String place = "replog/" + UUID.randomUUID();
+    String archive =
+        ENDPOINT == null ? processes.newDirectory("archive").toUri().toString() : "s3://" + place;
+    store =
+        ENDPOINT == null
+            ? ObjectStore.of(URI.create(archive))
+            : S3Stores.connect(ENDPOINT, place, "test-secret", Map.of());
+    TestCluster.Plan plan = TestCluster.with(processes).masters(2).secondaries(1);
+    ArchiveIT.aws(ENDPOINT).forEach(plan::setting);
+    cluster =
+        plan.setting("REPLOG_ARCHIVE_URL", archive)
+            .setting("REPLOG_ARCHIVE_INTERVAL", "200ms")
+            .setting("REPLOG_COMPACTION_ENABLED", "true")
+            .make()
+            .start();
+    TestNode standby = cluster.otherMaster(cluster.active());
+    NodeApi api = standby.api();
+    String url = "--url=" + standby.url();
+
+    succeed(
+        "stream", "create", "capped", "--max-appends=1", "--max-bytes=1MiB", "--max-age=1d", url);
+    long message = api.append("live-text").sequence();
+    append(api, "capped", "dead-caps");
+    append(api, "capped", "live-caps");
+    String secret = "dead-name%20%C3%A9";
+    for (String name : List.of(secret, "source", "cut")) {
+      api.send("PUT", "/v1/stream/" + name, BYTES, new byte[0]).expect(201);
+    }
+    api.put("/v1/readers/dead-user/" + secret, append(api, secret, "ÿdead-bits")).expect(204);
+    append(api, "source", "live-fork");
+    api.send(
+            "PUT", "/v1/stream/fork", BYTES, new byte[0], "Stream-Forked-From", "/v1/stream/source")
+        .expect(201);
+    append(api, "source", "dead-rest");
+    String offset = append(api, "cut", "dead-cuts");
+    append(api, "cut", "ÿlive-cuts");
+    assertThat(api.put("/v1/starts/cut", "0000000000000001-00000000").expect(400).body())
+        .contains("other data");
+    assertThat(api.put("/v1/starts/cut", "0000000000000009-00000000").expect(400).body())
+        .contains("beyond");
+    assertThat(api.post("/erase", "").expect(409).body()).contains("giveUpHistory");
+    // the recipe's erasure moves these streams into kept files
+    try (var programs = new PrintedPrograms(processes, Path.of("/dev/null"))) {
+      assertThat(programs.recipe("A snapshot with a cut", standby.url().toString(), "").finish())
+          .containsExactly("[ { total: 3 }, { add: 4 } ] 7");
+      assertThat(programs.recipe("Erase a person's data", standby.url().toString(), "").finish())
+          .singleElement()
+          .asString()
+          .contains("master-0", "master-1", "secondary-0");
+    }
+    append(api, secret, "dead-last");
+    assertThat(storedWords())
+        .contains("dead-name", "dead-user", "dead-bits", "dead-rest", "dead-cuts", "dead-last");
+
+    succeed("stream", "cut", "cut", "--offset", offset, url);
+    api.delete("/v1/stream/" + secret).expect(204);
+    api.delete("/v1/stream/source").expect(204);
+    assertThat(succeed("erase", "--give-up-history", "--wait=1m", url))
+        .contains("Checked disks: master-0, master-1, secondary-0", archive, "exports");
+    assertThat(storedWords()).containsExactly("live-caps", "live-cuts", "live-fork", "live-text");
+
+    for (TestNode node : cluster.nodes()) {
+      node.process().kill();
+      Processes.delete(node.data());
+    }
+    succeed("restore", archive, cluster.master().data().toString(), "--accept-data-loss");
+    cluster.master().start();
+    cluster.master().awaitReady();
+    NodeApi restored = cluster.master().api();
+    assertThat(
+            Stream.of("capped", "fork", "cut")
+                .map(name -> restored.get("/v1/stream/" + name).expect(200).body()))
+        .containsExactly("live-caps", "live-fork", "\ufffdlive-cuts");
+    assertThat(restored.get("/messages/" + message).expect(200).body()).contains("live-text");
+  }
+
+  private static String append(NodeApi api, String name, String body) {
+    return api.send("POST", "/v1/stream/" + name, BYTES, body.getBytes(ISO_8859_1))
+        .expect(204)
+        .header("Stream-Next-Offset")
+        .orElseThrow();
+  }
+
+  /** Searches again if a file vanishes meanwhile. */
+  private Set<String> storedWords() {
+    Set<String> words = new TreeSet<>();
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .untilAsserted(
+            () -> {
+              searchObjects("", words);
+              for (TestNode node : cluster.nodes()) {
+                try (Stream<Path> files = Files.walk(node.data())) {
+                  for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    search(Files.readAllBytes(file), words);
+                  }
+                }
+              }
+            });
+    return words;
+  }
+
+  private void searchObjects(String directory, Set<String> words) {
+    for (String name : store.list(directory, "", Integer.MAX_VALUE)) {
+      if (name.endsWith("/")) {
+        searchObjects(directory + name, words);
+      } else {
+        search(store.read(directory + name, 0, 9 << 20), words);
+      }
+    }
+  }
+
+  private static void search(byte[] bytes, Set<String> words) {
+    String text = new String(bytes, ISO_8859_1);
+    WORD.matcher(text).results().forEach(word -> words.add(word.group()));
+    for (String run : BASE64.matcher(text).results().map(MatchResult::group).toList()) {
+      for (int shift = 0; shift < 4; shift++) {
+        search(
+            Base64.getDecoder()
+                .decode(
+                    run.substring(shift, run.length() - ((run.length() - shift) % 4 == 1 ? 1 : 0))),
+            words);
+      }
+    }
+  }
+
+  private String succeed(String... arguments) {
+    Processes.Finished command = processes.run(ArchiveIT.aws(ENDPOINT), "", arguments);
+    assertThat(command.exitCode()).as("%s", command).isZero();
+    return command.out();
+  }
+}

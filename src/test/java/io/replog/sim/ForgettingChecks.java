@@ -1,0 +1,164 @@
+package io.replog.sim;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.replog.archive.Archive;
+import io.replog.archive.ArchivedCatalog;
+import io.replog.archive.ArchivedCluster;
+import io.replog.archive.ArchivedLog;
+import io.replog.archive.MemoryStore;
+import io.replog.archive.ObjectStore;
+import io.replog.archive.Restore;
+import io.replog.core.Entry;
+import io.replog.core.Frame;
+import io.replog.core.stream.Links;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.ReadCache;
+import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamTable;
+import io.replog.core.stream.UnreadableStreamException;
+import io.replog.sim.ForgettingModel.Plain;
+import io.replog.storage.DataDirectory;
+import io.replog.storage.SimDisk;
+import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.KeptLookup;
+import io.replog.storage.log.LogOptions;
+import io.replog.storage.log.LogRead;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Compares the pages, the disks and the restores of a {@link ForgettingRun} with its model. */
+record ForgettingChecks(ForgettingModel model, MemoryStore store, SplittableRandom random) {
+  private static final LogOptions SMALL = new LogOptions(2048, 256, 512, 2);
+
+  Archive.Options options(ObjectStore port, Executor thread) {
+    return new Archive.Options("memory", port, Duration.ofMillis(100), 1500, thread);
+  }
+
+  /** Reads a stream from its beginning, and at one of its offsets. */
+  void checkReads(
+      StreamRow row, Plain stream, ReadCache cache, Links.Lookup<RuntimeException> log) {
+    int from = stream.from();
+    String found = read(row, Offset.BEGINNING, cache, log);
+    String expected = String.join("", stream.bodies());
+    if (found.equals(expected) && !stream.appends().isEmpty()) {
+      int after = 1 + random.nextInt(stream.appends().size());
+      found = read(row, Offset.parse(stream.appends().get(after - 1).offset()), cache, log);
+      expected =
+          after < from
+              ? "resume at " + stream.appends().get(from - 1).offset()
+              : stream.bodies().stream().skip(after - from).collect(Collectors.joining());
+    }
+    if (!found.equals(expected)) {
+      throw new Violation("F1", row + " gives " + found + ", not " + expected);
+    }
+  }
+
+  /** Looks where the HTTP API does. The copy of the store has no faults. */
+  Links.Lookup<RuntimeException> lookupOf(DataDirectory data) {
+    Archive archive =
+        new Archive(options(store.copy(), Runnable::run), data.log(), data::state, Runnable::run);
+    KeptLog kept = new KeptLog(data.kept().directory(), data.log()::firstSequence);
+    kept.publish(data.kept().published(), data.kept().isExpected());
+    kept.setRemote(archive.keptFiles());
+    KeptLookup files = kept.lookup(true);
+    return at ->
+        data.log()
+            .entryAt(at)
+            .map(Entry::payload)
+            .orElseGet(
+                () ->
+                    files.covers(at)
+                        ? files.payloadAt(at)
+                        : archive.read(at, null, Long.MAX_VALUE) instanceof LogRead.Frames
+                            ? model.committed.get((int) at - 1).payload()
+                            : null);
+  }
+
+  /** Searches a disk as it is, and as a power failure would leave it. */
+  void search(SimNode node, Predicate<String> isErased) {
+    for (SimDisk disk : List.of(node.disk(), node.disk().afterPowerFailure())) {
+      disk.paths().forEach(path -> search(node.id() + "/" + path, disk.content(path), isErased));
+    }
+  }
+
+  void search(String place, byte[] bytes, Predicate<String> isErased) {
+    List<String> found = ForgettingModel.wordsIn(bytes).stream().filter(isErased).toList();
+    if (!found.isEmpty()) {
+      throw new Violation("E1", place + " still has " + found);
+    }
+  }
+
+  /** Restores the archive's end, and returns its sequence. */
+  long restore(SimDisk disk) {
+    ArchivedCluster all = new ArchivedCluster(store.copy(), null);
+    ArchivedLog log = all.log(null);
+    Restore restore =
+        new Restore(
+            log,
+            ArchivedCatalog.at(log, log.last()).map(ArchivedCatalog::boundary).orElse(log.first()),
+            log.last(),
+            null);
+    try {
+      restore.into(
+          disk,
+          SMALL,
+          restore.masterState("master-0", all.highestEra(), random),
+          "memory",
+          _ -> {});
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return log.last();
+  }
+
+  /** A restore must have every live stream and every message. */
+  void checkRestore() {
+    SimDisk disk = new SimDisk("restored");
+    long last = restore(disk);
+    try (DataDirectory data = DataDirectory.open(disk, "master-0", UUID::randomUUID, SMALL)) {
+      KeptLog kept = data.kept();
+      kept.publish(kept.directory().readCatalog(kept.directory().readCurrent().catalog()), true);
+      kept.setRemote(
+          new Archive(options(store.copy(), Runnable::run), data.log(), data::state, Runnable::run)
+              .keptFiles());
+      StreamTable table = new StreamTable(1);
+      for (long next = data.log().firstSequence(); next <= last; ) {
+        Frame frame = data.log().frameAt(next).orElseThrow();
+        table.apply(frame);
+        next = frame.last().sequence() + 1;
+      }
+      model
+          .at(last)
+          .forEach(
+              (name, stream) ->
+                  checkReads(table.get(name), stream, new ReadCache(0, () -> 1), lookupOf(data)));
+      for (Entry entry : model.committed.subList(0, (int) data.log().firstSequence() - 1)) {
+        if (entry.payload()[0] != 0x1e
+            && kept.messages(true, all -> all.messageAt(entry.sequence())).isEmpty()) {
+          throw new Violation("E2", "a restore lacks message " + entry.sequence());
+        }
+      }
+    }
+  }
+
+  private static String read(
+      StreamRow row, Offset from, ReadCache cache, Links.Lookup<RuntimeException> log) {
+    try {
+      return new String(
+          cache
+              .read(new ReadCache.Request(row, from, 0, Links.PAGE_APPENDS, Links.PAGE_BYTES), log)
+              .body(),
+          ISO_8859_1);
+    } catch (UnreadableStreamException e) {
+      return "resume at " + e.resumeOffset();
+    }
+  }
+}

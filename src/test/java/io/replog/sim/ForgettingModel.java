@@ -1,0 +1,125 @@
+package io.replog.sim;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.replog.core.Entry;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The streams of a {@link ForgettingRun} as plain lists, from the text of the committed entries. It
+ * works out caps and the floors of forks by itself.
+ */
+final class ForgettingModel {
+  /** Every name and every body of the run has such a word. */
+  private static final Pattern WORD = Pattern.compile("(?:name|body)-[0-9]+\\.");
+
+  /** The stream has the appends from the index {@code from} on. */
+  record Plain(List<String> lineage, List<Long> caps, List<StreamText> appends, int from) {
+    List<String> bodies() {
+      return appends.stream().skip(from).map(StreamText::body).toList();
+    }
+
+    private Plain with(List<StreamText> all, int atLeast) {
+      int first = all.size();
+      long bytes = 0;
+      while (first > atLeast
+          && (caps.get(0) == 0 || all.size() - first < caps.get(0))
+          && (caps.get(1) == 0 || bytes < caps.get(1))) {
+        bytes += all.get(--first).body().length();
+      }
+      return new Plain(lineage, caps, all, first);
+    }
+  }
+
+  final List<Entry> committed = new ArrayList<>();
+  private final List<Map<String, Plain>> versions = new ArrayList<>(List.of(Map.of()));
+
+  static Set<String> wordsIn(byte[] bytes) {
+    return WORD.matcher(new String(bytes, ISO_8859_1))
+        .results()
+        .map(MatchResult::group)
+        .collect(Collectors.toSet());
+  }
+
+  Map<String, Plain> at(long sequence) {
+    return versions.get((int) sequence);
+  }
+
+  Map<String, Plain> now() {
+    return versions.getLast();
+  }
+
+  void truncateAfter(long sequence) {
+    committed.subList((int) sequence, committed.size()).clear();
+    versions.subList((int) sequence + 1, versions.size()).clear();
+  }
+
+  /** Takes the next entry, and returns the appends that it cuts off. */
+  List<StreamText> commit(Entry entry) {
+    committed.add(entry);
+    Map<String, Plain> next = new TreeMap<>(now());
+    versions.add(next);
+    if (entry.payload()[0] != 0x1e) {
+      return List.of();
+    }
+    StreamText text = StreamText.of(entry);
+    Plain old = next.get(text.name());
+    if (text.is("create")) {
+      next.put(text.name(), created(text));
+    } else if (text.is("append")) {
+      next.put(
+          text.name(),
+          old.with(Stream.concat(old.appends().stream(), Stream.of(text)).toList(), old.from()));
+    } else if (text.is("delete") || text.has("gone")) {
+      next.remove(text.name());
+    } else if (text.is("update") && text.has("floor")) {
+      int from =
+          Math.max(old.from(), Integer.parseInt(text.fields().get("floor").split(",", -1)[0]));
+      next.put(text.name(), old.with(old.appends(), from));
+      return old.appends().subList(old.from(), from);
+    }
+    return List.of();
+  }
+
+  /** Returns the words that were live at a seal, or were committed after it. */
+  Set<String> wordsThatOutlive(long seal) {
+    Set<String> words = new HashSet<>();
+    for (Plain stream : at(seal).values()) {
+      words.addAll(stream.lineage());
+      stream.bodies().forEach(body -> words.addAll(wordsIn(body.getBytes(ISO_8859_1))));
+    }
+    committed.stream().skip(seal).forEach(entry -> words.addAll(wordsIn(entry.payload())));
+    return words;
+  }
+
+  private Plain created(StreamText text) {
+    if (!text.has("fork")) {
+      return new Plain(
+          List.of(text.name()),
+          Stream.of(text.fields().getOrDefault("max", "0,0,0").split(",", -1))
+              .map(Long::valueOf)
+              .toList(),
+          List.of(),
+          0);
+    }
+    Plain source = now().get(text.fields().get("fork").split(",", -1)[0]);
+    int n = Integer.parseInt(text.fields().get("n"));
+    if (n < source.from()) {
+      throw new Violation("F1", text + " forks below the floor of its source");
+    }
+    return new Plain(
+        Stream.concat(source.lineage().stream(), Stream.of(text.name())).toList(),
+        source.caps(),
+        source.appends().subList(0, n),
+        source.from());
+  }
+}

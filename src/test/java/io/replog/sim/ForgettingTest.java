@@ -1,0 +1,226 @@
+package io.replog.sim;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.Records;
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
+import io.replog.core.Refusal;
+import io.replog.core.WriteConcern;
+import io.replog.core.stream.Caps;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRequests;
+import io.replog.node.api.CompactionApi;
+import io.replog.node.api.CompactionApi.EraseResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Floors and erasure in simulated time. {@code -Dforgetting.seeds=500} gives more random runs. */
+class ForgettingTest {
+  private final Scenario run = new Scenario(2, 2);
+  private final SimNode master = run.node("master-0");
+  private final SimNode standby = run.node("master-1");
+
+  @Test
+  @Tag("slow")
+  void theInvariantsHoldUnderFaults() {
+    Set<String> met = new TreeSet<>();
+    List<String> failed = new ArrayList<>();
+    for (int seed = 1; seed <= Integer.getInteger("forgetting.seeds", 5); seed++) {
+      ForgettingRun random = new ForgettingRun(seed);
+      Violation found = random.run();
+      if (found != null) {
+        failed.add("seed " + seed + ": " + found.getMessage());
+      }
+      met.addAll(random.met());
+    }
+    assertThat(failed).isEmpty();
+    assertThat(met)
+        .contains(
+            "read",
+            "cut",
+            "cut by age",
+            "erased",
+            "erased by a later master",
+            "packs compacted",
+            "archived file rewritten",
+            "rolled-back file",
+            "new era");
+  }
+
+  @Test
+  void withoutTheSwitchCapsCutsImportsAndErasuresChangeNothing() {
+    run.start();
+    run.pass(Duration.ofSeconds(1));
+    assertThat(List.of(write(capped(1)), write(new StreamRequest.Cut(Offset.BEGINNING))))
+        .containsOnly(StreamOutcome.refused(new Refusal.CompactionOff()));
+    assertThat(erase()).isEqualTo(new EraseResult.CompactionOff());
+    master.disableStreams();
+    restartWithoutStandby();
+    assertThat(importCap()).isEqualTo(new AppendOutcome.Refused(new Refusal.CompactionOff()));
+    assertThat(master.committed()).isZero();
+  }
+
+  @Test
+  void anImportOfCapsStartsTheFence() {
+    master.disableStreams();
+    start();
+    assertThat(importCap().toString()).contains("compaction is still starting");
+    run.pass(Duration.ofSeconds(2));
+    assertThat(run.cluster().nodes()).allMatch(node -> node.state().usesKeptFiles());
+    assertThat(importCap()).isInstanceOf(AppendOutcome.Appended.class);
+  }
+
+  @Test
+  void appendsAgeOverRestartsOfAnIdleClusterAndWhileCompactionIsPaused() {
+    start();
+    write(capped(60));
+    master.setCompacts(false);
+    for (int i = 0; i < 3; i++) {
+      assertThat(master.node().streams().row("s").floor().n()).isZero();
+      restartWithoutStandby();
+      run.pass(Duration.ofSeconds(22));
+    }
+    assertThat(master.node().streams().row("s").floor().n()).isOne();
+    assertThat(write(capped(60))).isInstanceOf(StreamOutcome.Created.class);
+  }
+
+  @Test
+  void anEmptyLogIsErasedToo() {
+    start();
+    assertThat(erase()).isEqualTo(new EraseResult.Sealed(1));
+    run.await("erased", () -> progress().erasedBefore() == 1);
+    assertThat(progress().checked()).hasSize(4);
+  }
+
+  @Test
+  void anAbsentStandbyOutlivesARestartOfAllAndErasesBeforeItIsReady() {
+    start();
+    write(StreamRequests.put("body-1."));
+    run.converge();
+    standby.stop();
+    write(StreamRequests.DELETE);
+    restartWithoutStandby();
+    erase();
+    run.pass(Duration.ofMinutes(9));
+    assertThat(progress().waitsFor()).startsWith("master-1 has not erased");
+    run.pass(Duration.ofSeconds(70));
+    assertThat(progress().erasedBefore()).isPositive();
+    assertThat(progress().unchecked()).containsExactly("master-1");
+
+    standby.start();
+    run.await("ready", () -> standby.node().isReady());
+    assertThat(standby.disk().paths())
+        .allMatch(path -> ForgettingModel.wordsIn(standby.disk().content(path)).isEmpty());
+  }
+
+  @Test
+  void anAbsentSecondaryHoldsTheErasureButNoCap() {
+    start();
+    run.node("secondary-1").kill();
+    standby.kill();
+    master.kill();
+    master.start();
+    run.awaitMaster(master);
+    run.pass(Duration.ofSeconds(2));
+    assertThat(write(capped(600))).isInstanceOf(StreamOutcome.Created.class);
+    assertThat(erase()).isInstanceOf(EraseResult.Sealed.class);
+    run.pass(Duration.ofSeconds(10));
+    assertThat(progress().waitsFor()).startsWith("secondary-1 is absent");
+    run.converge();
+    run.await("erased", () -> progress().erasedBefore() > 0);
+  }
+
+  @Test
+  void aLaterEraAndADamagedObjectHoldTheErasureAndALateUploadGoesToo() {
+    ArchivingCluster archiving = new ArchivingCluster(1);
+    archiving.cluster.masters().forEach(node -> node.setCompacts(true));
+    archiving.start();
+    var objects = archiving.store.objects;
+    String pack = archiving.keys("pack").getFirst();
+    byte[] bytes = objects.get(pack);
+    String damaged = pack.replace("/pack/", "/damaged/");
+    String laterEra = pack.replaceFirst("0/pack/.*", "9/origin");
+    objects.put(damaged, bytes);
+    objects.put(laterEra, bytes);
+    Supplier<CompactionApi.ErasureProgress> later =
+        () -> {
+          archiving.clock.run(Duration.ofSeconds(25));
+          return archiving.active().node().compaction().progress().erasure();
+        };
+
+    archiving.active().node().erase(true, _ -> {});
+    assertThat(later.get().waitsFor()).contains("a later era");
+    assertThat(objects).containsKey(pack);
+    objects.remove(laterEra);
+    assertThat(later.get().waitsFor()).contains(damaged);
+    objects.remove(damaged);
+    assertThat(later.get().erasedBefore()).isPositive();
+    assertThat(objects.put(pack, bytes)).isNull();
+    assertThat(later.get().waitsFor()).isNull();
+    assertThat(objects).doesNotContainKey(pack);
+  }
+
+  private void start() {
+    master.setCompacts(true);
+    run.start();
+    run.pass(Duration.ofSeconds(2));
+  }
+
+  private void restartWithoutStandby() {
+    run.cluster().nodes().forEach(SimNode::kill);
+    run.cluster().secondaries().forEach(SimNode::start);
+    master.start();
+    run.awaitMaster(master);
+    run.pass(Duration.ofSeconds(1));
+  }
+
+  private static StreamRequest.Create capped(long seconds) {
+    return Records.with(StreamRequests.put("a"), "caps", new Caps(0, 0, seconds));
+  }
+
+  private StreamOutcome write(StreamRequest.Action action) {
+    return run.answer(
+        then ->
+            master
+                .node()
+                .streams()
+                .write(
+                    new StreamRequest("s", action, null, null),
+                    then,
+                    Runnable::run,
+                    () -> {},
+                    Runnable::run));
+  }
+
+  private AppendOutcome importCap() {
+    byte[] entry =
+        "\u001estream create s id=00000001 type=text/plain n=0 bytes=0 sum=00000001 max=1,0,0"
+            .getBytes(UTF_8);
+    return run.answer(
+        then ->
+            master
+                .node()
+                .append(
+                    new AppendRequest(
+                        List.of(entry), new WriteConcern.Majority(), true, null, 1L, ""),
+                    then));
+  }
+
+  private EraseResult erase() {
+    return run.answer(then -> master.node().erase(false, then));
+  }
+
+  private CompactionApi.ErasureProgress progress() {
+    return master.node().compaction().progress().erasure();
+  }
+}

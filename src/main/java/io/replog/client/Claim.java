@@ -60,6 +60,19 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
     }
 
     /**
+     * Learns that a new reader finds nothing left of a stream: all its {@link Claim#skipped}
+     * appends are gone. The worker then stores the end. By default this logs a warning.
+     */
+    default void onAllSkipped(Claim claim) throws ClientException {
+      System.getLogger(Claim.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "All {0} appends of the stream {1} are gone",
+              claim.skipped(),
+              NamedStream.encode(claim.stream()).replace("%2F", "/"));
+    }
+
+    /**
      * Learns that the position after a handled page was not stored: another worker was first (412),
      * or the stream was deleted. By default this logs a warning, and the work goes on.
      */

@@ -63,6 +63,9 @@ final class Worker {
   }
 
   private Claim.Result handle(Claim claim) throws ClientException {
+    if (claim.page().isEmpty() && claim.skipped() > 0) {
+      handler.onAllSkipped(claim);
+    }
     Claim.Result result =
         claim.page().isEmpty() ? Claim.Result.DONE : requireNonNull(handler.handle(claim));
     if (result != Claim.Result.FAILED) {

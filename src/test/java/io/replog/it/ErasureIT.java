@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Erases, searches every stored byte, and restores. The archive is on the server of {@code
- * src/build/s3-server} if that runs, otherwise in a directory. Nothing is stored compressed, so the
- * encodings are base64 for bodies and percent signs for names.
+ * Erases, searches every stored byte, restores, and imports an export. The archive is on the server
+ * of {@code src/build/s3-server} if that runs, otherwise in a directory. Nothing is stored
+ * compressed, so the encodings are base64 for bodies and percent signs for names.
  */
 @Tag("slow")
 class ErasureIT {
@@ -102,6 +102,9 @@ class ErasureIT {
         .contains("Checked disks: master-0, master-1, secondary-0", archive, "exports");
     assertThat(storedWords()).containsExactly("live-caps", "live-cuts", "live-fork", "live-text");
 
+    String export =
+        Files.createDirectories(processes.newDirectory("export")).resolve("log").toString();
+    succeed("export", "--file", export, url);
     for (TestNode node : cluster.nodes()) {
       node.process().kill();
       Processes.delete(node.data());
@@ -109,12 +112,29 @@ class ErasureIT {
     succeed("restore", archive, cluster.master().data().toString(), "--accept-data-loss");
     cluster.master().start();
     cluster.master().awaitReady();
-    NodeApi restored = cluster.master().api();
+    assertLiveStreams(cluster.master().api());
+    assertThat(cluster.master().api().get("/messages/" + message).expect(200).body())
+        .contains("live-text");
+
+    cluster.master().process().kill();
+    TestNode copy =
+        TestCluster.with(processes)
+            .secondaries(0)
+            .setting("REPLOG_COMPACTION_ENABLED", "true")
+            .setting("REPLOG_STREAMS_ENABLED", "false")
+            .make()
+            .start()
+            .master();
+    assertThat(succeed("import", export, "--renumber", "--url=" + copy.url()))
+        .doesNotContain("Warning");
+    assertLiveStreams(copy.api());
+  }
+
+  private static void assertLiveStreams(NodeApi api) {
     assertThat(
             Stream.of("capped", "fork", "cut")
-                .map(name -> restored.get("/v1/stream/" + name).expect(200).body()))
+                .map(name -> api.get("/v1/stream/" + name).expect(200).body()))
         .containsExactly("live-caps", "live-fork", "\ufffdlive-cuts");
-    assertThat(restored.get("/messages/" + message).expect(200).body()).contains("live-text");
   }
 
   private static String append(NodeApi api, String name, String body) {
@@ -171,6 +191,6 @@ class ErasureIT {
   private String succeed(String... arguments) {
     Processes.Finished command = processes.run(ArchiveIT.aws(ENDPOINT), "", arguments);
     assertThat(command.exitCode()).as("%s", command).isZero();
-    return command.out();
+    return command.out() + command.err();
   }
 }

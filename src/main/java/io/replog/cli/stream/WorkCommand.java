@@ -124,6 +124,11 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
     return exitCode == 0 ? Claim.Result.DONE : Claim.Result.FAILED;
   }
 
+  @Override
+  public void onAllSkipped(Claim claim) {
+    warn(claim, "all its " + claim.skipped() + " appends are gone");
+  }
+
   /** The other streams go on, and the report repeats after each lease. */
   @Override
   public void onUnreadable(String stream, ProblemException cause) {

@@ -50,8 +50,8 @@ public record StreamRules(
   /**
    * Append the frame, and answer once it is committed.
    *
-   * @param addedBytes memory that the frame adds to the table with a new stream, a new producer or
-   *     a longer {@code Stream-Seq}
+   * @param addedBytes memory that the frame adds to the table with a new stream, a new producer, a
+   *     new cohort or a longer {@code Stream-Seq}
    */
   public record Write(StreamFrame frame, StreamOutcome outcome, long addedBytes)
       implements Decision {}
@@ -366,7 +366,10 @@ public record StreamRules(
   /** Counts only what a client chooses. Most appends add nothing, and need no encoded row. */
   private static long growth(StreamRow before, StreamRow after, boolean addsMember) {
     boolean hasLongerSeq = utf8(after.seq()).length > utf8(before.seq()).length;
-    return addsMember || hasLongerSeq ? Math.max(0, after.memoryBytes() - before.memoryBytes()) : 0;
+    boolean addsCohort = after.front().cohorts().size() > before.front().cohorts().size();
+    return addsMember || hasLongerSeq || addsCohort
+        ? Math.max(0, after.memoryBytes() - before.memoryBytes())
+        : 0;
   }
 
   /** Returns null if the request is the producer's next one. */

@@ -194,7 +194,7 @@ class KeptFileTest {
     assertThat(written.messages).isNotEmpty();
     assertThat(written.appends).isNotEmpty();
     assertThat(HashChain.ofContent(List.of(written.bytes, written.catalog().encode())))
-        .hasToString("4ac59bad7d2e67bef9768b90eea9605384b4cf1d49c2f5261fdc4e9150e6e8f0");
+        .hasToString("a4e7aeae56b6e1d124250154e9d6e7fde8e664d2cbe8c5f8e1bdb810042d7683");
   }
 
   @Test

@@ -87,4 +87,24 @@ class WorkerTest {
         .hasMessage("The stream o/a b cannot be read at 1");
     assertThat(node.requests()).hasSize(2);
   }
+
+  @Test
+  void aStreamWithNothingLeftIsReportedBeforeTheReaderMoves() {
+    leases(200, "\"skipped\":3,\"messages\":[]");
+    var handler =
+        new Claim.Handler() {
+          @Override
+          public Result handle(Claim claim) {
+            return Result.DONE;
+          }
+
+          @Override
+          public void onAllSkipped(Claim claim) {
+            throw new IllegalStateException("missed " + claim.skipped());
+          }
+        };
+
+    assertThatThrownBy(() -> work(handler)).hasMessage("missed 3");
+    assertThat(node.requests()).hasSize(1);
+  }
 }

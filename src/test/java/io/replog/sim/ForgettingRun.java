@@ -234,6 +234,13 @@ final class ForgettingRun implements SimNode.Watcher {
     cluster.masters().forEach(node -> node.jumpClock(5000));
     cluster.start();
     clock.run(Duration.ofSeconds(10));
+    // a standby that has never led in the new era falls behind the next trim
+    load(1);
+    cluster.masters().getLast().kill();
+    load(1);
+    leader().node().erase(true, _ -> {});
+    clock.run(Duration.ofSeconds(15));
+    cluster.start();
   }
 
   private void load(int seconds) {

@@ -179,6 +179,14 @@ public final class LocalLog {
     return state().everReconciled() && state().logEpoch() == state().promisedEpoch();
   }
 
+  /**
+   * Returns the newest epoch whose log this one has followed. A standby copies entries without a
+   * change of its log epoch.
+   */
+  public long newestEpoch() {
+    return Math.max(state().logEpoch(), log().lastEpoch());
+  }
+
   /** Changes the durable state. The change is on disk when this method returns. */
   public void saveState(UnaryOperator<NodeState> change) {
     directory.saveState(change.apply(state()));

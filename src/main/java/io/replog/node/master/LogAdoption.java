@@ -216,8 +216,7 @@ final class LogAdoption {
     boolean nothingInCommon = common < best.start().before();
     if (nothingInCommon
         && best.start()
-            .mayReplace(
-                context.state().logEpoch(), localLog.committedSequence(), best.logEpoch())) {
+            .mayReplace(localLog.newestEpoch(), localLog.committedSequence(), best.logEpoch())) {
       restartAtStartOf(comparing.session(), best);
       return;
     }

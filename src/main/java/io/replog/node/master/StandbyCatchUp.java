@@ -226,7 +226,7 @@ final class StandbyCatchUp {
     LocalLog localLog = context.localLog();
     LogStart start = status.start();
     if (!start.mayReplace(
-        context.state().logEpoch(), localLog.committedSequence(), status.logEpoch())) {
+        localLog.newestEpoch(), localLog.committedSequence(), status.logEpoch())) {
       failAttempt(
           ("the log of %s begins with %d and cannot replace this node's log; "
                   + "inspect this node's data directory, then format it")

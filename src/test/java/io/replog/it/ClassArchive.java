@@ -7,9 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -17,41 +18,41 @@ import java.util.concurrent.TimeUnit;
  * and the tests start more than a hundred. The archive is built once per jar.
  */
 final class ClassArchive {
-  private static final Map<Path, List<String>> OPTIONS = new HashMap<>();
+  private static final String COMPACT = "-XX:+UseCompactObjectHeaders";
+  private static final Set<Path> TRIED = new HashSet<>();
 
   private ClassArchive() {}
 
-  /** Returns the JVM options that use the archive; no options if the JVM could not build it. */
-  static synchronized List<String> options(Path jar) {
-    return OPTIONS.computeIfAbsent(
-        jar,
-        _ -> {
-          try {
-            Path archive = archive(jar);
-            if (!Files.exists(archive)) {
-              build(jar, archive);
-            }
-            return Files.exists(archive) ? List.of("-XX:SharedArchiveFile=" + archive) : List.of();
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
-  }
-
-  private static Path archive(Path jar) throws IOException {
-    String name = "%d-%d.jsa".formatted(Files.size(jar), Files.getLastModifiedTime(jar).toMillis());
-    Files.createDirectories(Processes.PARENT);
-    return Processes.PARENT.resolve(name).toAbsolutePath();
+  /**
+   * Returns the JVM options that use the archive; no options if the JVM could not build it.
+   *
+   * @param jvm the other options; compact object headers need an archive of their own
+   */
+  static synchronized List<String> options(Path jar, List<String> jvm) {
+    List<String> layout = jvm.contains(COMPACT) ? List.of(COMPACT) : List.of();
+    try {
+      String name =
+          "%d-%d-%d.jsa"
+              .formatted(Files.size(jar), Files.getLastModifiedTime(jar).toMillis(), layout.size());
+      Path archive = Files.createDirectories(Processes.PARENT).resolve(name).toAbsolutePath();
+      if (TRIED.add(archive) && !Files.exists(archive)) {
+        build(jar, layout, archive);
+      }
+      return Files.exists(archive) ? List.of("-XX:SharedArchiveFile=" + archive) : List.of();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Records the classes of a master that starts alone, appends, reads and stops. */
-  private static void build(Path jar, Path archive) throws IOException {
+  private static void build(Path jar, List<String> layout, Path archive) throws IOException {
     int port = Ports.free();
     Path data = Files.createTempDirectory(Processes.PARENT, "archive-").toAbsolutePath();
     Path made = data.resolve("made.jsa");
     List<String> command = new ArrayList<>();
     command.add(ReplogProcess.java().toString());
     command.addAll(ReplogProcess.SMALL);
+    command.addAll(layout);
     command.add("-XX:ArchiveClassesAtExit=" + made);
     command.addAll(List.of("-jar", jar.toString()));
     command.addAll(

@@ -75,8 +75,8 @@ final class ReplogProcess {
     List<String> command = new ArrayList<>();
     command.add(java().toString());
     command.addAll(jvm);
-    if (jvm.equals(SMALL)) {
-      command.addAll(ClassArchive.options(jar()));
+    if (jvm.contains("-XX:+UseSerialGC") && !jvm.contains("-cp")) {
+      command.addAll(ClassArchive.options(jar(), jvm));
     }
     if (!jvm.contains("-cp")) {
       command.add("-jar");
@@ -143,7 +143,7 @@ final class ReplogProcess {
     List<String> changed = new ArrayList<>(command);
     changed.set(changed.indexOf("-jar") + 1, jar.toString());
     if (changed.removeIf(option -> option.startsWith("-XX:SharedArchiveFile="))) {
-      changed.addAll(changed.indexOf("-jar"), ClassArchive.options(jar));
+      changed.addAll(changed.indexOf("-jar"), ClassArchive.options(jar, changed));
     }
     command = changed;
   }

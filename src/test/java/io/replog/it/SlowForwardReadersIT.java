@@ -26,7 +26,9 @@ class SlowForwardReadersIT {
 
   @Test
   void theStandbyKeepsNoBodyWhileTheResponseWaits() throws IOException {
-    var jvm = List.of("-Xmx256m", "-XX:+UseSerialGC", NodeMemory.TRACKING_OPTION);
+    var jvm =
+        List.of(
+            "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", NodeMemory.TRACKING_OPTION);
     TestCluster cluster =
         TestCluster.with(processes).masters(2).secondaries(1).jvm(jvm).make().start();
     TestNode active = cluster.awaitActive();

@@ -17,6 +17,9 @@ import org.awaitility.core.ThrowingRunnable;
 final class Wait {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(25);
 
+  /** A long wait asks less often, because each question takes processor time from the nodes. */
+  private static final int MAX_SLOWDOWN = 4;
+
   private Wait() {}
 
   static void until(String what, Duration atMost, Callable<Boolean> holds) {
@@ -54,7 +57,7 @@ final class Wait {
     return Awaitility.await(what)
         .atMost(atMost)
         .pollDelay(Duration.ZERO)
-        .pollInterval(LOOK_AGAIN)
+        .pollInterval((polls, _) -> LOOK_AGAIN.multipliedBy(Math.min(1 + polls / 4, MAX_SLOWDOWN)))
         .ignoreException(UncheckedIOException.class);
   }
 }

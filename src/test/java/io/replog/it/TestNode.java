@@ -8,6 +8,9 @@ import java.time.Duration;
 record TestNode(String id, int port, Path data, ReplogProcess process, NodeApi api) {
   static final Duration TO_START = Duration.ofSeconds(40);
 
+  /** Only detects a hang: beside the nodes of other tests, a JVM gets a small part of a core. */
+  private static final Duration TO_LOAD = Duration.ofMinutes(2);
+
   static URI url(int port) {
     return URI.create("http://127.0.0.1:" + port);
   }
@@ -22,12 +25,13 @@ record TestNode(String id, int port, Path data, ReplogProcess process, NodeApi a
 
   /** Waits until the readiness probe succeeds. Fails if the process ends. */
   void awaitReady() {
+    awaitLive();
     Wait.until(id + " is ready", TO_START, process, api::isReady);
   }
 
   /** Waits until the node responds. Fails if the process ends. */
   void awaitLive() {
     Wait.until(
-        id + " is live", TO_START, process, () -> api.poll("/health/liveness").status() == 200);
+        id + " is live", TO_LOAD, process, () -> api.poll("/health/liveness").status() == 200);
   }
 }

@@ -258,9 +258,12 @@ public final class Archive {
 
   /**
    * Returns the last frames before a sequence, in order: about so many bytes, and none if the
-   * archive has no earlier entry. Passes over accepted gaps.
+   * archive has no earlier entry.
+   *
+   * @throws EntriesLostException if an accepted gap ends right before the sequence, unless the call
+   *     passes gaps
    */
-  public List<Packed> framesBefore(long sequence, int bytes) {
+  public List<Packed> framesBefore(long sequence, int bytes, boolean passesGaps) {
     ArchivedLog log = log();
     log.readFloor();
     List<Packed> found = new ArrayList<>();
@@ -276,6 +279,11 @@ public final class Archive {
         found.add(new Packed(run.start(), run.bytes().slice()));
         last = run.start().before();
       } catch (EntriesLostException gap) {
+        if (!passesGaps && found.isEmpty()) {
+          throw gap;
+        } else if (!passesGaps) {
+          break;
+        }
         last = gap.first() - 1;
       }
     }

@@ -7,7 +7,9 @@ import io.replog.core.Hash;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.Erasure;
 import io.replog.storage.kept.Catalog;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -123,11 +125,6 @@ final class ArchiveEraser {
         Stream.concat(objects.readCatalog(oldest).files().stream(), kept.namedFiles())
             .map(KeptObjects::nameOf)
             .collect(Collectors.toSet());
-    Stream<String> markers =
-        eras.stream()
-            .flatMap(era -> CatalogMarker.in(era).stream())
-            .filter(marker -> !isOwn(marker.era()) || marker.at() < compactedAt)
-            .map(CatalogMarker::key);
     Stream<String> packs =
         eras.stream()
             .flatMap(
@@ -147,7 +144,32 @@ final class ArchiveEraser {
                                     || keep.lost().stream()
                                         .anyMatch(lost -> name.endsWith(lost.toString())))
                         .map(era::key));
-    return Stream.concat(markers, Stream.concat(packs, files)).limit(DELETIONS_PER_ROUND).toList();
+    return Stream.concat(doomedCatalogs(eras, keep), Stream.concat(packs, files))
+        .limit(DELETIONS_PER_ROUND)
+        .toList();
+  }
+
+  /** Returns the earlier markers. A catalog follows the last one that names it. */
+  private Stream<String> doomedCatalogs(List<EraDirectory> eras, CatalogEntry keep) {
+    Set<Hash> needed = new HashSet<>(Set.of(requireNonNull(keep.catalog())));
+    List<CatalogMarker> doomed = new ArrayList<>();
+    for (EraDirectory era : eras) {
+      for (CatalogMarker marker : CatalogMarker.in(era)) {
+        if (isOwn(era) && marker.at() >= compactedAt) {
+          needed.add(marker.catalog());
+        } else {
+          doomed.add(marker);
+        }
+      }
+    }
+    LinkedHashSet<String> keys = new LinkedHashSet<>();
+    for (CatalogMarker marker : doomed) {
+      keys.add(marker.key());
+      if (!needed.contains(marker.catalog())) {
+        keys.addLast(marker.era().key(KeptObjects.CATALOGS + marker.catalog()));
+      }
+    }
+    return keys.stream();
   }
 
   /** Checks some of the files that become the only copy, and returns how many are left. */

@@ -67,6 +67,14 @@ class RetriesTest {
   }
 
   @Test
+  void aCreationFailsIfTheNodeHasIgnoredItsCaps() {
+    first.answers(201, "text/plain", "", Map.of("Stream-Next-Offset", "0"));
+    assertThatThrownBy(() -> plain.stream("s").create("a/b", NamedStream.Caps.NONE.withAppends(1)))
+        .isInstanceOf(ProblemException.class)
+        .hasMessage("The stream exists without its caps");
+  }
+
+  @Test
   void everyCallRepeatsARefusalOnTheNextNode() {
     var calls = new ArrayList<>(SINGLE_WRITES);
     calls.addAll(OTHER_CALLS);

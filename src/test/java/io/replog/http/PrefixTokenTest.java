@@ -113,6 +113,10 @@ class PrefixTokenTest {
     for (String method : List.of("GET", "PUT", "DELETE")) {
       assertThat(send(api, method, "/v1/readers/r/" + name).status()).as(method).isIn(400, 403);
     }
+    var cut =
+        api.request("/v1/starts/" + name, "Authorization", "Bearer " + TOKEN)
+            .PUT(BodyPublishers.ofString("0000000000000001-00000001"));
+    assertThat(api.send(cut.build()).status()).isIn(400, 403);
     assertThat(send(api, "PUT", OWN, "Stream-Forked-From", "/v1/stream/" + name).status())
         .isIn(400, 403);
     assertThat(streams.requests).isEmpty();

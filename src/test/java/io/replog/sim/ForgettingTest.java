@@ -116,6 +116,11 @@ class ForgettingTest {
     run.pass(Duration.ofSeconds(70));
     assertThat(progress().erasedBefore()).isPositive();
     assertThat(progress().unchecked()).containsExactly("master-1");
+    restartWithoutStandby();
+    erase();
+    run.pass(Duration.ofSeconds(20));
+    assertThat(progress().waitsFor()).isNull();
+    assertThat(progress().unchecked()).containsExactly("master-1");
 
     standby.start();
     run.await("ready", () -> standby.node().isReady());

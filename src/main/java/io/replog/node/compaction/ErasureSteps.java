@@ -1,7 +1,9 @@
 package io.replog.node.compaction;
 
 import io.replog.archive.Archive;
+import io.replog.archive.EntriesLostException;
 import io.replog.core.Hash;
+import io.replog.core.LogStart;
 import io.replog.core.stream.Liveness;
 import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamName;
@@ -135,23 +137,23 @@ final class ErasureSteps {
     Archive archive = localLog.archive();
     Liveness liveness =
         new Liveness(now.table(), new StepLookup(localLog.log(), kept, now, archive));
+    long messagesFrom = now.catalog().messagesFrom().sequence();
     long clean = 0;
     Step step = null;
     long bytes = 0;
     for (int i = 0; i < files.size() && step == null && bytes < BYTES_PER_ROUND; i++) {
       Catalog.File file = files.get(i);
       bytes += file.bytes();
-      if (kept.read(
-          file, true, open -> isClean(open, liveness, now.catalog().messagesFrom().sequence()))) {
+      boolean hasGivenUpMessages = file.messages() > 0 && file.last() < messagesFrom;
+      if (!hasGivenUpMessages
+          && kept.read(file, true, open -> isClean(open, liveness, messagesFrom))) {
         clean = file.end().sequence();
       } else {
         step = new Step.Rewrite(List.of(file));
       }
     }
     if (files.isEmpty() && archive != null) {
-      List<Archive.Packed> packed =
-          archive.framesBefore(
-              now.catalog().start(), StepPlanner.fileBytes(localLog.log().segmentBytes()));
+      List<Archive.Packed> packed = packedBefore(now.catalog(), archive);
       step = packed.isEmpty() ? null : new Step.FromPacks(packed);
     }
     try {
@@ -170,6 +172,27 @@ final class ErasureSteps {
     } catch (StepBuilder.NoRoomException e) {
       throw new StorageException(
           KeptDirectory.NAME, "a disk has no room for a kept file; enlarge it", e);
+    }
+  }
+
+  /**
+   * Within a catalog, lost messages would look like dead stream entries. A trim takes whole files.
+   */
+  private List<Archive.Packed> packedBefore(Catalog catalog, Archive archive) {
+    try {
+      return archive.framesBefore(
+          catalog.start(),
+          StepPlanner.fileBytes(localLog.log().segmentBytes()),
+          catalog.messagesFrom().sequence() > catalog.start());
+    } catch (EntriesLostException gap) {
+      LogStart end =
+          catalog.files().isEmpty() ? catalog.boundary() : catalog.files().getFirst().end();
+      throw new StorageException(
+          KeptDirectory.NAME,
+          ("the archive has lost entries %d to %d, and an erasure would hide that from readers;"
+                  + " save the earlier messages that you need, and run 'replog trim --before %d'")
+              .formatted(gap.first(), gap.last(), end.sequence()),
+          gap);
     }
   }
 

@@ -22,6 +22,9 @@ final class MasterDisks {
   /** Nobody announces the end of a standby, so an erasure cannot wait for ever. */
   private static final Duration DEPARTED_AFTER = Duration.ofMinutes(10);
 
+  /** Follows the saved name of a node that erasures list as not checked. */
+  private static final String DEPARTED = " departed";
+
   private record Contact(DiskReport report, long nanos) {}
 
   private final KeptDirectory directory;
@@ -44,7 +47,12 @@ final class MasterDisks {
     } catch (IOException e) {
       LOG.warn("cannot read the names of the masters why={}", e.toString());
     }
-    saved.forEach(this::heard);
+    for (String line : saved) {
+      boolean hasDeparted = line.endsWith(DEPARTED);
+      String node = line.substring(0, line.length() - (hasDeparted ? DEPARTED.length() : 0));
+      long nanos = loop.nanoTime() - (hasDeparted ? DEPARTED_AFTER.toNanos() : 0);
+      contacts.put(node, new Contact(new DiskReport(node, 0, 0, false, null), nanos));
+    }
   }
 
   void heard(String node) {
@@ -73,7 +81,10 @@ final class MasterDisks {
   /** Called at every heartbeat after the fence. */
   void save() {
     List<String> names =
-        reports().stream().filter(report -> !report.hasDeparted()).map(DiskReport::node).toList();
+        reports().stream()
+            .sorted(Comparator.comparing(report -> !report.hasDeparted()))
+            .map(report -> report.node() + (report.hasDeparted() ? DEPARTED : ""))
+            .toList();
     if (!names.equals(saved) && !job.isRunning() && loop.nanoTime() - retryNanos >= 0) {
       job.run(
           () -> {

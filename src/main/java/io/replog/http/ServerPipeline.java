@@ -138,6 +138,7 @@ public final class ServerPipeline
     @Override
     public NettyServerCustomizer specializeForChannel(Channel of, ChannelRole role) {
       if (role == ChannelRole.LISTENER) {
+        connections.onListening(of);
         drain.onListening(of);
       }
       return new Customizer(of);

@@ -110,6 +110,25 @@ class ConnectionLimitTest {
     assertThat(limit.open()).isEqualTo(4);
   }
 
+  @Test
+  void aFloodThatALaggingLoopAdmitsLateEvictsNoNewerConnection() {
+    ConnectionLimit limit = new ConnectionLimit(4, new AtomicLong()::incrementAndGet);
+    var listener = new EmbeddedChannel();
+    limit.onListening(listener);
+    List<EmbeddedChannel> accepted = new ArrayList<>();
+    for (int i = 0; i < 10; i++) {
+      accepted.add(new EmbeddedChannel(new ChannelInboundHandlerAdapter()));
+      listener.writeInbound(accepted.getLast());
+    }
+
+    EmbeddedChannel newest = accepted.removeLast();
+    limit.admit(newest);
+    accepted.forEach(limit::admit);
+
+    assertThat(newest.isOpen()).isTrue();
+    assertThat(limit.open()).isEqualTo(4);
+  }
+
   private Socket connect() throws IOException {
     sockets.add(api.connect());
     return sockets.getLast();

@@ -1,10 +1,14 @@
 package io.replog.http.connection;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.AttributeKey;
 import io.replog.http.response.ClientConnection;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,6 +30,8 @@ public final class ConnectionLimit {
   private static final long WITH_FULL_BUFFERS =
       Math.max(1000, Runtime.getRuntime().maxMemory() / (400 << 10));
 
+  private static final AttributeKey<Long> ACCEPTED_NANOS = AttributeKey.valueOf("replog.accepted");
+
   /** The use of a connection. The limit evicts in this order, and the oldest among equals. */
   public enum Use {
     /** No request is in progress, or one without valid credentials. */
@@ -42,10 +48,12 @@ public final class ConnectionLimit {
     /** True until the first request with valid credentials. */
     private volatile boolean isStranger = true;
 
-    private volatile long sinceNanos = nanoClock.getAsLong();
+    private volatile long sinceNanos;
 
     private Place(Channel channel) {
       this.channel = channel;
+      this.sinceNanos =
+          Objects.requireNonNullElseGet(channel.attr(ACCEPTED_NANOS).get(), nanoClock::getAsLong);
     }
 
     /** Records that a request begins, or that the last one has ended. */
@@ -75,6 +83,22 @@ public final class ConnectionLimit {
     this.nanoClock = nanoClock;
   }
 
+  /**
+   * Counts the age of each connection from the moment that the listener accepts it. An event loop
+   * that lags admits old connections late, and these must not pass for the newest.
+   */
+  public void onListening(Channel listener) {
+    var stamp =
+        new ChannelInboundHandlerAdapter() {
+          @Override
+          public void channelRead(ChannelHandlerContext context, Object accepted) {
+            ((Channel) accepted).attr(ACCEPTED_NANOS).set(nanoClock.getAsLong());
+            context.fireChannelRead(accepted);
+          }
+        };
+    listener.pipeline().addFirst(stamp);
+  }
+
   /** Counts a new connection until it closes. At the limit, closes another one. */
   public Place admit(Channel channel) {
     Place place = new Place(channel);
@@ -93,7 +117,7 @@ public final class ConnectionLimit {
 
   private synchronized Optional<Place> add(Place place) {
     Optional<Place> evicted =
-        places.size() < limit ? Optional.empty() : leastUseful(place.sinceNanos);
+        places.size() < limit ? Optional.empty() : leastUseful(nanoClock.getAsLong());
     evicted.ifPresent(places::remove);
     places.add(place);
     return evicted;

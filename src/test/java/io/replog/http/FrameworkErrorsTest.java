@@ -47,6 +47,7 @@ class FrameworkErrorsTest {
     "DELETE, /messages/1, 'GET,HEAD'",
     "POST, /cluster, 'GET,HEAD'",
     "GET, /replicate, POST",
+    "GET, /v1/starts/chat/1, PUT",
     "PATCH, /faults, 'DELETE,GET,HEAD,PUT'",
     "OPTIONS, /messages, 'GET,HEAD,POST'",
   })

@@ -28,6 +28,11 @@ public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
   @SuppressWarnings("unchecked")
   public MutableHttpResponse<byte[]> processResponse(
       ErrorContext context, MutableHttpResponse<?> response) {
+    String path = context.getRequest().getPath();
+    if (response.code() == HttpStatus.NOT_FOUND.getCode() && path.startsWith("/v1/starts/")) {
+      // the framework knows no route of this path
+      response.status(HttpStatus.METHOD_NOT_ALLOWED).header(HttpHeaders.ALLOW, "PUT");
+    }
     if (context.getRequest().getMethod() == HttpMethod.HEAD) {
       return (MutableHttpResponse<byte[]>) response;
     }
@@ -36,7 +41,6 @@ public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
       return Problem.notFound(detail(context, HttpStatus.NOT_FOUND)).response();
     }
     HttpStatus status = HttpStatus.valueOf(response.code());
-    String path = context.getRequest().getPath();
     if (status == HttpStatus.METHOD_NOT_ALLOWED && APPEND_PATHS.contains(path)) {
       response.getHeaders().set(HttpHeaders.ALLOW, "GET,HEAD,POST");
     } else if (status == HttpStatus.METHOD_NOT_ALLOWED && path.startsWith("/v1/stream/")) {

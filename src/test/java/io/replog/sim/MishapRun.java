@@ -124,6 +124,13 @@ final class MishapRun {
   /** The other nodes go on meanwhile. */
   private void silenceTheOnlyUser(long ttl) {
     SimNode node = cluster.secondaries().getLast();
+    scenario.await(
+        "the master has reached all nodes again",
+        () ->
+            master()
+                .map(master -> master.node().cluster().quorum())
+                .filter(quorum -> quorum.available() == quorum.copies())
+                .isPresent());
     expect(StreamOutcome.Created.class, "remote", expiring(ttl, null));
     tried.add("remote");
     try (var _ = node.reads().renewals().keepAlive(row("remote"), () -> {})) {

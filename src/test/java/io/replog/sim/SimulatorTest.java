@@ -93,6 +93,7 @@ class SimulatorTest {
   /** Each of these seeds has once revealed a bug of the nodes or of the checks. */
   @ParameterizedTest
   @CsvSource({
+    "outages,1026",
     "masters,1",
     "masters,117",
     "masters,910",

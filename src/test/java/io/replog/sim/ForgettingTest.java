@@ -15,6 +15,7 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequests;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.CompactionApi.EraseResult;
+import io.replog.node.api.Faults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -143,6 +144,42 @@ class ForgettingTest {
     assertThat(progress().waitsFor()).startsWith("secondary-1 is absent");
     run.converge();
     run.await("erased", () -> progress().erasedBefore() > 0);
+  }
+
+  @Test
+  void anErasureOutlastsTheDeduplicationWindowBesideASlowSecondary() {
+    var shape =
+        new SimCluster.Shape(1, 2, true, 100, NetworkConditions.FINE, 1_000_000, null)
+            .withAges(Duration.ofSeconds(20), null);
+    Scenario slow = new Scenario(shape, 1, PlantedPortBug.NONE, Trace.off());
+    SimNode only = slow.node("master-0");
+    only.setCompacts(true);
+    slow.start();
+    slow.pass(Duration.ofSeconds(2));
+    slow.node("secondary-1").node().setFaults(Faults.delayed(Duration.ofSeconds(2)));
+    slow.appendLater(only, "a message", "its key");
+    slow.pass(Duration.ofSeconds(1));
+
+    only.node().erase(false, _ -> {});
+    slow.pass(Duration.ofSeconds(10));
+    assertThat(only.node().compaction().progress().erasure().waitsFor()).contains("window");
+    slow.pass(Duration.ofSeconds(50));
+    assertThat(only.node().compaction().progress().erasure().erasedBefore()).isPositive();
+  }
+
+  @Test
+  void frequentRequestsLeaveTimeForTheStepsOfAnErasure() {
+    start();
+    run.node("secondary-1").node().setFaults(Faults.delayed(Duration.ofMillis(500)));
+    write(StreamRequests.put("a"));
+    List<EraseResult> results = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      master.node().erase(false, results::add);
+      run.pass(Duration.ofMillis(300));
+    }
+    assertThat(progress().erasedBefore()).isPositive();
+    run.await("all are answered", () -> results.size() == 100);
+    assertThat(results).hasOnlyElementsOfType(EraseResult.Sealed.class);
   }
 
   @Test

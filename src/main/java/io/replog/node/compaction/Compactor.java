@@ -285,6 +285,7 @@ public final class Compactor {
     if (search.isWindowInTheWay()
         && isOlderThan(
             context.config().appends().deduplicationAge().dividedBy(50).plusSeconds(1))) {
+      search.recheckWindow();
       append(inForce, null, lost, _ -> {}); // only new entries let the window age
     } else {
       search.run(

@@ -30,6 +30,9 @@ final class Erasures {
   private static final Logger LOG = LoggerFactory.getLogger(Erasures.class);
   private static final Duration SEAL_TIMEOUT = Duration.ofSeconds(8);
 
+  /** A seal cancels the running step, so requests during an erasure wait, and share one. */
+  private static final Duration SEAL_INTERVAL = Duration.ofSeconds(6);
+
   /** What the next keep has to say, and who learns whether it is committed. */
   record Change(Erasure erasure, Consumer<Boolean> onResult) {}
 
@@ -44,6 +47,7 @@ final class Erasures {
   private final ErasureSteps steps;
   private final ArrayDeque<Request> requests = new ArrayDeque<>();
   private @Nullable String undeleted;
+  private long nextSealNanos;
 
   Erasures(
       MasterContext context,
@@ -59,6 +63,7 @@ final class Erasures {
     this.anchors = anchors;
     this.trimming = trimming;
     this.steps = steps;
+    this.nextSealNanos = context.loop().nanoTime();
   }
 
   Erasure current() {
@@ -106,7 +111,10 @@ final class Erasures {
    */
   @Nullable Change advance(long sequence, boolean hasOffer) {
     Erasure now = current();
-    if (!requests.isEmpty() && anchors.maySeal()) {
+    long nanos = context.loop().nanoTime();
+    boolean isSealDue = now.requested() == now.erased() || nanos - nextSealNanos >= 0;
+    if (!requests.isEmpty() && isSealDue && anchors.maySeal()) {
+      nextSealNanos = nanos + SEAL_INTERVAL.toNanos();
       List<Request> served = List.copyOf(requests);
       return new Change(
           now.afterSeal(sequence),

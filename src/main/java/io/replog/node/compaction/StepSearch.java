@@ -105,6 +105,14 @@ final class StepSearch {
     return isWindowInTheWay && !job.isRunning();
   }
 
+  /**
+   * Gives a round the next turn, however long a slow node takes for the entry that ages the window.
+   */
+  void recheckWindow() {
+    isWindowInTheWay = false;
+    exhausted = null;
+  }
+
   void end() {
     hasEnded = true;
   }

@@ -51,6 +51,7 @@ final class StepSearch {
   private final Survey survey;
   private final ErasureSteps erasure;
   private final BackgroundJob job;
+  private final StepPacing pacing;
 
   /** The inputs of the last round, if it has found nothing. */
   private @Nullable Inputs exhausted;
@@ -82,6 +83,9 @@ final class StepSearch {
     this.retention = retention;
     this.survey = new Survey(log, localLog.kept());
     this.job = new BackgroundJob(context.loop());
+    this.pacing =
+        new StepPacing(
+            StepPlanner.fileBytes(log.segmentBytes()) / 2, localLog.space()::segmentBytesAfter);
     this.nextNanos = context.loop().nanoTime();
   }
 
@@ -136,6 +140,10 @@ final class StepSearch {
     Catalog catalog = inForce == null ? Catalog.emptyAt(placeAt(holders.latestStart())) : inForce;
     Holders.Fullest disk = holders.fullest();
     Inputs inputs = inputs(catalog, disk);
+    boolean isUrgent = inputs.isTight() || seal > 0 || retention.hasTrims();
+    if (pacing.isResting(began, inputs.applied()) && !isUrgent) {
+      return;
+    }
     boolean isIdle = isPausing || (inputs.equals(exhausted) && !retention.hasTrims());
     // the two kinds take turns, so that a long erasure lets no disk fill up
     wasErasing = onBuilt != null && erasure.isDue(seal, catalog) && (isIdle || !wasErasing);
@@ -154,6 +162,7 @@ final class StepSearch {
       return;
     }
     Situation now = situation(catalog, lost, inputs, disk);
+    pacing.onRound(began, inputs.applied());
     job.run(
         () -> Round.run(log, localLog.kept(), survey, now, onBuilt != null),
         round -> {
@@ -166,6 +175,8 @@ final class StepSearch {
                     + Math.max(
                         (round.lacksRoom() ? RETRY : PAUSE).toNanos(),
                         10 * (context.loop().nanoTime() - began));
+          } else {
+            pacing.onStep();
           }
           if (!hasEnded && onBuilt != null) {
             onRound(round, now, inputs, disk);

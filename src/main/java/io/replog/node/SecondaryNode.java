@@ -27,6 +27,7 @@ import io.replog.storage.DataDirectory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -272,6 +273,11 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
         loop.execute(() -> role.closed(peer));
       }
     };
+  }
+
+  @Override
+  public void readIndexOverLink(Consumer<OptionalLong> onResult) {
+    loop.execute(() -> role.askForReadIndex(onResult));
   }
 
   @Override

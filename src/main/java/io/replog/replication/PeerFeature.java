@@ -19,7 +19,10 @@ public enum PeerFeature {
   FREE_SPACE("free-space"),
 
   /** {@link PeerMessage.KeptMessage}. A node that has used compaction requires it of its peers. */
-  KEPT_FILES("kept-files");
+  KEPT_FILES("kept-files"),
+
+  /** {@link PeerMessage.ReadIndexRequest} and {@link PeerMessage.ReadIndexResponse} */
+  READ_INDEX("read-index");
 
   /** The header of the request and the response that open a link. */
   public static final String HEADER = "Replog-Features";

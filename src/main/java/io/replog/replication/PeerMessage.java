@@ -355,6 +355,34 @@ public sealed interface PeerMessage {
     }
   }
 
+  /**
+   * Asks the active master for a read index. It also shows that the store still obeyed this master
+   * after its reads had arrived. A master that cannot confirm the reads does not respond.
+   *
+   * @param id number that the response repeats; the secondary uses it only once on a link
+   * @param epoch the secondary's promised epoch, which is also its log epoch
+   * @param store id of the secondary's store
+   */
+  record ReadIndexRequest(long id, long epoch, UUID store) implements FromSecondary {
+    @Override
+    public PeerFeature feature() {
+      return PeerFeature.READ_INDEX;
+    }
+  }
+
+  /**
+   * Answers {@link ReadIndexRequest}, on the link of the request.
+   *
+   * @param committedSequence the master's committed sequence when the request arrived
+   */
+  record ReadIndexResponse(Mastership mastership, long id, long committedSequence)
+      implements ToSecondary {
+    @Override
+    public PeerFeature feature() {
+      return PeerFeature.READ_INDEX;
+    }
+  }
+
   /** A message about kept files. Hashes name them, so it needs no promised epoch. */
   sealed interface KeptMessage extends ToSecondary, FromSecondary {
     @Override

@@ -20,6 +20,8 @@ import io.replog.replication.PeerMessage.KeptRequest;
 import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.LeaveResponse;
+import io.replog.replication.PeerMessage.ReadIndexRequest;
+import io.replog.replication.PeerMessage.ReadIndexResponse;
 import io.replog.replication.PeerMessage.ReconcileLog;
 import io.replog.replication.PeerMessage.Replicate;
 import io.replog.replication.PeerMessage.ReportEquivocation;
@@ -80,6 +82,7 @@ public final class PeerMessageCodec {
   private static final int RESET_STORE_ID = 10;
   private static final int LEAVE_RESPONSE = 11;
   private static final int CERTIFY_REQUEST = 12;
+  private static final int READ_INDEX_RESPONSE = 13;
   private static final int HEADS = 33;
   private static final int REPORT_EQUIVOCATION = 34;
   private static final int ARCHIVE_REPORT = 35;
@@ -98,6 +101,7 @@ public final class PeerMessageCodec {
   private static final int LEAVE_REQUEST = 74;
   private static final int ATTEST = 75;
   private static final int FREE_SPACE = 76;
+  private static final int READ_INDEX_REQUEST = 77;
 
   private PeerMessageCodec() {}
 
@@ -164,6 +168,13 @@ public final class PeerMessageCodec {
               .number(m.configurationVersion())
               .number(m.round())
               .flag(m.writable());
+      case ReadIndexRequest m ->
+          out.type(READ_INDEX_REQUEST).number(m.id()).number(m.epoch()).id(m.store());
+      case ReadIndexResponse m ->
+          out.type(READ_INDEX_RESPONSE)
+              .masterEpoch(m.mastership())
+              .number(m.id())
+              .number(m.committedSequence());
       case StatusRequest m ->
           out.type(STATUS_REQUEST)
               .text(m.node())
@@ -294,6 +305,10 @@ public final class PeerMessageCodec {
               fields.flag(),
               frames(in, owned));
       case ACKNOWLEDGE -> acknowledge(fields);
+      case READ_INDEX_REQUEST ->
+          new ReadIndexRequest(fields.number(), fields.number(), fields.id());
+      case READ_INDEX_RESPONSE ->
+          new ReadIndexResponse(fields.masterEpoch(), fields.number(), fields.number());
       case STATUS_REQUEST ->
           new StatusRequest(fields.text(), fields.id(), fields.text(), fields.idOrNull());
       case VOTE_REQUEST -> new VoteRequest(fields.masterEpoch(), fields.flag());

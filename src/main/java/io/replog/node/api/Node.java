@@ -13,6 +13,7 @@ import io.replog.replication.PeerLinkHandler;
 import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.SegmentedLog;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -118,6 +119,15 @@ public interface Node
    * not a secondary.
    */
   @Nullable PeerLinkHandler acceptLink(PeerLink link);
+
+  /**
+   * Asks the active master for a read index over the replication link. The index holds for this
+   * node's log. The result is empty if this node is not a secondary, or if its link gives no index
+   * promptly.
+   */
+  default void readIndexOverLink(Consumer<OptionalLong> onResult) {
+    onResult.accept(OptionalLong.empty());
+  }
 
   /** A handle that cancels or ends something. Closing it again has no effect. */
   @FunctionalInterface

@@ -42,6 +42,7 @@ import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.Heartbeat;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.Mastership;
+import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StepDown;
 import java.time.Duration;
@@ -362,6 +363,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
           fenced(session, fenced.promisedEpoch());
         }
       }
+      case ReadIndexRequest asked -> reads.onRequest(replicators.get(session), mastership, asked);
       case LeaveRequest leave -> session.send(leaveRequests.respond(leave, mastership));
       case Attest(Signed<Attestation> attestation) -> certification.onAttestation(attestation);
       case HashResponse answer -> { // either the comparison or the replicator has requested it

@@ -6,10 +6,15 @@ import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.Heartbeat;
+import io.replog.replication.PeerMessage.Mastership;
+import io.replog.replication.PeerMessage.ReadIndexRequest;
+import io.replog.replication.PeerMessage.ReadIndexResponse;
+import io.replog.replication.PeerMessage.ToSecondary;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Grants linearizable reads for an {@link ActiveMaster} (the read index of Raft, section 6.4 of the
@@ -63,6 +68,36 @@ final class LinearizableReads {
     if (!roundScheduled) {
       roundScheduled = true;
       context.loop().atEndOfTurn(this::startRound);
+    }
+  }
+
+  /**
+   * Answers a secondary whose log is a prefix of this master's. Its request is younger than its
+   * reads, and so confirms this master like an acknowledgement. If that store alone is a write
+   * quorum, the reads need no heartbeat round.
+   *
+   * <p>Without a response, the secondary asks over HTTP, and learns the reason there.
+   */
+  void onRequest(
+      @Nullable SecondaryReplicator asker, Mastership mastership, ReadIndexRequest request) {
+    if (asker == null
+        || !asker.isStreaming()
+        || request.epoch() != mastership.epoch()
+        || !request.store().equals(asker.store())) {
+      return;
+    }
+    // a later link may lead to another process, which uses the same ids
+    Consumer<ToSecondary> link = asker.session().senderOnCurrentLink();
+    Consumer<ReadPermit> respond =
+        permit -> {
+          if (permit instanceof ReadPermit.Granted(long index)) {
+            link.accept(new ReadIndexResponse(mastership, request.id(), index));
+          }
+        };
+    if (context.state().membership().writeQuorum(request.store()::equals)) {
+      respond.accept(new ReadPermit.Granted(context.localLog().committedSequence()));
+    } else {
+      requestReadIndex(respond);
     }
   }
 

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Both ends of a request for a read index. The active master asks a quorum, and any other node asks
- * the active master. {@link ReadIndex} and {@link Renewals} call it, whatever the node's role is.
+ * the active master: over the replication link if it can, and otherwise with {@link MasterCalls}.
+ * {@link ReadIndex} and {@link Renewals} call it, whatever the node's role is.
  */
 public final class MasterContact {
   private static final Logger LOG = LoggerFactory.getLogger(MasterContact.class);
@@ -47,8 +48,17 @@ public final class MasterContact {
                     : reply));
   }
 
-  /** Renews streams, and gets a read index that holds for this node's log. On the node's thread. */
-  void ask(List<String> renew, Consumer<Reply> onReply) {
+  /** Gets a read index that holds for this node's log. On the node's thread. */
+  void ask(Consumer<Reply> onReply) {
+    node.readIndexOverLink(
+        index ->
+            index.ifPresentOrElse(
+                sequence -> loop.execute(() -> onReply.accept(new Index(sequence, null))),
+                () -> renewAndAsk(List.of(), onReply)));
+  }
+
+  /** Like {@link #ask}, but renews streams first. The replication link carries no names. */
+  void renewAndAsk(List<String> renew, Consumer<Reply> onReply) {
     long own = Math.max(node.streams().appliedSequence(), node.watermarks().committedSequence());
     Request request = new Request(own, renew);
     askQuorum(

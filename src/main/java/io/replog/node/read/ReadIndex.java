@@ -118,7 +118,6 @@ public final class ReadIndex {
     next = new Round();
     round.resets = resets;
     master.ask(
-        List.of(),
         reply -> {
           switch (reply) {
             case Index index -> awaitApplied(round, index.sequence());

@@ -171,7 +171,7 @@ public final class Renewals {
     isSending = !names.isEmpty();
     if (isSending) {
       long sentNanos = loop.nanoTime();
-      master.ask(names, reply -> onReply(names, sentNanos, reply));
+      master.renewAndAsk(names, reply -> onReply(names, sentNanos, reply));
     }
   }
 

@@ -13,6 +13,7 @@ import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.KeptMessage;
+import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.StatusResponse;
@@ -21,6 +22,7 @@ import io.replog.replication.PeerMessage.VoteResponse;
 import io.replog.replication.PeerMessage.WrongCluster;
 import io.replog.replication.PeerTransport;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -183,6 +185,16 @@ public final class PeerSession {
     }
   }
 
+  /** Returns a sender that drops its messages once the current link has closed. */
+  public Consumer<ToSecondary> senderOnCurrentLink() {
+    PeerLink current = link;
+    return message -> {
+      if (link == current) {
+        send(message);
+      }
+    };
+  }
+
   /** Opens a link, and replaces each link that closes, until {@link #close}. */
   public void connect() {
     if (closed) {
@@ -311,7 +323,7 @@ public final class PeerSession {
       reopen();
       return;
     }
-    if (fromSecondary instanceof KeptMessage) {
+    if (fromSecondary instanceof KeptMessage || fromSecondary instanceof ReadIndexRequest) {
       if (hasReported()) {
         listener.onMessage(this, fromSecondary);
       }

@@ -33,6 +33,7 @@ import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.LeaveResponse;
 import io.replog.replication.PeerMessage.Mastership;
+import io.replog.replication.PeerMessage.ReadIndexResponse;
 import io.replog.replication.PeerMessage.ReconcileLog;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.Replicate;
@@ -48,7 +49,9 @@ import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
+import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,6 +83,7 @@ public final class SecondaryRole {
   private final EquivocationDetector detector;
   private final Attestor attestor;
   private final Readiness readiness;
+  private final ReadIndexRequests readIndexes;
   private final KeptReplica kept;
 
   private final MasterLinks peers = new MasterLinks();
@@ -107,6 +111,7 @@ public final class SecondaryRole {
     this.manualEntries = manualEntries;
     this.random = random;
     this.readiness = new Readiness(localLog);
+    this.readIndexes = new ReadIndexRequests(loop, localLog, faults);
     this.voteGranter = new VoteGranter(config, loop, localLog, random);
     this.gracefulLeave = new GracefulLeave(config, loop);
     this.steps = new StoreSteps(config, loop, localLog);
@@ -246,6 +251,7 @@ public final class SecondaryRole {
       case ReconcileLog request -> receiver.reconcile(peer, request);
       case Replicate replicate -> receiver.replicate(peer, replicate);
       case Heartbeat heartbeat -> onHeartbeat(peer, heartbeat);
+      case ReadIndexResponse response -> onReadIndex(peer, response);
       case Configure configure -> onConfigure(peer, configure);
       case ArchiveReport report -> {
         if (peer == master) {
@@ -429,6 +435,21 @@ public final class SecondaryRole {
       localLog.saveState(state -> state.asNewStore(next));
       receiver.abortReconciliation();
       send(peer, new StatusResponse(replicaStatus()));
+    }
+  }
+
+  // ---- reads
+
+  /** Asks the master for a read index ({@link ReadIndexRequests}). */
+  public void askForReadIndex(Consumer<OptionalLong> onResult) {
+    readIndexes.ask(master, onResult);
+  }
+
+  /** Commits the index too, so that the reads need not wait for a heartbeat. */
+  private void onReadIndex(IncomingLink peer, ReadIndexResponse response) {
+    if (acceptEpoch(peer, response.mastership()) && localLog.isReconciledWithMaster()) {
+      receiver.onCommitted(response.committedSequence());
+      readIndexes.onResponse(peer, response);
     }
   }
 

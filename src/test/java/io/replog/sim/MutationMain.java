@@ -115,6 +115,7 @@ final class MutationMain {
     List<LongFunction<Violation>> profiles =
         switch (names) {
           case RecoveryRun.NAME -> List.of(seed -> new RecoveryRun(seed).run());
+          case LinkReadsRun.NAME -> List.of(seed -> new LinkReadsRun(seed).run());
           case ClaimRun.NAME -> List.of(seed -> new ClaimRun(seed).run());
           case ForgettingRun.NAME -> List.of(seed -> new ForgettingRun(seed).run());
           case "all" -> Profile.ALL.stream().map(MutationMain::runOf).toList();

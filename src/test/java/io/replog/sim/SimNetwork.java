@@ -78,6 +78,7 @@ final class SimNetwork {
   private NetworkConditions conditions;
   private final Tap tap;
   private long delivered;
+  private long calls;
 
   /**
    * @param normal the network's behaviour without faults
@@ -103,6 +104,11 @@ final class SimNetwork {
   /** Returns the number of delivered messages. */
   long delivered() {
     return delivered;
+  }
+
+  /** Returns the number of calls to a master, which stand for HTTP requests. */
+  long calls() {
+    return calls;
   }
 
   // ---- faults
@@ -186,6 +192,7 @@ final class SimNetwork {
   /** Returns the port for a node's calls to a master. A call that gets no reply times out. */
   MasterCalls callsOf(SimNode client) {
     return (url, request, onReply) -> {
+      calls++;
       AtomicBoolean isOver = new AtomicBoolean();
       Consumer<MasterCalls.Reply> end =
           reply -> {

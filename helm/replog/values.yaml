@@ -132,6 +132,8 @@ retention:
   bytes: ""
   # -- The master trims segments that are this much older than the newest entry: `7d`. Empty: no trimming by age
   age: ""
+  # -- How long retention and compaction wait for a secondary that is down or makes no progress: `1h`, or `never` to wait for ever. Empty: `10m`
+  absentAfter: ""
 
 compaction:
   # -- Free the disk space of deleted streams, even behind older live data. Once this has been on, the cluster cannot return to 0.3.0: upgrade first, and switch it on separately

@@ -130,7 +130,7 @@ default
 {{- end -}}
 {{- range $name, $value := .Values.retention -}}
 {{- range $.Values.extraEnv -}}
-{{- if and $value (eq .name (printf "REPLOG_RETENTION_%s" (upper $name))) -}}
+{{- if and $value (eq .name (printf "REPLOG_RETENTION_%s" (upper (snakecase $name)))) -}}
 {{- fail (printf "retention.%s: extraEnv also sets %s; remove one of them" $name .name) -}}
 {{- end -}}
 {{- end -}}
@@ -466,6 +466,10 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 {{- end }}
 {{- with (.Values.retention).age }}
 - name: REPLOG_RETENTION_AGE
+  value: {{ quote . }}
+{{- end }}
+{{- with (.Values.retention).absentAfter }}
+- name: REPLOG_RETENTION_ABSENT_AFTER
   value: {{ quote . }}
 {{- end }}
 {{- with .Values.http.origins }}

@@ -6,6 +6,7 @@ import io.replog.core.WriteConcern;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -206,21 +207,35 @@ public record NodeSettings(
           Duration scrubPause) {}
 
   /**
-   * The part of the log that a master never trims automatically. If both limits are set, the master
-   * trims a segment that exceeds one of them.
+   * The part of the log that a master never trims automatically. If both {@code bytes} and {@code
+   * age} are set, the master trims a segment that exceeds one of them.
    */
   public record Retention(
       @Setting(name = "retention.bytes", min = "1MiB", max = "1024TiB")
           @Doc(
-              "The master trims the oldest segments as long as at least this much log remains. It"
-                  + " only trims segments that every secondary has. Default: no trimming by size.")
+              "The master trims the oldest segments as long as at least this much log remains."
+                  + " Default: no trimming by size.")
           @Nullable Long bytes,
       @Setting(name = "retention.age", min = "1s", max = "36500d")
           @Doc(
               "The master trims segments whose last entry is this much older than the newest entry,"
-                  + " so an idle log keeps all its entries. It only trims segments that every"
-                  + " secondary has. Default: no trimming by age.")
-          @Nullable Duration age) {}
+                  + " so an idle log keeps all its entries. Default: no trimming by age.")
+          @Nullable Duration age,
+      @Setting(
+              name = "retention.absent-after",
+              byDefault = "10m",
+              min = "1s",
+              max = "36500d",
+              form = Setting.Form.DURATION_OR_NEVER)
+          @Doc(
+              "How long retention, compaction and `trim` wait for a secondary that is down or makes"
+                  + " no progress. They then go on with a majority, and sooner if a disk is low."
+                  + " The secondary keeps its seat, and catches up when it returns. With `never`"
+                  + " they wait for every secondary.")
+          Duration absentAfter) {
+    /** The value of {@code absentAfter} with which the master leaves no secondary behind. */
+    public static final Duration NEVER = ChronoUnit.FOREVER.getDuration();
+  }
 
   /**
    * The archive of the log.

@@ -34,7 +34,8 @@ import java.lang.annotation.Target;
   /** The allowed values, where the component's type does not tell them. */
   enum Form {
     OF_TYPE,
-    OBJECT_NAME
+    OBJECT_NAME,
+    DURATION_OR_NEVER
   }
 
   /** Describes a setting to users, in Markdown, for the manual and for {@code --help}. */

@@ -118,6 +118,16 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
         text -> anyDuration(text).filter(d -> d.compareTo(least) >= 0 && d.compareTo(most) <= 0));
   }
 
+  static SettingType<Duration> durationOrNever(String min, String max) {
+    SettingType<Duration> finite = duration(min, max);
+    return new SettingType<>(
+        finite.allowed + ", or never",
+        text ->
+            text.equalsIgnoreCase("never")
+                ? Optional.of(NodeSettings.Retention.NEVER)
+                : finite.read(text));
+  }
+
   static SettingType<Duration> milliseconds(Duration most) {
     return new SettingType<>(
         "whole milliseconds from 0 to " + most.toMillis(),

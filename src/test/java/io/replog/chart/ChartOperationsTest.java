@@ -34,14 +34,15 @@ class ChartOperationsTest {
   @ParameterizedTest
   @CsvSource({"10GiB, 10GiB", "10Gi, 10GiB", "20000000000, 20000000000"})
   void everyNodeGetsTheRetention(String given, String expected) throws IOException {
-    assertThat(objects("retention: {bytes: %s, age: 7d}".formatted(given)))
+    assertThat(objects("retention: {bytes: %s, age: 7d, absentAfter: never}".formatted(given)))
         .filteredOn(object -> object.has("spec.template"))
         .hasSize(2)
         .allSatisfy(
             workload ->
                 assertThat(ChartTest.env(workload))
                     .containsEntry("REPLOG_RETENTION_BYTES", expected)
-                    .containsEntry("REPLOG_RETENTION_AGE", "7d"));
+                    .containsEntry("REPLOG_RETENTION_AGE", "7d")
+                    .containsEntry("REPLOG_RETENTION_ABSENT_AFTER", "never"));
   }
 
   @ParameterizedTest

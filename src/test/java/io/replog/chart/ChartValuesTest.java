@@ -74,6 +74,8 @@ class ChartValuesTest {
           networkPolicy: {clients: [{namespaceSelector: {matchExpressions: [{key: a, operator: NotIn, values: [b]}]}}]} | security.allowAnonymous
           retention: {bytes: 10GB}                  | /retention/bytes
           retention: {age: 7}                       | /retention/age
+          retention: {absentAfter: soon}            | /retention/absentAfter
+          {retention: {absentAfter: 1h}, extraEnv: [{name: REPLOG_RETENTION_ABSENT_AFTER, value: 1d}]} | extraEnv also sets REPLOG_RETENTION_ABSENT_AFTER
           {retention: {age: 7d}, extraEnv: [{name: REPLOG_RETENTION_AGE, value: 1d}]} | extraEnv also sets REPLOG_RETENTION_AGE
           archive: {verify: {schedule: daily}}      | /archive/verify/schedule
           antiAffinity: strong                      | /antiAffinity

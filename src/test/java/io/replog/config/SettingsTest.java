@@ -158,6 +158,7 @@ class SettingsTest {
           Map.entry("replog.segment-size", "3MiB"),
           Map.entry("replog.retention.bytes", "3MiB"),
           Map.entry("replog.retention.age", "1h"),
+          Map.entry("replog.retention.absent-after", "never"),
           Map.entry("replog.archive.url", "s3://bucket/prefix"),
           Map.entry("replog.cluster.delays", "0,500"),
           Map.entry("replog.kubernetes.enabled", "true"),

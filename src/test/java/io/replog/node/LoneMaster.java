@@ -78,7 +78,7 @@ final class LoneMaster implements NodeLoop {
             Settings.defaults(NodeSettings.Replication.class),
             Records.with(Settings.defaults(NodeSettings.Appends.class), "deduplicationEntries", 1),
             AppendLogMode.OFF,
-            new NodeSettings.Retention(retainedBytes, null),
+            new NodeSettings.Retention(retainedBytes, null, NodeSettings.Retention.NEVER),
             new NodeSettings.Streams(streamsEnabled, streamMemory, Duration.ofSeconds(1)),
             compacts);
     LogOptions options = new LogOptions(SEGMENT_BYTES, 256, 512, 2);

@@ -226,7 +226,8 @@ final class SimCluster {
             "deduplicationAge",
             shape.deduplicationWindow()),
         AppendLogMode.TEXT,
-        new NodeSettings.Retention(shape.retainedBytes(), shape.retainedFor()),
+        new NodeSettings.Retention(
+            shape.retainedBytes(), shape.retainedFor(), NodeSettings.Retention.NEVER),
         Settings.defaults(NodeSettings.Streams.class),
         false);
   }

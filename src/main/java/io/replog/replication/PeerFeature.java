@@ -15,6 +15,12 @@ public enum PeerFeature {
   /** {@link PeerMessage.ArchiveReport} */
   ARCHIVE_STATE("archive-state"),
 
+  /**
+   * No message. As a master, the node counts a store only with its kept files. As a secondary, it
+   * names masters without this feature in {@link PeerMessage.KeptStatus#oldMaster}.
+   */
+  ABSENCE("absence"),
+
   /** {@link PeerMessage.FreeSpace} */
   FREE_SPACE("free-space"),
 

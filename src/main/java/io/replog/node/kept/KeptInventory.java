@@ -65,6 +65,11 @@ final class KeptInventory {
     return missing;
   }
 
+  /** Returns the names of the missing files that the catalog in force needs. */
+  List<Hash> missingInForce() {
+    return missing.values().stream().filter(MissingFile::isInForce).map(MissingFile::name).toList();
+  }
+
   @Nullable Catalog catalog(Hash name) {
     return catalogs.get(name);
   }

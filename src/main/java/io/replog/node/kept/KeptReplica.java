@@ -11,6 +11,7 @@ import io.replog.node.local.LocalHistory;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
+import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.KeptChunk;
 import io.replog.replication.PeerMessage.KeptMessage;
@@ -55,6 +56,7 @@ public final class KeptReplica {
   private final Map<String, KeptPeer> peers = new TreeMap<>();
   private final KeptInventory inventory;
   private final KeptFetcher fetcher;
+  private final CompleteStores stores;
   private final KeptCensus census;
   private final DiskEraser eraser;
   private final MasterDisks masters;
@@ -97,6 +99,7 @@ public final class KeptReplica {
     this.fetcher =
         new KeptFetcher(
             config, loop, localLog, history, inventory.missing(), peers.values(), this::onChange);
+    this.stores = new CompleteStores(localLog, entries, inventory, fetcher, peers);
     this.census = new KeptCensus(localLog, history, loop, role, peers.values());
     this.eraser = new DiskEraser(localLog, history, loop, inventory, fetcher, this::onChange);
     this.masters = new MasterDisks(history.kept().directory(), loop);
@@ -128,6 +131,18 @@ public final class KeptReplica {
   /** A master-capable node of this cluster has reached a secondary, so it may copy the log. */
   public void onMasterHeard(String node) {
     masters.heard(node);
+  }
+
+  /** Like {@link #onMasterHeard(String)}, on the node's own link with these features. */
+  public void onMasterHeard(String node, Set<PeerFeature> features) {
+    masters.heard(node);
+    masters.setOld(node, !features.contains(PeerFeature.ABSENCE));
+  }
+
+  /** The log has restarted, so this node is ready again only with the files before it. */
+  public void onLogRestarted() {
+    hasBeenComplete = false;
+    publish();
   }
 
   /** Tells a peer of the format before that peer copies anything. */
@@ -222,8 +237,11 @@ public final class KeptReplica {
 
   /** Returns the status of a peer's store, or null if it has sent none lately. */
   public @Nullable KeptStatus statusOf(String node, @Nullable UUID store) {
-    KeptPeer peer = peers.get(node);
-    return peer != null && peer.status().store().equals(store) ? peer.status() : null;
+    return stores.statusOf(node, store);
+  }
+
+  public CompleteStores stores() {
+    return stores;
   }
 
   /** Returns a catalog of the saved entry, or null while this node lacks it. */
@@ -269,19 +287,6 @@ public final class KeptReplica {
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
-  }
-
-  /** Returns whether a secondary has all files, which it needs for a seat. */
-  public boolean maySeat(String node, @Nullable UUID store) {
-    if (!isFenced()) {
-      return true;
-    }
-    KeptStatus status = statusOf(node, store);
-    if (status == null || !status.isFenced() || !localLog.streams().advance()) {
-      return false;
-    }
-    CatalogEntry entry = entries.applied();
-    return entry == null || entry.catalogs().stream().allMatch(status::has);
   }
 
   /**
@@ -360,16 +365,12 @@ public final class KeptReplica {
             : isComplete(inForce) && served.boundary().sequence() >= first;
     isReady = (hasBeenComplete || !expectsCatalog) && !hasMissedErasure();
     if (isFenced() || progress != null) {
-      List<Hash> missing =
-          inventory.missing().values().stream()
-              .filter(MissingFile::isInForce)
-              .map(MissingFile::name)
-              .toList();
+
       CatalogEntry entry = entries.saved();
       shown =
           new CompactionApi.Status(
               served == null ? first : served.boundary().sequence(),
-              missing,
+              inventory.missingInForce(),
               entry == null ? List.of() : entry.lost(),
               progress);
     } else {
@@ -402,14 +403,14 @@ public final class KeptReplica {
         cluster,
         localLog.state().store(),
         isFenced(),
-        oldMaster,
+        isFenced() ? masters.oldMaster() : oldMaster,
         localLog.log().firstSequence(),
         catalogInForce() != null,
         isInformed && !expectsCatalog,
         entry == null ? 0 : entry.sequence(),
         entry != null && isComplete(entry.catalog()) ? entry.catalog() : null,
         entry != null && isComplete(entry.next()) ? entry.next() : null,
-        inventory.missing().values().stream().filter(MissingFile::isInForce).count(),
+        inventory.missingInForce().size(),
         problem(),
         erasure().erased(),
         eraser.report(),

@@ -6,8 +6,11 @@ import io.replog.storage.kept.KeptDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +38,9 @@ final class MasterDisks {
   /** The most recently heard node comes last. */
   private final LinkedHashMap<String, Contact> contacts = new LinkedHashMap<>();
 
+  /** The nodes that would count a store without its kept files, as release 0.4.0 does. */
+  private final Set<String> old = new HashSet<>();
+
   private List<String> saved = List.of();
   private long retryNanos;
 
@@ -52,6 +58,13 @@ final class MasterDisks {
       boolean hasDeparted = line.endsWith(DEPARTED);
       String node = line.substring(0, line.length() - (hasDeparted ? DEPARTED.length() : 0));
       contacts.put(node, withoutReport(node, hasDeparted));
+    }
+  }
+
+  void setOld(String node, boolean isOld) {
+    old.removeIf(other -> other.equals(node) || !contacts.containsKey(other));
+    if (isOld) {
+      old.add(node);
     }
   }
 
@@ -93,6 +106,15 @@ final class MasterDisks {
                     : contact.report().asDeparted())
         .sorted(Comparator.comparing(DiskReport::node))
         .toList();
+  }
+
+  /** Returns a master of release 0.4.0 that has not departed, or null. */
+  @Nullable String oldMaster() {
+    return reports().stream()
+        .filter(report -> !report.hasDeparted() && old.contains(report.node()))
+        .map(DiskReport::node)
+        .findFirst()
+        .orElse(null);
   }
 
   /** Called at every heartbeat after the fence. */

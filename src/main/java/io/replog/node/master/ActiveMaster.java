@@ -19,6 +19,7 @@ import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.compaction.Compactor;
+import io.replog.node.kept.CompleteStores.Standing;
 import io.replog.node.local.LocalLog;
 import io.replog.node.master.Admission.Decision;
 import io.replog.node.membership.ClusterRecordUpdater;
@@ -177,7 +178,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
       replicator.setListener(this);
       replicators.put(replicator.session(), replicator);
       UUID store = replicator.store();
-      if (replicator.isStreaming() && store != null) {
+      // with kept files, the next acknowledgement counts: the takeover has yet to commit its keeps
+      if (replicator.isStreaming() && store != null && !context.state().usesKeptFiles()) {
         tracker.acknowledged(
             replicator.node(),
             store,
@@ -391,11 +393,15 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   @Override
   public void onAcknowledged(SecondaryReplicator replicator, Acknowledge acknowledge) {
-    tracker.acknowledged(
-        replicator.node(),
-        acknowledge.store(),
-        acknowledge.storedSequence(),
-        acknowledge.durableSequence());
+    if (availability.standingOf(replicator) == Standing.COUNTS) {
+      tracker.acknowledged(
+          replicator.node(),
+          acknowledge.store(),
+          acknowledge.storedSequence(),
+          acknowledge.durableSequence());
+    } else {
+      tracker.forget(replicator.node());
+    }
     reads.acknowledged();
     appends
         .steps()

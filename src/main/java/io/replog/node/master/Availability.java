@@ -10,6 +10,7 @@ import io.replog.core.ReplicationState;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.LossForecast;
+import io.replog.node.kept.CompleteStores.Standing;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
@@ -138,8 +139,15 @@ final class Availability {
     return false;
   }
 
-  private static boolean canStoreEntries(SecondaryReplicator replicator) {
-    return replicator.isWritable() && replicator.session().status() != NodeStatus.UNHEALTHY;
+  private boolean canStoreEntries(SecondaryReplicator replicator) {
+    return replicator.isWritable()
+        && replicator.session().status() != NodeStatus.UNHEALTHY
+        && standingOf(replicator) != Standing.LACKS_FILES;
+  }
+
+  /** Returns whether a secondary has the kept files that its acknowledgements stand for. */
+  Standing standingOf(SecondaryReplicator replicator) {
+    return context.kept().stores().standingOf(replicator.node(), replicator.store());
   }
 
   /** Counts the voting secondaries of a configuration that are in contact and can write entries. */
@@ -263,6 +271,12 @@ final class Availability {
         && session.status() != NodeStatus.UNHEALTHY) {
       return ReplicationState.CANNOT_STORE;
     }
-    return replicator == null ? ReplicationState.RETRYING : replicator.reportedState();
+    if (replicator == null) {
+      return ReplicationState.RETRYING;
+    }
+    ReplicationState state = replicator.reportedState();
+    return state == ReplicationState.STREAMING && standingOf(replicator) == Standing.LACKS_FILES
+        ? ReplicationState.CATCHING_UP
+        : state;
   }
 }

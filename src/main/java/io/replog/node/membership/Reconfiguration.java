@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * Changes the configuration to the desired members, one change at a time (protocol, <i>Changing the
  * configuration</i>). From the proposal on, a majority means a majority of both the old and the new
  * configuration. The change is committed once both majorities have acknowledged it and have every
- * earlier entry on disk. The master proposes a configuration only if the healthy voting stores can
- * commit it.
+ * earlier entry and every kept file on disk. The master proposes a configuration only if the
+ * healthy voting stores can commit it.
  *
  * <p>On the node's thread only.
  */
@@ -140,6 +140,7 @@ public final class Reconfiguration {
             seat ->
                 replicatorOf(seat)
                     .filter(SecondaryReplicator::isStreaming)
+                    .filter(seatPlanner::hasAllFiles)
                     .filter(replicator -> replicator.progress().durable() >= proposalSequence)
                     .filter(
                         replicator ->

@@ -46,7 +46,12 @@ final class SeatPlanner {
   /** Returns whether a store is healthy and could acknowledge a proposal now. */
   boolean canAcknowledge(UUID store) {
     return replicators.values().stream()
-        .anyMatch(replicator -> store.equals(replicator.store()) && healthy(replicator));
+        .filter(replicator -> store.equals(replicator.store()))
+        .anyMatch(replicator -> healthy(replicator) && hasAllFiles(replicator));
+  }
+
+  boolean hasAllFiles(SecondaryReplicator replicator) {
+    return context.kept().stores().hasAllFiles(replicator.node(), replicator.store());
   }
 
   private static boolean healthy(SecondaryReplicator replicator) {
@@ -218,7 +223,7 @@ final class SeatPlanner {
 
   private boolean caughtUp(SecondaryReplicator replicator) {
     return context.localLog().lastSequence() - replicator.progress().durable() <= MAX_LEARNER_LAG
-        && context.kept().maySeat(replicator.node(), replicator.store());
+        && hasAllFiles(replicator);
   }
 
   private static List<Seat> without(List<Seat> seats, Seat gone) {

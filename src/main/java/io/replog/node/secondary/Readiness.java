@@ -5,14 +5,14 @@ import io.replog.node.local.LocalLog;
 
 /**
  * Decides whether a secondary may get requests (the readiness probe): it has the entries that were
- * committed when it started, and no master has removed it from the configuration since. A store
- * that is new in the cluster is ready once it votes.
+ * committed when it started or its log restarted, and no master has removed it from the
+ * configuration since. A store that is new in the cluster is ready once it votes.
  *
  * <p>On the node's thread only.
  */
 final class Readiness {
   private final LocalLog localLog;
-  private final boolean newStore;
+  private boolean newStore;
   private boolean caughtUp;
   private boolean hadSeat;
 
@@ -31,6 +31,12 @@ final class Readiness {
     }
     caughtUp |=
         !newStore && localLog.isReconciledWithMaster() && localLog.lastSequence() >= neededSequence;
+  }
+
+  void onLogRestarted() {
+    newStore &= !caughtUp;
+    caughtUp = false;
+    neededSequence = -1;
   }
 
   boolean isReady() {

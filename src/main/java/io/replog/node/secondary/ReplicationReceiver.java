@@ -240,6 +240,7 @@ final class ReplicationReceiver {
       onStorageFailure(peer, mastership, e);
       return;
     }
+    role.onLogRestarted();
     beginReconciliation(request);
   }
 

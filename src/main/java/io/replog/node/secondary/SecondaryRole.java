@@ -295,7 +295,7 @@ public final class SecondaryRole {
       }
       kept.greet(request.node(), request.store(), status -> send(peer, status));
       if (cluster != null && cluster.equals(request.clusterId())) {
-        kept.onMasterHeard(request.node());
+        kept.onMasterHeard(request.node(), peer.link().features());
         peers.except(peer).forEach(other -> send(other, request));
       }
     }
@@ -397,6 +397,12 @@ public final class SecondaryRole {
       localLog.trimBefore(heartbeat.keepFrom());
     }
     acknowledge();
+  }
+
+  /** The log has restarted, so readers would miss streams until this node has caught up. */
+  void onLogRestarted() {
+    readiness.onLogRestarted();
+    kept.onLogRestarted();
   }
 
   private void onConfigure(IncomingLink peer, Configure configure) {

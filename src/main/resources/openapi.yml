@@ -965,7 +965,7 @@ paths:
       summary: Drop the entries below a sequence, for good
       description: >-
         Whole log files, all of whose entries are committed and on the disk of every secondary that
-        must have them, and whose keys are no longer remembered.
+        is not left behind, and whose keys are no longer remembered.
       requestBody:
         required: true
         content:
@@ -2244,6 +2244,15 @@ components:
                 heldBy: {type: string, description: The cause as a text for operators}
                 remedy: {type: string, description: What an operator can do}
                 stuck: {type: boolean, description: Retention or compaction wants to free space and has made no progress}
+            leftBehind:
+              type: array
+              description: The secondaries for which retention or compaction no longer waits. Only the active master reports them; absent without one
+              items:
+                type: object
+                required: [node, bytesToCopy]
+                properties:
+                  node: {type: string}
+                  bytesToCopy: {type: integer, format: int64, description: What it has to copy at most}
         compaction:
           type: object
           description: Absent if compaction has never been on. Only the active master reports the members that are not required

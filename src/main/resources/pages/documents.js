@@ -9,7 +9,7 @@
  * @property {string} [modeReason]
  * @property {number} firstSequence
  * @property {{node: string, status: string, state: string}[]} [nodes]
- * @property {{logBytes: number, keptBytes: number, freeBytes?: number, oldest?: Oldest}} [storage]
+ * @property {{logBytes: number, keptBytes: number, freeBytes?: number, oldest?: Oldest, leftBehind?: {node: string, bytesToCopy: number}[]}} [storage]
  * @property {{retentionHeldBy?: {stream: string, sequence: number}, lowDisks?: LowDisk[]}} [streams]
  * @property {Compaction} [compaction]
  * @property {Archive} [archive]

@@ -67,14 +67,17 @@ async function follow(id) {
 function diskState(id, answer) {
   /** @type {(tone: 'ok' | 'warn' | 'bad' | 'mute', text: string, why?: string) => HTMLElement} */
   const line = (tone, text, why) => h('div', {}, status(tone, text), why && h('div', { class: 'mark' }, why));
-  if (!answer) return [line('mute', 'loading …')];
-  if (answer instanceof Refused) return [line('bad', 'does not answer', short(answer.message, 200))];
+  const absent = cluster.lead?.storage?.leftBehind?.find(({ node }) => node === id);
+  const behind = absent ? [line('warn', 'left behind', `The other nodes free their disks without it. It will have to copy up to ${size(absent.bytesToCopy)}.`)] : [];
+  if (!answer) return [line('mute', 'loading …'), ...behind];
+  if (answer instanceof Refused) return [line('bad', 'does not answer', short(answer.message, 200)), ...behind];
   const low = lowDisks().get(id) ?? answer.streams?.lowDisks?.find(({ node }) => node === id);
   const isFull = ['DISK_FULL', 'DISK_FAILED'].includes(answer.modeReason ?? '')
     || cluster.lead?.nodes?.some(({ node, state }) => node === id && state === 'CANNOT_STORE');
   const { missingFiles = 0, lostFiles = 0 } = answer.compaction ?? {};
   const problems = [
     isFull && line('bad', 'full or failed'),
+    ...behind,
     low && line('bad', 'nearly full', `It keeps ${size(low.reserveBytes)} for deletions of streams. Enlarge the disk, or free old entries.`),
     missingFiles > 0 && line('warn', `${count(missingFiles, 'kept file')} still to fetch`),
     lostFiles > 0 && line('warn', `${count(lostFiles, 'kept file')} given up`),

@@ -389,8 +389,8 @@ public final class ReplogClient implements AutoCloseable {
   }
 
   /**
-   * Trims the log: lets all nodes delete the entries below a sequence, as far as every secondary
-   * has stored them.
+   * Trims the log: lets all nodes delete the entries below a sequence, as far as the secondaries
+   * have stored them. A secondary that the master has left behind does not count.
    *
    * @throws LostAnswerException if the outcome is unknown; the call can be repeated safely
    */

@@ -2,6 +2,7 @@ package io.replog.client;
 
 import static java.util.Objects.requireNonNullElse;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,9 +12,21 @@ import org.jspecify.annotations.Nullable;
  * @param keptBytes the size of the kept files of compaction
  * @param freeBytes null if the node's file system does not tell
  * @param oldest null unless the node is the active master
+ * @param leftBehind empty unless the node is the active master
  */
 public record StorageStatus(
-    long logBytes, long keptBytes, @Nullable Long freeBytes, @Nullable Oldest oldest) {
+    long logBytes,
+    long keptBytes,
+    @Nullable Long freeBytes,
+    @Nullable Oldest oldest,
+    List<LeftBehind> leftBehind) {
+
+  /**
+   * A secondary for which retention or compaction no longer waits. It keeps its vote.
+   *
+   * @param bytesToCopy what it has to copy at most when it returns
+   */
+  public record LeftBehind(String node, long bytesToCopy) {}
 
   /**
    * Why the active master still has its oldest entry.
@@ -42,6 +55,13 @@ public record StorageStatus(
                 requireNonNullElse(oldest.text("reason"), ""),
                 requireNonNullElse(oldest.text("heldBy"), ""),
                 requireNonNullElse(oldest.text("remedy"), ""),
-                Boolean.TRUE.equals(oldest.bool("stuck"))));
+                Boolean.TRUE.equals(oldest.bool("stuck"))),
+        storage.objects("leftBehind").stream()
+            .map(
+                one ->
+                    new LeftBehind(
+                        requireNonNullElse(one.text("node"), ""),
+                        requireNonNullElse(one.number("bytesToCopy"), 0L)))
+            .toList());
   }
 }

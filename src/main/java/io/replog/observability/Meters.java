@@ -24,6 +24,8 @@ public final class Meters {
   public static final String SECONDARY_LAST_SEQUENCE = "replog.secondary.last.sequence";
   public static final String SECONDARY_LAG = "replog.secondary.lag";
   public static final String SECONDARY_LAST_CONTACT = "replog.secondary.last.contact.seconds";
+  public static final String SECONDARY_LEFT_BEHIND = "replog.secondary.left.behind";
+  public static final String SECONDARY_TO_COPY = "replog.secondary.to.copy.bytes";
   public static final String SECONDARY_IN_FLIGHT = "replog.secondary.in.flight.bytes";
 
   public static final String APPEND = "replog.append";

@@ -91,7 +91,8 @@ class StatusTest {
             {"node":"master-0","role":"MASTER","mode":"READ_WRITE","lastSequence":9,"nodes":[
              {"node":"new","status":"HEALTHY"},{"node":"old","status":"HEALTHY"},
              {"node":"hung","status":"HEALTHY"},{"node":"down","status":"UNHEALTHY"}],
-             "storage":{"logBytes":157286400,"keptBytes":1536,"freeBytes":21474836480,"oldest":{
+             "storage":{"logBytes":157286400,"keptBytes":1536,"freeBytes":21474836480,
+              "leftBehind":[{"node":"down","bytesToCopy":3072}],"oldest":{
               "sequence":5,"reason":"LATER","heldBy":"a\\nb","remedy":"wait","stuck":true}}}\
             """)
         .answersTo(
@@ -106,6 +107,8 @@ class StatusTest {
         .containsExactly(
             "Disk of master-0: log 150.0 MiB, kept files 1.5 KiB, 20.0 GiB free.",
             "Disk of new: log 1023 B, free space unknown.",
+            "down has been left behind: the other nodes free their disks without it. It will have"
+                + " to copy up to 3.0 KiB.",
             "The oldest entry, 5, cannot be freed because a" + '\\' + "u000ab.",
             "  Remedy: wait.");
   }

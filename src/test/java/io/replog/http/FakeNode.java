@@ -99,7 +99,7 @@ final class FakeNode implements Node, AutoCloseable {
   volatile VerifyReport report;
   private volatile Archive archive;
   volatile CompactionApi.Status compaction;
-  volatile Usage storage = new Usage(0, 0, null, null);
+  volatile Usage storage = new Usage(0, 0, null, null, List.of());
   private final ArchiveNote archiveNote = new ArchiveNote(new SimDisk("note"));
   volatile EntryTimeline trace;
   volatile boolean acceptsManualEntries;

@@ -168,7 +168,7 @@ class PrometheusTest {
   void bothPathsAndTheClusterExplainTheDisk() {
     assertThat(scrape()).containsPattern("replog_disk_free_bytes\\S* NaN");
     var oldest = new StorageApi.Oldest(4, StorageApi.Reason.STREAM, "a \"b\"", "delete it", true);
-    api.node.storage = new StorageApi.Usage(150, 7, 900L, oldest);
+    api.node.storage = new StorageApi.Usage(150, 7, 900L, oldest, List.of());
     for (String path : List.of("/prometheus", "/metrics")) {
       assertThat(api.get(path).type()).startsWith("text/plain");
       assertThat(api.get(path).body())

@@ -16,7 +16,8 @@ final class StorageLines {
   private StorageLines() {}
 
   /**
-   * Prints one line for each node that reports its disk, and then what holds the oldest entry.
+   * Prints one line for each node that reports its disk, then who is left behind, and what holds
+   * the oldest entry.
    *
    * @param views the nodes' own views, in which a node may appear twice
    * @param best the view of the active master, if it has answered
@@ -31,7 +32,16 @@ final class StorageLines {
     }
     disks.forEach((node, disk) -> println(out, "Disk of %s: %s.".formatted(node, sizes(disk))));
     StorageStatus led = StorageStatus.of(best);
-    StorageStatus.Oldest oldest = led == null ? null : led.oldest();
+    if (led == null) {
+      return;
+    }
+    for (StorageStatus.LeftBehind absent : led.leftBehind()) {
+      println(
+          out,
+          "%s has been left behind: the other nodes free their disks without it. It will have to copy up to %s."
+              .formatted(absent.node(), size(absent.bytesToCopy())));
+    }
+    StorageStatus.Oldest oldest = led.oldest();
     if (oldest != null && !Long.valueOf(0).equals(best.lastSequence())) {
       println(
           out,

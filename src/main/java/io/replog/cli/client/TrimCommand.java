@@ -25,9 +25,9 @@ import picocli.CommandLine.Option;
     name = "trim",
     description =
         "Permanently deletes old messages on all nodes. Deletes only complete segment files, and"
-            + " only messages that every secondary has; so the log may begin before N. Also gives"
-            + " up these messages in the archive: a restore no longer has them. Exits with 1 if the"
-            + " trim is unfinished after --wait.")
+            + " only messages that every secondary has, unless the master has left that secondary"
+            + " behind; so the log may begin before N. Also gives up these messages in the archive:"
+            + " a restore no longer has them. Exits with 1 if the trim is unfinished after --wait.")
 public final class TrimCommand extends ReplogCommand {
   private static final SettingType<Duration> WAIT =
       SettingType.duration(Duration.ZERO, Duration.ofDays(30));

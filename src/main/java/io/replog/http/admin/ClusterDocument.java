@@ -168,7 +168,12 @@ record ClusterDocument(
   /** See {@link StorageApi.Usage}. */
   @Serdeable.Serializable
   @JsonInclude(JsonInclude.Include.NON_NULL)
-  record Storage(long logBytes, long keptBytes, @Nullable Long freeBytes, @Nullable Oldest oldest) {
+  record Storage(
+      long logBytes,
+      long keptBytes,
+      @Nullable Long freeBytes,
+      @Nullable Oldest oldest,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LeftBehind> leftBehind) {
     static Storage of(StorageApi.Usage usage) {
       StorageApi.Oldest led = usage.oldest();
       return new Storage(
@@ -178,12 +183,18 @@ record ClusterDocument(
           led == null
               ? null
               : new Oldest(
-                  led.sequence(), led.reason().name(), led.heldBy(), led.remedy(), led.stuck()));
+                  led.sequence(), led.reason().name(), led.heldBy(), led.remedy(), led.stuck()),
+          usage.leftBehind().stream()
+              .map(one -> new LeftBehind(one.node(), one.bytesToCopy()))
+              .toList());
     }
   }
 
   @Serdeable.Serializable
   record Oldest(long sequence, String reason, String heldBy, String remedy, boolean stuck) {}
+
+  @Serdeable.Serializable
+  record LeftBehind(String node, long bytesToCopy) {}
 
   /** The table of named streams. Left out while it is empty. */
   @Serdeable.Serializable

@@ -19,6 +19,7 @@ import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.ClusterView.Secondary;
 import io.replog.node.api.Node;
 import io.replog.node.api.NodeStats;
+import io.replog.node.api.StorageApi.LeftBehind;
 import io.replog.observability.Meters;
 import io.replog.storage.log.SealedSegments.Statistics;
 import jakarta.inject.Singleton;
@@ -30,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -170,6 +172,14 @@ final class NodeMetrics {
         Meters.SECONDARY_IN_FLIGHT,
         "Bytes sent to the secondary that it has not stored yet",
         secondary -> node.stats().inFlightBytes().getOrDefault(secondary.node(), 0L));
+    secondaryGauge(
+        Meters.SECONDARY_LEFT_BEHIND,
+        "1 while retention or compaction goes on without the secondary",
+        secondary -> leftBehind(secondary).count());
+    secondaryGauge(
+        Meters.SECONDARY_TO_COPY,
+        "Bytes that a secondary that is left behind has to copy at most",
+        secondary -> leftBehind(secondary).mapToLong(LeftBehind::bytesToCopy).sum());
   }
 
   /** Registers the gauges of the secondaries, now and when the configuration changes. */
@@ -229,6 +239,10 @@ final class NodeMetrics {
                 .mapToDouble(value)
                 .findFirst()
                 .orElse(Double.NaN));
+  }
+
+  private Stream<LeftBehind> leftBehind(Secondary secondary) {
+    return node.storage().leftBehind().stream().filter(one -> one.node().equals(secondary.node()));
   }
 
   private void secondaryGauge(String name, String description, ToDoubleFunction<Secondary> value) {

@@ -1,5 +1,6 @@
 package io.replog.node.api;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What operators see of a node's disk. Any thread may call it. */
@@ -14,8 +15,21 @@ public interface StorageApi {
    * @param keptBytes the size of the kept files that belong on this disk
    * @param freeBytes null if the file system does not tell
    * @param oldest null unless this node is the active master and has applied its retention
+   * @param leftBehind empty unless this node is the active master
    */
-  record Usage(long logBytes, long keptBytes, @Nullable Long freeBytes, @Nullable Oldest oldest) {}
+  record Usage(
+      long logBytes,
+      long keptBytes,
+      @Nullable Long freeBytes,
+      @Nullable Oldest oldest,
+      List<LeftBehind> leftBehind) {}
+
+  /**
+   * A secondary for which retention or compaction no longer waits.
+   *
+   * @param bytesToCopy what it has to copy at most
+   */
+  record LeftBehind(String node, long bytesToCopy) {}
 
   /**
    * Why the active master still has its oldest entry.

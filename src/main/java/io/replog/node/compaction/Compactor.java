@@ -20,6 +20,7 @@ import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.retention.Absences;
 import io.replog.node.retention.Obstacle;
 import io.replog.node.retention.Retention;
 import io.replog.node.stream.AnchorMover;
@@ -44,7 +45,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Leads compaction on the active master. It first fences out earlier releases. Then it takes one
- * step at a time: {@link StepSearch} builds a catalog, an offer names it, and once all {@link
+ * step at a time: {@link StepSearch} builds a catalog, an offer names it, and once the {@link
  * Holders} and the archive have its files, a keep puts it in force. On the node's thread only.
  */
 public final class Compactor {
@@ -87,14 +88,15 @@ public final class Compactor {
       Collection<SecondaryReplicator> replicators,
       MasterLog log,
       AnchorMover anchors,
-      Retention retention) {
+      Retention retention,
+      Absences absences) {
     this.context = context;
     this.mastership = mastership;
     this.log = log;
 
     this.own = context.kept();
     this.archive = context.history().archiveLifecycle();
-    this.holders = new Holders(context, replicators);
+    this.holders = new Holders(context, replicators, absences);
     this.retention = retention;
     this.rebuild = new BackgroundJob(context.loop());
     ErasureSteps erasing = new ErasureSteps(context);

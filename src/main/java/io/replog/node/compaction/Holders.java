@@ -10,6 +10,7 @@ import io.replog.node.local.DiskSpace;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.retention.Absences;
 import io.replog.node.retention.Obstacle;
 import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage.DiskReport;
@@ -23,24 +24,31 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.BiFunction;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that must have every kept file: the master, every seat and every learner. Each check
+ * The nodes that must have every kept file: the master, a majority, and every seat and learner that
+ * is not left behind. The fence and an erasure wait for those that are left behind too. Each check
  * returns what holds compaction, or null. On the node's thread only.
  */
 final class Holders {
   /** The disk with the least room. */
   record Fullest(String node, long freeBytes) {}
 
+  private interface Check {
+    @Nullable Obstacle objection(String node, KeptStatus status);
+  }
+
   private final MasterContext context;
   private final KeptReplica own;
+  private final Absences absences;
   private final Collection<SecondaryReplicator> replicators;
 
-  Holders(MasterContext context, Collection<SecondaryReplicator> replicators) {
+  Holders(MasterContext context, Collection<SecondaryReplicator> replicators, Absences absences) {
     this.context = context;
+    this.absences = absences;
     this.own = context.kept();
     this.replicators = replicators;
   }
@@ -54,7 +62,7 @@ final class Holders {
 
   /** Checks the room for a first step. After the fence, nothing else can free a disk. */
   @Nullable Obstacle tooFull() {
-    Fullest disk = fullest();
+    Fullest disk = fullestOf(_ -> true);
     long needed =
         Math.max(
             context.localLog().log().segmentBytes(), context.localLog().space().longFrameBytes());
@@ -78,7 +86,7 @@ final class Holders {
   @Nullable Obstacle unfenced() {
 
     return context.state().usesKeptFiles()
-        ? firstObjection(
+        ? objectionToKeep(
             (node, status) ->
                 status.isFenced() ? null : new Obstacle.Unfenced(node, status.problem()))
         : new Obstacle.Unfenced(context.config().id(), own.problem());
@@ -99,7 +107,7 @@ final class Holders {
   }
 
   /**
-   * Checks that all have a catalog and its files.
+   * Checks that they have a catalog and its files.
    *
    * @param obeyed the entry that they must have saved, so that no earlier one deletes these files
    */
@@ -108,7 +116,7 @@ final class Holders {
     if (!own.isComplete(catalog)) {
       return new Obstacle.LacksFiles(context.config().id(), own.problem());
     }
-    return firstObjection(
+    return objectionToKeep(
         (node, status) ->
             status.isFenced()
                     && status.sequence() == obeyed
@@ -117,7 +125,9 @@ final class Holders {
                 : new Obstacle.LacksFiles(node, status.problem()));
   }
 
-  /** Checks that these nodes, and all standbys that they know, have erased their disks. */
+  /**
+   * Checks that all seats and learners, and all standbys that they know, have erased their disks.
+   */
   @Nullable Obstacle unerased(long era, long seal) {
     Obstacle why = firstObjection((_, _) -> null);
     if (why != null) {
@@ -187,14 +197,21 @@ final class Holders {
         .reduce(context.localLog().log().firstSequence(), Math::max);
   }
 
+  /** Returns the fullest disk that a step needs. */
   Fullest fullest() {
+    return fullestOf(absences::needsRoomOn);
+  }
+
+  private Fullest fullestOf(Predicate<String> nodes) {
     Fullest fullest =
         new Fullest(
             context.config().id(),
             requireNonNullElse(context.localLog().space().measure(), Long.MAX_VALUE));
     for (SecondaryReplicator replicator : replicators) {
       FreeSpace report = replicator.session().freeSpace();
-      if (report != null && report.usableBytes() < fullest.freeBytes()) {
+      if (report != null
+          && nodes.test(replicator.node())
+          && report.usableBytes() < fullest.freeBytes()) {
         fullest = new Fullest(replicator.node(), report.usableBytes());
       }
     }
@@ -213,17 +230,61 @@ final class Holders {
     return all;
   }
 
-  private @Nullable Obstacle firstObjection(
-      BiFunction<String, KeptStatus, @Nullable Obstacle> check) {
+  /** Like {@link #firstObjection}, but a majority may go on without those that are left behind. */
+  private @Nullable Obstacle objectionToKeep(Check check) {
+    Obstacle ofAwaited = firstObjectionOf(node -> !absences.isLeftBehind(node), check);
+    if (ofAwaited != null) {
+      return ofAwaited;
+    }
+    Obstacle ofLeftBehind = firstObjection(check);
+    List<UUID> agreeing =
+        replicators.stream()
+            .filter(replicator -> objectionOf(replicator, check) == null)
+            .map(SecondaryReplicator::store)
+            .toList();
+    if (!context.state().membership().writeQuorum(agreeing::contains)) {
+      return requireNonNullElse(ofLeftBehind, Obstacle.Plain.NO_MAJORITY);
+    }
+    String old = oldNodeAmong(agreeing);
+    return ofLeftBehind == null || old == null
+        ? null
+        : new Obstacle.NeedsEverySeat(old, ofLeftBehind);
+  }
+
+  /**
+   * Returns a master of release 0.4.0 that may take over, or a store that would not tell of one.
+   */
+  private @Nullable String oldNodeAmong(List<UUID> stores) {
+    for (SecondaryReplicator replicator : replicators) {
+      KeptStatus status = own.statusOf(replicator.node(), replicator.store());
+      if (status != null && stores.contains(status.store())) {
+        if (!replicator.session().has(PeerFeature.ABSENCE)) {
+          return replicator.node();
+        }
+        if (status.oldMaster() != null) {
+          return status.oldMaster();
+        }
+      }
+    }
+    return null;
+  }
+
+  private @Nullable Obstacle firstObjection(Check check) {
+    return firstObjectionOf(_ -> true, check);
+  }
+
+  private @Nullable Obstacle firstObjectionOf(Predicate<String> nodes, Check check) {
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {
-        if (replicators.stream().noneMatch(replicator -> replicator.node().equals(seat.node()))) {
+        if (nodes.test(seat.node())
+            && replicators.stream()
+                .noneMatch(replicator -> replicator.node().equals(seat.node()))) {
           return new Obstacle.Absent(seat.node());
         }
       }
     }
     for (SecondaryReplicator replicator : replicators) {
-      Obstacle why = objectionOf(replicator, check);
+      Obstacle why = nodes.test(replicator.node()) ? objectionOf(replicator, check) : null;
       if (why != null) {
         return why;
       }
@@ -231,8 +292,7 @@ final class Holders {
     return null;
   }
 
-  private @Nullable Obstacle objectionOf(
-      SecondaryReplicator replicator, BiFunction<String, KeptStatus, @Nullable Obstacle> check) {
+  private @Nullable Obstacle objectionOf(SecondaryReplicator replicator, Check check) {
     String node = replicator.node();
     if (!replicator.session().hasReported()) {
       return new Obstacle.Absent(node);
@@ -243,6 +303,6 @@ final class Holders {
     KeptStatus status = own.statusOf(node, replicator.store());
     return status == null || !replicator.isStreaming()
         ? new Obstacle.NotFollowing(node)
-        : check.apply(node, status);
+        : check.objection(node, status);
   }
 }

@@ -23,6 +23,7 @@ public final class DiskSpace {
   private volatile List<Disk> secondaries = List.of();
   private volatile @Nullable Long measuredBytes;
   private volatile StorageApi.@Nullable Oldest oldest;
+  private volatile List<StorageApi.LeftBehind> leftBehind = List.of();
   private boolean hasFailed;
 
   DiskSpace(LocalLog localLog) {
@@ -92,14 +93,15 @@ public final class DiskSpace {
     return Stream.concat(Stream.ofNullable(own), secondaries.stream()).toList();
   }
 
-  /** Sets what holds the oldest entry, or null if this node is not the active master. */
-  public void show(StorageApi.@Nullable Oldest explanation) {
+  /** Sets what only the active master knows; null and empty on any other node. */
+  public void show(StorageApi.@Nullable Oldest explanation, List<StorageApi.LeftBehind> absent) {
     oldest = explanation;
+    leftBehind = absent;
   }
 
   /** Answers {@link StorageApi#storage}. */
   public StorageApi.Usage usage(long keptBytes) {
-    return new StorageApi.Usage(segmentBytesAfter(0), keptBytes, measuredBytes, oldest);
+    return new StorageApi.Usage(segmentBytesAfter(0), keptBytes, measuredBytes, oldest, leftBehind);
   }
 
   /** Returns whether a file that the node can do without stays well clear of the reserve. */

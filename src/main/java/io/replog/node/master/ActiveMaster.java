@@ -29,6 +29,7 @@ import io.replog.node.membership.Reconfiguration;
 import io.replog.node.membership.SecondaryRegistry;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.retention.Absences;
 import io.replog.node.retention.Retention;
 import io.replog.node.stream.AnchorMover;
 import io.replog.node.stream.MasterLog;
@@ -93,6 +94,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   private final StreamHeadroom headroom;
   private final StreamWrites streamWrites;
   private final Certification certification;
+  private final Absences absences;
   private final Retention retention;
   private final Compactor compactor;
   private final CommitNotifier commitNotifier;
@@ -132,8 +134,10 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             this::onStored,
             overlay::onRefused,
             this::scheduleEvaluation);
+    this.absences = new Absences(context, replicators.values());
     this.headroom =
-        new StreamHeadroom(context, overlay, replicators.values(), appends::assignedBytes);
+        new StreamHeadroom(
+            context, overlay, replicators.values(), absences::needsRoomOn, appends::assignedBytes);
     timeline.setMasterTimes(appends.appendedTimes(), appends.durableTimes());
     this.reads = new LinearizableReads(context, replicators.values(), this::nextHeartbeat);
     this.recordUpdater =
@@ -169,9 +173,14 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     AnchorMover anchors = new AnchorMover(context, log, overlay, streamWrites);
     this.retention =
         new Retention(
-            context, replicators.values(), appends::deduplicationWindowStart, tracker, anchors);
+            context,
+            replicators.values(),
+            appends::deduplicationWindowStart,
+            tracker,
+            anchors,
+            absences);
     this.compactor =
-        new Compactor(context, mastership, replicators.values(), log, anchors, retention);
+        new Compactor(context, mastership, replicators.values(), log, anchors, retention, absences);
     this.commitNotifier =
         new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {
@@ -474,6 +483,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     replicators.values().forEach(SecondaryReplicator::tick);
     reads.tick();
     appends.steps().tick();
+    absences.tick();
     headroom.tick();
     streamWrites.tick();
     logComparison.tick();

@@ -3,6 +3,7 @@ package io.replog.node.retention;
 import io.replog.core.Membership;
 import io.replog.node.local.StreamHold.Need;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +36,15 @@ record Facts(
    * Who else has the log.
    *
    * @param secondaries the seats and learners that have reported to this master
+   * @param leftBehind the nodes that have made no progress for too long
+   * @param longVacant the nodes whose seat has had no store for too long, so that only the copy of
+   *     their learner counts
    */
-  record Copies(Membership membership, List<Secondary> secondaries) {
+  record Copies(
+      Membership membership,
+      List<Secondary> secondaries,
+      Set<String> leftBehind,
+      Set<String> longVacant) {
     /** Returns how much of the log a store has; 0 for a vacant seat, or before its first report. */
     long copiedBy(@Nullable UUID store) {
       return secondaries.stream()

@@ -32,6 +32,9 @@ public sealed interface Obstacle {
 
   record OldRelease(String node) implements Obstacle {}
 
+  /** A master of release 0.4.0 would count a secondary that lacks kept files as a copy. */
+  record NeedsEverySeat(String oldNode, Obstacle ofSeat) implements Obstacle {}
+
   record Unfenced(String node, @Nullable String problem) implements Obstacle {}
 
   record LacksFiles(String node, @Nullable String problem) implements Obstacle {}
@@ -130,6 +133,9 @@ public sealed interface Obstacle {
               + " deleting its claim and pod";
       case NotFollowing(String node) -> node + " does not follow the master's log yet";
       case OldRelease(String node) -> node + " runs a release without compaction; upgrade it";
+      case NeedsEverySeat(String node, Obstacle ofSeat) ->
+          "%s runs release 0.4.0, which waits for every secondary, and %s; upgrade %s"
+              .formatted(node, ofSeat.cause(), node);
       case Unfenced(String node, String problem) ->
           explain(node + " has not saved the new format yet", problem);
       case LacksFiles(String node, String problem) ->
@@ -187,7 +193,9 @@ public sealed interface Obstacle {
       case LIVE_DATA -> "delete or cut streams; to drop old messages, " + setRetention;
       case TRIMMING -> "if this lasts, look for 'not trimmed' in the master's log output";
       case STREAM -> "delete the stream, or set replog.compaction.enabled";
-      case SECONDARY -> "start that secondary and let it catch up, or run replog remove-secondary";
+      case SECONDARY ->
+          "start that secondary and let it catch up, wait for replog.retention.absent-after, or run"
+              + " replog remove-secondary";
       case ARCHIVE -> "if this lasts, repair the archive's error or gap";
       case DEDUPLICATION -> "lower replog.deduplication-window.bytes, or enlarge the disks";
       case UNCOMMITTED -> "start the secondaries that are down";

@@ -52,15 +52,21 @@ public record Plan(long wanted, Purpose purpose, Limit limit, long moveAnchorsBe
     };
   }
 
+  /** Even if all are left behind, a majority has had the entries: they are committed. */
   private static Limit forCopies(Facts.Copies copies) {
     Limit limit = Limit.NONE;
     for (Configuration configuration : copies.membership().inForce()) {
       for (Seat seat : configuration.seats()) {
-        limit = limit.atMost(copies.copiedBy(seat.store()) + 1, new Obstacle.Behind(seat.node()));
+        if (!copies.leftBehind().contains(seat.node())
+            && !copies.longVacant().contains(seat.node())) {
+          limit = limit.atMost(copies.copiedBy(seat.store()) + 1, new Obstacle.Behind(seat.node()));
+        }
       }
     }
     for (Facts.Secondary secondary : copies.secondaries()) {
-      limit = limit.atMost(secondary.copied() + 1, new Obstacle.Behind(secondary.node()));
+      if (!copies.leftBehind().contains(secondary.node())) {
+        limit = limit.atMost(secondary.copied() + 1, new Obstacle.Behind(secondary.node()));
+      }
     }
     return limit;
   }

@@ -18,18 +18,21 @@ final class Planner {
   private final LongSupplier oldestKey;
   private final CommitTracker<?> tracker;
   private final Imports imports;
+  private final Absences absences;
 
   Planner(
       MasterContext context,
       Collection<SecondaryReplicator> replicators,
       LongSupplier oldestKey,
       CommitTracker<?> tracker,
-      Imports imports) {
+      Imports imports,
+      Absences absences) {
     this.context = context;
     this.replicators = replicators;
     this.oldestKey = oldestKey;
     this.tracker = tracker;
     this.imports = imports;
+    this.absences = absences;
   }
 
   Plan plan(long wanted, Purpose purpose) {
@@ -79,6 +82,8 @@ final class Planner {
         context.state().membership(),
         replicators.stream()
             .map(one -> new Facts.Secondary(one.node(), one.store(), one.unneededUpTo()))
-            .toList());
+            .toList(),
+        absences.withoutEntries(),
+        absences.longVacant());
   }
 }

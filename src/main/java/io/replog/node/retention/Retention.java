@@ -8,6 +8,7 @@ import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.node.stream.AnchorMover;
 import java.util.Collection;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Retention {
   private final MasterContext context;
   private final AnchorMover anchors;
+  private final Absences absences;
   private final LongSupplier oldestKey;
   private final Imports imports;
   private final RetentionWindow window;
@@ -41,13 +43,15 @@ public final class Retention {
       Collection<SecondaryReplicator> replicators,
       LongSupplier oldestKey,
       CommitTracker<?> tracker,
-      AnchorMover anchors) {
+      AnchorMover anchors,
+      Absences absences) {
     this.context = context;
     this.anchors = anchors;
+    this.absences = absences;
     this.oldestKey = oldestKey;
     this.imports = new Imports(context);
     this.window = new RetentionWindow(context);
-    this.planner = new Planner(context, replicators, oldestKey, tracker, imports);
+    this.planner = new Planner(context, replicators, oldestKey, tracker, imports, absences);
     this.segments = new SegmentTrimmer(context, planner, imports);
     this.steps = new StepTrimmer(context, planner);
     this.oldest = new OldestEntry(context);
@@ -100,9 +104,11 @@ public final class Retention {
     imports.onAdmitted(request);
   }
 
-  /** Shows operators what holds the oldest entry. Called at every heartbeat. */
+  /**
+   * Shows operators what holds the oldest entry, and who is left behind. Called at every heartbeat.
+   */
   public void explain() {
-    context.localLog().space().show(oldest.explain());
+    context.localLog().space().show(oldest.explain(), absences.describe());
   }
 
   /** The master no longer leads. */
@@ -110,7 +116,7 @@ public final class Retention {
     segments.end();
     anchors.end();
     context.localLog().streams().reportHold(null);
-    context.localLog().space().show(null);
+    context.localLog().space().show(null, List.of());
     steps.end();
   }
 

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,7 @@ public final class StreamHeadroom {
   private final LocalLog localLog;
   private final StreamOverlay overlay;
   private final Collection<SecondaryReplicator> replicators;
+  private final Predicate<String> needsRoomOn;
   private final LongSupplier position;
   private final long segmentBytes;
   private final TreeMap<Long, Long> positionsBySequence = new TreeMap<>();
@@ -60,17 +62,20 @@ public final class StreamHeadroom {
 
   /**
    * @param replicators live view: one replicator for each secondary that has reported its status
+   * @param needsRoomOn whether the steps of compaction need room on a secondary
    * @param assignedBytes returns the size of all frames that have got a sequence from this master
    */
   public StreamHeadroom(
       MasterContext context,
       StreamOverlay overlay,
       Collection<SecondaryReplicator> replicators,
+      Predicate<String> needsRoomOn,
       LongSupplier assignedBytes) {
     this.context = context;
     this.localLog = context.localLog();
     this.overlay = overlay;
     this.replicators = replicators;
+    this.needsRoomOn = needsRoomOn;
     this.position = () -> assignedBytes.getAsLong() * 5 / 4;
     this.segmentBytes = localLog.log().segmentBytes();
     positionsBySequence.put(localLog.lastSequence(), 0L);
@@ -205,10 +210,11 @@ public final class StreamHeadroom {
     }
     Membership membership = context.state().membership();
     if (context.state().usesKeptFiles()) {
-      // a step needs room on every seat
+      // a step needs room on every seat that it waits for
       return limits.entrySet().stream()
           .filter(seat -> membership.votes(seat.getKey()))
           .map(Map.Entry::getValue)
+          .filter(seat -> needsRoomOn.test(seat.node()))
           .reduce(own, (one, other) -> other.position() < one.position() ? other : one);
     }
     Limit best = null;

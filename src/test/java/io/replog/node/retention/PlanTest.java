@@ -16,6 +16,7 @@ import io.replog.node.retention.Obstacle.OldAnchor;
 import io.replog.node.retention.Obstacle.Plain;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,6 +51,9 @@ class PlanTest {
     final List<Seat> proposed = new ArrayList<>();
     final Map<String, Long> copied = new TreeMap<>(Map.of("a", FAR, "b", FAR));
 
+    final Set<String> leftBehind = new HashSet<>();
+    final Set<String> longVacant = new HashSet<>();
+
     Plan plan(long wanted, Purpose purpose) {
       List<Seat> next = Stream.concat(seats.stream(), proposed.stream()).toList();
       Facts facts =
@@ -69,7 +73,9 @@ class PlanTest {
                           one ->
                               new Facts.Secondary(
                                   one.getKey(), store(one.getKey()), one.getValue()))
-                      .toList()));
+                      .toList(),
+                  leftBehind,
+                  longVacant));
       return Plan.of(facts, wanted, purpose);
     }
   }
@@ -219,6 +225,30 @@ class PlanTest {
     Plan plan = cluster.plan(WANTED, purpose);
     assertThat(plan.limit().keepFrom()).isEqualTo(keepFrom);
     assertThat(plan.moveAnchorsBefore()).isEqualTo(moveBefore);
+  }
+
+  @Test
+  void aSecondaryThatIsLeftBehindHoldsNothingButEveryOtherReasonStillDoes() {
+    Cluster cluster = new Cluster();
+    cluster.copied.putAll(Map.of("a", 59L, "b", 9L, "learner", 19L));
+    cluster.seats.add(new Seat("vacant", null, "http://vacant"));
+    cluster.proposed.add(seat("silent"));
+    cluster.leftBehind.addAll(Set.of("b", "learner", "vacant", "silent"));
+    assertThat(cluster.plan(WANTED, DELETE).limit()).isEqualTo(new Limit(60, new Behind("a")));
+
+    cluster.leftBehind.add("a");
+    cluster.committed = 59;
+    assertThat(cluster.plan(WANTED, DELETE).limit()).isEqualTo(new Limit(60, Plain.UNCOMMITTED));
+  }
+
+  @Test
+  void aSeatThatStaysVacantHoldsOnlyWhatItsLearnerLacks() {
+    Cluster cluster = new Cluster();
+    cluster.seats.add(new Seat("vacant", null, "http://vacant"));
+    cluster.copied.put("vacant", HELD - 1);
+    cluster.longVacant.add("vacant");
+    assertThat(cluster.plan(WANTED, DELETE).limit())
+        .isEqualTo(new Limit(HELD, new Behind("vacant")));
   }
 
   @Test

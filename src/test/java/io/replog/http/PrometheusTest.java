@@ -127,6 +127,10 @@ class PrometheusTest {
   void registeredSecondariesHaveMetrics() {
     scrape();
     api.node.numbers = new NodeStats(1, 0, Map.of("s0", 42L), 0, 0, 0, 0, 0);
+    api.node.storage =
+        new StorageApi.Usage(0, 0, null, null, List.of(new StorageApi.LeftBehind("s1", 77)));
+    assertThat(api.get("/cluster").body())
+        .contains("\"leftBehind\":[{\"node\":\"s1\",\"bytesToCopy\":77}]");
     api.node.changeCluster(
         FakeNode.view(
             NodeRole.MASTER,
@@ -141,6 +145,9 @@ class PrometheusTest {
                         "replog_secondary_last_sequence{secondary=\"s0\"} 9.0",
                         "replog_secondary_last_contact_seconds{secondary=\"s0\"} 1.5",
                         "replog_secondary_in_flight_bytes{secondary=\"s0\"} 42.0",
+                        "replog_secondary_left_behind{secondary=\"s0\"} 0.0",
+                        "replog_secondary_left_behind{secondary=\"s1\"} 1.0",
+                        "replog_secondary_to_copy_bytes{secondary=\"s1\"} 77.0",
                         "replog_secondary_voting{secondary=\"s1\"} 1.0",
                         "replog_secondary_status{secondary=\"s1\",status=\"SUSPECTED\"} 1.0",
                         "replog_secondary_status{secondary=\"s1\",status=\"HEALTHY\"} 0.0"));

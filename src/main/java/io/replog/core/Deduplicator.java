@@ -127,6 +127,25 @@ public final class Deduplicator {
   }
 
   /**
+   * Returns whether the window reaches back to an entry that precedes all recorded ones.
+   *
+   * @param millisBefore the time from that entry to the first recorded one
+   * @param bytesBefore the bytes of the frames between these two entries
+   */
+  public boolean reachesBackTo(long sequence, long millisBefore, long bytesBefore) {
+    return !outside(sequence, -millisBefore, -bytesBefore);
+  }
+
+  /**
+   * Records an append that the window {@link #reachesBackTo}. Sequences must decrease, and the log
+   * must have all recorded entries.
+   */
+  public void rememberOlder(String identity, Earlier append, long millisBefore, long bytesBefore) {
+    appends.putIfAbsent(identity, append);
+    order.addFirst(new Remembered(identity, append, -millisBefore, -bytesBefore));
+  }
+
+  /**
    * Records the newest entry, with or without an identity, and removes the identities that leave
    * the window.
    */
@@ -218,8 +237,12 @@ public final class Deduplicator {
   }
 
   private boolean outside(Remembered append) {
-    return newestSequence - append.sequence() >= windowEntries
-        || logBytes - append.logBytes() >= windowBytes
-        || newestMillis - append.millis() > windowMillis;
+    return outside(append.sequence(), append.millis(), append.logBytes());
+  }
+
+  private boolean outside(long sequence, long millis, long bytes) {
+    return newestSequence - sequence >= windowEntries
+        || logBytes - bytes >= windowBytes
+        || newestMillis - millis > windowMillis;
   }
 }

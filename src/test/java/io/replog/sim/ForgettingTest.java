@@ -206,13 +206,14 @@ class ForgettingTest {
   @Test
   void anErasureOutlastsTheDeduplicationWindowBesideASlowSecondary() {
     var shape =
-        new SimCluster.Shape(1, 2, true, 100, NetworkConditions.FINE, 1_000_000, null)
+        new SimCluster.Shape(2, 2, true, 100, NetworkConditions.FINE, 1_000_000, null)
             .withAges(Duration.ofSeconds(20), null);
     Scenario slow = new Scenario(shape, 1, PlantedPortBug.NONE, Trace.off());
     SimNode only = slow.node("master-0");
     only.setCompacts(true);
     slow.start();
     slow.pass(Duration.ofSeconds(2));
+    slow.node("master-1").kill(); // the master cannot learn its release, so keys stay in the log
     slow.node("secondary-1").node().setFaults(Faults.delayed(Duration.ofSeconds(2)));
     slow.appendLater(only, "a message", "its key");
     slow.pass(Duration.ofSeconds(1));
@@ -221,6 +222,10 @@ class ForgettingTest {
     slow.pass(Duration.ofSeconds(10));
     assertThat(only.node().compaction().progress().erasure().waitsFor()).contains("window");
     slow.pass(Duration.ofSeconds(50));
+    assertThat(only.node().compaction().progress().erasure().waitsFor())
+        .startsWith("master-1 has not erased");
+    slow.node("master-1").start();
+    slow.pass(Duration.ofSeconds(15));
     assertThat(only.node().compaction().progress().erasure().erasedBefore()).isPositive();
   }
 

@@ -118,6 +118,7 @@ final class MutationMain {
           case LinkReadsRun.NAME -> List.of(seed -> new LinkReadsRun(seed).run());
           case ClaimRun.NAME -> List.of(seed -> new ClaimRun(seed).run());
           case ForgettingRun.NAME -> List.of(seed -> new ForgettingRun(seed).run());
+          case KeyedErasureRun.NAME -> List.of(seed -> new KeyedErasureRun(seed).run());
           case "all" -> Profile.ALL.stream().map(MutationMain::runOf).toList();
           default ->
               Stream.of(names.split(",", -1)).map(Profile::named).map(MutationMain::runOf).toList();

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,6 +49,7 @@ final class Erasures {
 
   private final ErasureSteps steps;
   private final Retention retention;
+  private final StandbyReleases standbys;
   private final long ledSinceMillis;
   private final ArrayDeque<Request> requests = new ArrayDeque<>();
   private @Nullable String undeleted;
@@ -68,6 +70,7 @@ final class Erasures {
 
     this.steps = steps;
     this.retention = retention;
+    this.standbys = new StandbyReleases(context, holders, era);
     this.ledSinceMillis = context.loop().currentTimeMillis();
     this.nextSealNanos = context.loop().nanoTime();
   }
@@ -117,6 +120,7 @@ final class Erasures {
    */
   @Nullable Change advance(long sequence, boolean hasOffer) {
     Erasure now = current();
+    decideOnKeys();
     long nanos = context.loop().nanoTime();
     boolean isSealDue = now.requested() == now.erased() || nanos - nextSealNanos >= 0;
     if (!requests.isEmpty() && isSealDue && anchors.maySeal()) {
@@ -184,6 +188,15 @@ final class Erasures {
         orLedSince(now.erasedAtMillis()));
   }
 
+  /** Lets the steps move idempotency keys to kept files, if every later master reads them there. */
+  private void decideOnKeys() {
+    long seal = sealToReach();
+    retention.letKeysMoveBefore(seal > 0 && standbys.unknown(seal).isEmpty() ? seal : 0);
+    if (retention.isHeldByKey(seal)) {
+      standbys.ask(seal);
+    }
+  }
+
   /** A master of release 0.4.0 records no times. */
   private long orLedSince(long millis) {
     return millis == 0 ? ledSinceMillis : millis;
@@ -213,10 +226,14 @@ final class Erasures {
       return requireNonNullElse(
           undeleted, requireNonNullElse(heldBy, "the nodes delete their files"));
     }
-    if (retention.oldestKey() < now.compacting()) {
-      return "message "
-          + retention.oldestKey()
-          + " is in the deduplication window; wait, or shorten replog.deduplication-window.age";
+    Set<String> unknown = standbys.unknown(now.compacting());
+    if (retention.isHeldByKey(now.compacting()) && !unknown.isEmpty()) {
+      return standbys.hasAsked(now.compacting())
+          ? ("message %d is in the deduplication window, and %s may run release 0.4.0, which would"
+                  + " forget its key; start all nodes with 0.5.0 or later, or shorten"
+                  + " replog.deduplication-window.age")
+              .formatted(retention.oldestKey(), String.join(" and ", unknown))
+          : requireNonNullElse(heldBy, "the master asks the standbys for their release");
     }
     return requireNonNullElse(heldBy, steps.describe(now.compacting()));
   }

@@ -232,7 +232,7 @@ final class StepSearch {
         inputs.limit(),
         inputs.firstAnchor(),
         inputs.firstHeld(),
-        inputs.goals(),
+        inputs.goals().keepingLocal(retention.oldestKey()),
         context.config().compacts()
             ? OptionalDouble.of(inputs.isTight() ? 1.0 / 20 : 1.0 / 3)
             : OptionalDouble.empty(),
@@ -245,8 +245,10 @@ final class StepSearch {
     wantedBoundary = round.plan().wantedBoundary();
     moveAnchors();
     boolean isHeld = round.next() == null && wantedBoundary > now.boundary();
+    boolean holdsFiles = retention.oldestKey() < Math.min(now.boundary(), now.goals().boundary());
     isWindowInTheWay =
-        isHeld && retention.oldestKey() < (inputs.isTight() ? wantedBoundary : now.seal());
+        (isHeld && retention.isHeldByKey(inputs.isTight() ? wantedBoundary : now.seal()))
+            || (inputs.isTight() && holdsFiles && round.next() == null);
     if (round.lacksRoom()) {
       heldBy = holders.needsRoom(disk);
     } else {

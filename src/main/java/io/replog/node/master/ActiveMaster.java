@@ -208,6 +208,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
         mastership.clusterId());
     context.history().archiveLifecycle().lead(mastership.epoch());
     context.active(new ClusterView.Active(context.config().id(), context.config().url()));
+    appends.begin(context);
     streamWrites.begin();
     compactor.begin();
     reconfiguration.proposeOpenTransition();

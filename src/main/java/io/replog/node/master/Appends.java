@@ -21,6 +21,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.master.Admission.Decision;
+import io.replog.node.membership.MasterContext;
 import io.replog.node.stream.StreamImport;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
@@ -182,6 +183,11 @@ final class Appends {
         Instant.ofEpochMilli(actualMillis));
   }
 
+  /** Called when the master becomes active. */
+  void begin(MasterContext context) {
+    window.begin(context, this::flush);
+  }
+
   AppendSteps steps() {
     return steps;
   }
@@ -221,6 +227,14 @@ final class Appends {
                 .find(Deduplicator.identityOf(HashChain.ofContent(request.payloads())))
                 .orElse(null)
             : byKey;
+    String waitsFor = window.waitsFor();
+    if (waitsFor != null
+        && (key != null ? byKey == null : earlier == null && config.deduplicateByContent())) {
+      return Admission.reject(
+          new Refusal.NotActive(
+              "this master cannot tell yet whether the append repeats an earlier one, because "
+                  + waitsFor));
+    }
     if (earlier == null) {
       return null;
     }
@@ -304,11 +318,11 @@ final class Appends {
   /**
    * Returns the oldest sequence in the deduplication window, or the next sequence if the window is
    * empty. Includes the windows of all logs that end at the committed sequence or later, since the
-   * next master's log may end there.
+   * next master's log may end there. Returns 1 while the window is incomplete.
    */
   long deduplicationWindowStart() {
     deduplicator.committed(localLog.committedSequence());
-    return deduplicator.oldest(nextSequence());
+    return window.waitsFor() == null ? deduplicator.oldest(nextSequence()) : 1;
   }
 
   /** Returns the sequence that the next append will get. */
@@ -344,6 +358,7 @@ final class Appends {
       complete(pending, new AppendOutcome.Unknown(pending.firstSequence, pending.epoch));
     }
     steps.end();
+    window.end();
   }
 
   private void awaitWriteConcern(Pending pending, @Nullable Duration timeout) {

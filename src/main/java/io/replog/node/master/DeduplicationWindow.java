@@ -3,15 +3,16 @@ package io.replog.node.master;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Deduplicator;
 import io.replog.core.Deduplicator.Earlier;
+import io.replog.core.ElapsedTime;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
-import io.replog.core.Hash;
-import io.replog.core.HashChain;
+import io.replog.core.LogStart;
 import io.replog.core.SlewedClock;
-import io.replog.core.stream.StreamEntry;
+import io.replog.core.stream.CatalogEntry;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
+import io.replog.node.membership.MasterContext;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentHeader;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fills a {@link Deduplicator} from the log and from new frames. The window may cover hundreds of
  * megabytes, so a {@link Takeover} loads it in parts and sends heartbeats in between. The log must
- * not change until the window is loaded. On the node's thread only.
+ * not change until the window is loaded. After an erasure, the window may begin before the log, and
+ * {@link KeptKeys} adds that part. On the node's thread only.
  */
 final class DeduplicationWindow {
   private static final int PART_BYTES = 1 << 20;
@@ -30,6 +32,14 @@ final class DeduplicationWindow {
   private final Deduplicator deduplicator;
   private final LogCursor cursor;
   private final long lastSequence;
+  private final LogStart start;
+
+  /** Whether the loading begins with the log's first entry. */
+  private final boolean isWholeLog;
+
+  private final ElapsedTime fromFirstEntry = new ElapsedTime();
+  private long newestSeal;
+  private @Nullable KeptKeys keptKeys;
 
   DeduplicationWindow(NodeConfig config, LocalLog localLog) {
     this.localLog = localLog;
@@ -47,8 +57,9 @@ final class DeduplicationWindow {
             + (long) config.appends().deduplicationEntries() * SegmentHeader.BYTES;
     long from =
         Math.max(localLog.log().startKeeping(fileBytes), deduplicator.windowStart(lastSequence));
-    from = Math.max(from, localLog.log().firstSequence());
-    this.cursor = localLog.log().cursor(from);
+    this.start = localLog.log().start();
+    this.isWholeLog = from <= start.sequence();
+    this.cursor = localLog.log().cursor(Math.max(from, start.sequence()));
   }
 
   Deduplicator deduplicator() {
@@ -65,33 +76,62 @@ final class DeduplicationWindow {
       throw new IllegalStateException("the log has changed during a takeover");
     }
     try {
-      FrameCodec.decodeAll(read.bytes()).forEach(this::remember);
+      FrameCodec.decodeAll(read.bytes()).forEach(this::load);
     } catch (DamagedFrameException e) {
       throw new IllegalStateException("the log returned a damaged frame", e);
     }
+  }
+
+  /**
+   * Begins to add the keys that only kept files have. Called when the master becomes active.
+   *
+   * @param flush writes the appends of this turn to the log
+   */
+  void begin(MasterContext context, Runnable flush) {
+    // Only an erasure moves the boundary past a key of the window. Until that key has left the
+    // window, only another erasure moves it further. So the log still has the seal, in any era.
+    if (isWholeLog && newestSeal > 0) {
+      keptKeys = new KeptKeys(context, deduplicator, start, fromFirstEntry, newestSeal, flush);
+      keptKeys.advance();
+    }
+  }
+
+  /** Called when the master loses its role. */
+  void end() {
+    if (keptKeys != null) {
+      keptKeys.end();
+    }
+  }
+
+  /** Returns why the window may still lack keys, or null if it is complete. */
+  @Nullable String waitsFor() {
+    return keptKeys == null ? null : keptKeys.waitsFor();
   }
 
   /** Adds the newest frame. Returns the frame's append if it has an identity, otherwise null. */
   @Nullable Earlier remember(Frame frame) {
     Entry first = frame.first();
     deduplicator.addBytes(frame.size());
-    boolean hasIdentity = (first.key() != null || byContent) && !StreamEntry.isStreamFrame(frame);
-    Earlier earlier = hasIdentity ? remember(frame, first) : null;
+    FrameIdentities keys = FrameIdentities.of(frame, byContent);
+    if (keys != null) {
+      for (String identity : keys.identities()) {
+        deduplicator.remember(identity, keys.append(), first.timestamp());
+      }
+    }
     deduplicator.advance(frame.last().sequence(), first.epoch(), first.timestamp());
     deduplicator.committed(localLog.committedSequence());
-    return earlier;
+    return keys == null ? null : keys.append();
   }
 
-  private Earlier remember(Frame frame, Entry first) {
-    Hash content = HashChain.ofContent(frame.entries().stream().map(Entry::payload).toList());
-    Earlier earlier =
-        new Earlier(first.sequence(), frame.last().sequence(), first.epoch(), content);
-    if (first.key() != null) {
-      deduplicator.remember(Deduplicator.identityOf(first.key()), earlier, first.timestamp());
+  private void load(Frame frame) {
+    Entry first = frame.first();
+    if (first.sequence() == start.sequence()) {
+      fromFirstEntry.upTo(first.epoch(), first.timestamp());
     }
-    if (byContent) {
-      deduplicator.remember(Deduplicator.identityOf(content), earlier, first.timestamp());
+    CatalogEntry entry = CatalogEntry.of(frame, localLog.state().clusterId());
+    if (entry != null) {
+      newestSeal = Math.max(newestSeal, entry.erasure().requested());
     }
-    return earlier;
+    var _ = remember(frame);
   }
 }

@@ -11,12 +11,15 @@ import org.jspecify.annotations.Nullable;
  * All that a {@link Plan} depends on, at one moment of the active master.
  *
  * @param oldestKey the oldest sequence in the deduplication window
+ * @param keysInFilesBefore earlier keys need not stay in the log, because a master reads them from
+ *     kept files
  * @param lowestUncertified the oldest append that waits for signatures
  * @param archive the first entry that the nodes must keep for the archive's sake
  */
 record Facts(
     long committed,
     long oldestKey,
+    long keysInFilesBefore,
     long lowestUncertified,
     Streams streams,
     Limit archive,

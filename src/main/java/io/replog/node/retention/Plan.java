@@ -18,7 +18,7 @@ public record Plan(long wanted, Purpose purpose, Limit limit, long moveAnchorsBe
         new Limit(wanted, null)
             .atMost(facts.committed() + 1, Obstacle.Plain.UNCOMMITTED)
             .atMost(forStreams(facts.streams(), wanted, purpose))
-            .atMost(facts.oldestKey(), Obstacle.Plain.DEDUPLICATION)
+            .atMost(forKeys(facts, purpose), Obstacle.Plain.DEDUPLICATION)
             .atMost(facts.lowestUncertified(), Obstacle.Plain.UNSIGNED)
             .atMost(facts.archive())
             .atMost(forCopies(facts.copies()));
@@ -30,6 +30,14 @@ public record Plan(long wanted, Purpose purpose, Limit limit, long moveAnchorsBe
         };
     return new Plan(
         wanted, purpose, limit, Math.min(withoutAnchors, facts.streams().movableBefore()));
+  }
+
+  /** A message of the deduplication window may move to a kept file, but never go. */
+  private static long forKeys(Facts facts, Purpose purpose) {
+    return switch (purpose) {
+      case DELETE, GIVE_UP_MESSAGES -> facts.oldestKey();
+      case FREE_DISK, COMPACT -> Math.max(facts.oldestKey(), facts.keysInFilesBefore());
+    };
   }
 
   private static Limit forStreams(Facts.Streams streams, long wanted, Purpose purpose) {

@@ -6,6 +6,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.StreamHold;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.storage.kept.Catalog;
 import java.util.Collection;
 import java.util.function.LongSupplier;
 
@@ -19,6 +20,7 @@ final class Planner {
   private final CommitTracker<?> tracker;
   private final Imports imports;
   private final Absences absences;
+  private long keysMoveBefore;
 
   Planner(
       MasterContext context,
@@ -40,12 +42,22 @@ final class Planner {
         new Facts(
             context.localLog().committedSequence(),
             oldestKey.getAsLong(),
+            keysInFilesBefore(),
             tracker.lowestUncertified(),
             streams(),
             archive(),
             copies()),
         wanted,
         purpose);
+  }
+
+  void letKeysMoveBefore(long seal) {
+    keysMoveBefore = seal;
+  }
+
+  long keysInFilesBefore() {
+    Catalog catalog = context.history().kept().published();
+    return Math.max(keysMoveBefore, catalog == null ? 0 : catalog.boundary().sequence());
   }
 
   Limit archive() {

@@ -145,6 +145,16 @@ public final class Retention {
     return oldestKey.getAsLong();
   }
 
+  /** Lets steps move the keys before an erasure's seal to kept files; 0 for none. */
+  public void letKeysMoveBefore(long seal) {
+    planner.letKeysMoveBefore(seal);
+  }
+
+  /** Returns whether the deduplication window keeps the boundary from a sequence. */
+  public boolean isHeldByKey(long sequence) {
+    return Math.max(oldestKey(), planner.keysInFilesBefore()) < sequence;
+  }
+
   /** Returns whether an import runs, whose next sequence no step may take. */
   public boolean isImporting() {
     return imports.isRunning();

@@ -26,7 +26,12 @@ public final class StepTrimmer {
    *
    * @param localFrom the archive has just confirmed the earlier files
    */
-  public record Goals(long boundary, long messagesFrom, long localFrom) {}
+  public record Goals(long boundary, long messagesFrom, long localFrom) {
+    /** Returns goals that leave the messages from a sequence on in the files of every disk. */
+    public Goals keepingLocal(long sequence) {
+      return new Goals(boundary, Math.min(messagesFrom, sequence), Math.min(localFrom, sequence));
+    }
+  }
 
   private record Trim(Plan plan, TrimResponse response, long deadlineNanos) {}
 

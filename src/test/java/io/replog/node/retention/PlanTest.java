@@ -41,6 +41,7 @@ class PlanTest {
   static final class Cluster {
     long committed = FAR;
     long oldestKey = Long.MAX_VALUE;
+    long keysInFilesBefore;
     long lowestUncertified = Long.MAX_VALUE;
     long anchor = FAR;
     long beginning = FAR;
@@ -60,6 +61,7 @@ class PlanTest {
           new Facts(
               committed,
               oldestKey,
+              keysInFilesBefore,
               lowestUncertified,
               new Facts.Streams(
                   new Need(anchor, "s"), new Need(beginning, "t"), movableBefore, isImported),
@@ -225,6 +227,16 @@ class PlanTest {
     Plan plan = cluster.plan(WANTED, purpose);
     assertThat(plan.limit().keepFrom()).isEqualTo(keepFrom);
     assertThat(plan.moveAnchorsBefore()).isEqualTo(moveBefore);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DELETE, 40", "GIVE_UP_MESSAGES, 40", "FREE_DISK, 60", "COMPACT, 60"})
+  void aKeyThatKeptFilesTakeLeavesTheLogButIsNotGivenUp(Purpose purpose, long keepFrom) {
+    Cluster cluster = new Cluster();
+    cluster.oldestKey = 40;
+    cluster.keysInFilesBefore = 60;
+    assertThat(cluster.plan(WANTED, purpose).limit())
+        .isEqualTo(new Limit(keepFrom, Plain.DEDUPLICATION));
   }
 
   @Test

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
 import io.replog.archive.MemoryStore;
+import io.replog.config.NodeSettings;
 import io.replog.core.AppendRequest;
 import io.replog.core.Entry;
 import io.replog.core.WriteConcern;
@@ -42,6 +43,7 @@ import java.util.function.Predicate;
  */
 final class ForgettingRun implements SimNode.Watcher {
   static final String NAME = "forgetting";
+  static final String WITH_ABSENCES = "forgetting+absences";
   private static final long SECOND = 1_000_000_000L;
 
   private final SplittableRandom random;
@@ -62,6 +64,10 @@ final class ForgettingRun implements SimNode.Watcher {
   private boolean isStoreDown;
 
   ForgettingRun(long seed) {
+    this(seed, NodeSettings.Retention.NEVER);
+  }
+
+  private ForgettingRun(long seed, Duration absentAfter) {
     random = new SplittableRandom(seed);
     checks = new ForgettingChecks(model, store, random.split());
     hasArchive = seed % 3 > 0;
@@ -69,7 +75,8 @@ final class ForgettingRun implements SimNode.Watcher {
     cluster =
         new SimCluster(
             new SimCluster.Shape(2, 2, true, 10_000, NetworkConditions.FINE, 1_000_000, retained)
-                .withAges(Duration.ofSeconds(2), null),
+                .withAges(Duration.ofSeconds(2), null)
+                .withAbsentAfter(absentAfter),
             clock,
             Trace.off(),
             random.split(),
@@ -78,6 +85,11 @@ final class ForgettingRun implements SimNode.Watcher {
     store.reportsMd5 = random.nextBoolean();
     store.beforeRequest = () -> failIf(isStoreDown);
     store.afterChange = () -> failIf(random.nextInt(200) == 0);
+  }
+
+  /** Returns a run in which compaction goes on without a secondary during erasures. */
+  static ForgettingRun withAbsences(long seed) {
+    return new ForgettingRun(seed, Duration.ofSeconds(2));
   }
 
   /** Returns the violation, or null. */
@@ -172,7 +184,29 @@ final class ForgettingRun implements SimNode.Watcher {
             });
   }
 
+  /** Erases while a secondary is away. The other nodes must still drop what it has missed. */
+  private void leaveSecondaryBehind() {
+    SimNode absent = cluster.secondaries().get(random.nextInt(2));
+    long missed = leader().committed() + 1;
+    cluster.partition(List.of(absent));
+    if (random.nextBoolean()) {
+      absent.powerFailure();
+    }
+    load(2);
+    leader().node().erase(true, _ -> {});
+    load(3);
+    clock.run(Duration.ofSeconds(25));
+    if (leader().node().log().firstSequence() > missed) {
+      met.add("left behind");
+    }
+    cluster.network().mend();
+    cluster.start();
+  }
+
   private void faults() {
+    if (cluster.shape().leavesBehind()) {
+      leaveSecondaryBehind();
+    }
     for (int i = 0; i < 2; i++) {
       SimNode leader = leader();
       SimNode any = cluster.nodes().get(random.nextInt(cluster.nodes().size()));

@@ -39,6 +39,9 @@ enum Hazard {
 
   /** Compaction is on, and with faults sometimes off again. */
   COMPACTION,
+  /** Secondaries stay away for so long that retention and compaction go on without them. */
+  ABSENCES,
+
   /** As many lying nodes as the ring of keys tolerates, in a {@link ByzantineRun}. */
   LYING_NODES
 }

@@ -49,14 +49,17 @@ class Invariants implements SimNode.Watcher {
   private final Map<String, Set<AppendAttempt>> waiting = new HashMap<>();
   private final List<Satisfied> satisfied = new ArrayList<>();
   private List<SimNode> nodes = List.of();
+  private final boolean leavesBehind;
   private long answered;
+  private long trimsWithoutSeat;
 
   Invariants(SimClock clock, Trace trace, History history, SimCluster.Shape shape) {
     this.clock = clock;
     this.trace = trace;
     this.ages = new EntryAges(history, shape);
     this.log = new CommittedLog(trace, history, ages);
-    this.kept = new KeptInvariants(log, ages);
+    this.leavesBehind = shape.leavesBehind();
+    this.kept = new KeptInvariants(log, ages, leavesBehind);
   }
 
   KeptInvariants kept() {
@@ -76,6 +79,11 @@ class Invariants implements SimNode.Watcher {
   /** Returns the number of responses to appends. */
   long answered() {
     return answered;
+  }
+
+  /** Returns how often a master has trimmed entries that a seat never had. */
+  long trimsWithoutSeat() {
+    return trimsWithoutSeat;
   }
 
   // ---- events
@@ -218,7 +226,8 @@ class Invariants implements SimNode.Watcher {
     before.takeovers = takeovers;
     // a master may count entries as committed and stop leading in one turn, as when its disk fails
     long led = epoch != 0 ? epoch : before.activeEpoch;
-    if (epoch != before.activeEpoch) {
+    boolean hasTakenOver = epoch != before.activeEpoch;
+    if (hasTakenOver) {
       before.activeEpoch = epoch;
       if (epoch != 0) {
         log.activated(node, epoch);
@@ -229,6 +238,9 @@ class Invariants implements SimNode.Watcher {
     }
     if (epoch != 0 && committed > before.committed) {
       checkMajority(node, node.mirror().at(committed));
+      if (!hasTakenOver) { // a takeover needs only the voters' logs
+        checkFilesBefore(node, node.mirror().at(committed), false, true);
+      }
     }
     before.committed = committed;
   }
@@ -247,9 +259,22 @@ class Invariants implements SimNode.Watcher {
     }
   }
 
+  /** Checks that enough of the copies that a master has counted had the kept files too. */
+  private void checkFilesBefore(SimNode node, Entry entry, boolean needsAll, boolean journal) {
+    Membership membership = node.state().membership();
+    Predicate<String> counts =
+        id -> has(node, id, entry, journal) && kept.holders().mayCount(node, id, entry.sequence());
+    if (needsAll
+        ? !QuorumOracle.all(membership, node.id(), counts)
+        : !QuorumOracle.majority(membership, node.id(), counts)) {
+      throw new Violation(
+          "C6", node.id() + " counts a copy without the kept files for " + entry.sequence());
+    }
+  }
+
   /**
-   * Checks that trimmed entries were committed, and that an active master trimmed only entries that
-   * every seat has, or had, on its disk.
+   * Checks that trimmed entries were committed. An active master that leaves nobody behind trims
+   * only entries that every seat has, or had, on its disk.
    */
   private void checkTrim(SimNode node, Known before) {
     LogStart start = node.directory().log().start();
@@ -268,7 +293,10 @@ class Invariants implements SimNode.Watcher {
     }
     for (Configuration configuration : QuorumOracle.inForce(node.state().membership())) {
       for (Seat seat : configuration.seats()) {
-        if (node.activeEpoch() > 0 && !copies.hadOnDisk(seat.node(), start.hashBefore())) {
+        boolean isBehind =
+            node.activeEpoch() > 0 && !copies.hadOnDisk(seat.node(), start.hashBefore());
+        trimsWithoutSeat += isBehind ? 1 : 0;
+        if (isBehind && !leavesBehind) {
           throw new Violation(
               "11",
               "%s has trimmed up to %d, which %s never had"
@@ -378,6 +406,9 @@ class Invariants implements SimNode.Watcher {
           "3",
           "%s is acknowledged, but only %s have it"
               .formatted(append, nodes.stream().map(SimNode::id).filter(has).toList()));
+    }
+    if (append.concern() instanceof WriteConcern.All) {
+      checkFilesBefore(node, entry, true, journal);
     }
     long durable = node.directory().log().mark().durableSequence();
     if (append.journal() && node.activeEpoch() > 0 && durable >= entry.sequence()) {

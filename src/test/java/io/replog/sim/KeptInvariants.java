@@ -52,16 +52,20 @@ final class KeptInvariants {
   private final Map<SimNode, Seen> seen = new LinkedHashMap<>();
 
   private final Map<Long, Long> diedAt = new HashMap<>();
+  private final FileHolders holders = new FileHolders();
+  private final boolean leavesBehind;
   private long checked;
   private long frameEnd;
   private CatalogEntry keep;
   private Catalog catalog;
   private long steps;
   private long newestEpoch;
+  private SimNode leader;
   private Membership seats = Membership.FOUNDING;
   private boolean mayGiveUp = true;
 
-  KeptInvariants(CommittedLog log, EntryAges ages) {
+  KeptInvariants(CommittedLog log, EntryAges ages, boolean leavesBehind) {
+    this.leavesBehind = leavesBehind;
     this.log = log;
     this.ages = ages;
   }
@@ -69,6 +73,10 @@ final class KeptInvariants {
   /** The run has neither retention nor trims. */
   void keepAllMessages() {
     mayGiveUp = false;
+  }
+
+  FileHolders holders() {
+    return holders;
   }
 
   long steps() {
@@ -111,6 +119,9 @@ final class KeptInvariants {
     while (checked < log.last()) {
       onCommitted(log.at(++checked), nowNanos);
     }
+    if (steps > stepsBefore) {
+      holders.onKept(keep, node.mirror().last());
+    }
     if (now.equals(before) && steps == stepsBefore) {
       return;
     }
@@ -120,15 +131,20 @@ final class KeptInvariants {
     if (now.epoch() >= Math.max(1, newestEpoch)) {
       newestEpoch = now.epoch();
       seats = now.membership();
+      leader = node;
+      holders.onMembership(seats);
     }
+    List<FileHolders.Holder> all = new ArrayList<>();
     seen.forEach(
         (other, state) -> {
-          if (!other.master()
-              && other.disk() == state.disk()
-              && QuorumOracle.seated(seats, state.store())) {
-            requireFiles(other, "has a seat");
+          if (!other.master() && other.disk() == state.disk()) {
+            all.add(new FileHolders.Holder(other.id(), state.store(), missingAt(other) == null));
+            if (!leavesBehind && QuorumOracle.seated(seats, state.store())) {
+              requireFiles(other, "has a seat");
+            }
           }
         });
+    holders.check(all, leader != null && !leader.wasHarmed() && missingAt(leader) == null);
   }
 
   /** Checks a disk after the faults and the steps have ended. */
@@ -149,11 +165,7 @@ final class KeptInvariants {
             + 4 * node.node().streams().stats().memoryBytes()
             + windowBytes
             + 600 * files;
-    long used =
-        node.disk().paths().stream()
-            .filter(path -> path.contains("/"))
-            .mapToLong(path -> node.disk().content(path).length)
-            .sum();
+    long used = usedBytes(node);
     if (used > bound || files > 3 + liveBytes / 128) {
       throw new Violation(
           "C4",
@@ -167,6 +179,14 @@ final class KeptInvariants {
     if (!node.wasHarmed()) {
       LogReading.checkHistory(node, messages);
     }
+  }
+
+  /** Returns the size of a node's segments and kept files. */
+  static long usedBytes(SimNode node) {
+    return node.disk().paths().stream()
+        .filter(path -> path.contains("/"))
+        .mapToLong(path -> node.disk().content(path).length)
+        .sum();
   }
 
   private void checkChange(SimNode node, Seen before, Seen now) {
@@ -192,6 +212,14 @@ final class KeptInvariants {
   }
 
   private void requireFiles(SimNode node, String because) {
+    Hash name = missingAt(node);
+    if (name != null) {
+      throw new Violation("C2", node.id() + " " + because + " without " + name + " of " + keep);
+    }
+  }
+
+  /** Returns a file of the committed catalog that a disk without faults lacks, or null. */
+  private Hash missingAt(SimNode node) {
     if (catalog != null && !node.wasHarmed()) {
       for (Hash name :
           Stream.concat(
@@ -200,10 +228,11 @@ final class KeptInvariants {
         if (!keep.lost().contains(name)
             && !Arrays.equals(
                 node.disk().onMedium(KeptDirectory.path(name)), intactCopies.get(name))) {
-          throw new Violation("C2", node.id() + " " + because + " without " + name + " of " + keep);
+          return name;
         }
       }
     }
+    return null;
   }
 
   /** A file is intact when it first appears. */

@@ -110,7 +110,7 @@ final class LostDisks extends RecurringFault {
   }
 
   /** Scrubs the node's kept files, which the simulator's nodes do not do themselves. */
-  private static boolean lacksKeptFiles(SimNode node) {
+  static boolean lacksKeptFiles(SimNode node) {
     if (!node.up() || !node.state().usesKeptFiles() || (node.master() && node.activeEpoch() == 0)) {
       return false;
     }

@@ -119,6 +119,9 @@ final class MutationMain {
           case ClaimRun.NAME -> List.of(seed -> new ClaimRun(seed).run());
           case ForgettingRun.NAME -> List.of(seed -> new ForgettingRun(seed).run());
           case KeyedErasureRun.NAME -> List.of(seed -> new KeyedErasureRun(seed).run());
+          case ForgettingRun.WITH_ABSENCES ->
+              List.of(seed -> ForgettingRun.withAbsences(seed).run());
+          case AbsenceRun.NAME -> List.of(seed -> new AbsenceRun(seed).run());
           case "all" -> Profile.ALL.stream().map(MutationMain::runOf).toList();
           default ->
               Stream.of(names.split(",", -1)).map(Profile::named).map(MutationMain::runOf).toList();

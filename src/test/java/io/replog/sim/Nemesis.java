@@ -38,7 +38,10 @@ final class Nemesis {
     this.cluster = cluster;
     this.trace = trace;
     this.random = random;
-    long factor = profile.has(Hazard.TRIGGERED_FAULTS) ? 10 : profile.has(Hazard.CLOCKS) ? 3 : 1;
+    long factor =
+        profile.has(Hazard.TRIGGERED_FAULTS)
+            ? 10
+            : profile.has(Hazard.CLOCKS) || profile.has(Hazard.ABSENCES) ? 3 : 1;
     this.betweenNanos = factor * (200_000_000L + random.nextLong(2_500_000_000L));
     this.chanceAfterNewState =
         profile.has(Hazard.CHURN) || (profile.has(Hazard.FAULTS) && random.nextBoolean())
@@ -68,7 +71,7 @@ final class Nemesis {
     }
     if (profile.has(Hazard.COMPACTION) && !profile.isCalm()) {
       chosen.add(new CompactionFaults(clock, cluster, trace, dice.split()));
-      if (profile.has(Hazard.MEMBERS) && !profile.has(Hazard.FAULTS)) {
+      if (profile.has(Hazard.MEMBERS) && profile.has(Hazard.STOPS) && !profile.has(Hazard.FAULTS)) {
         chosen.add(new MastersWithoutFiles(clock, cluster, dice.split(), this::start));
       }
     }
@@ -80,6 +83,11 @@ final class Nemesis {
     }
     if (profile.has(Hazard.STOPS)) {
       chosen.add(new RandomStops(clock, cluster, dice.split(), this::start));
+    }
+    if (profile.has(Hazard.ABSENCES)) {
+      chosen.add(
+          new Absences(
+              clock, cluster, trace, dice.split(), this::start, profile.has(Hazard.MEMBERS)));
     }
     return chosen;
   }

@@ -1,5 +1,6 @@
 package io.replog.sim;
 
+import static io.replog.sim.Hazard.ABSENCES;
 import static io.replog.sim.Hazard.CHURN;
 import static io.replog.sim.Hazard.CLOCKS;
 import static io.replog.sim.Hazard.FAILING_DISKS;
@@ -55,20 +56,32 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           new Profile("outages", 2, 3, Set.of(Hazard.OUTAGES), LENGTH),
           new Profile("small-disks", 2, 4, Set.of(Hazard.SMALL_DISKS), LENGTH));
 
+  /** The master leaves secondaries behind within seconds. In all other profiles it never does. */
+  private static final List<Profile> WITH_ABSENCES =
+      List.of(
+          new Profile("absences", 3, 4, Set.of(ABSENCES, TRIMS, MEMBERS), Duration.ofSeconds(25)),
+          new Profile(
+              "absences+faults",
+              3,
+              4,
+              Set.of(ABSENCES, TRIMS, FAULTS, FAILING_DISKS, LOST_DISKS, STOPS),
+              Duration.ofSeconds(25)));
+
   /** A step needs every secondary, so most steps meet their faults in the first two profiles. */
   static final List<Profile> WITH_COMPACTION =
       Stream.concat(
               Stream.of(
                   new Profile("handovers", 3, 3, Set.of(MEMBERS, STOPS), LENGTH),
                   new Profile("repairs", 3, 3, Set.of(LOST_DISKS, TRIMS), LENGTH)),
-              WITHOUT_STREAMS.stream())
+              Stream.concat(WITHOUT_STREAMS.stream(), WITH_ABSENCES.stream()))
           .filter(plain -> !plain.has(LYING_NODES))
           .map(Profile::withCompaction)
           .toList();
 
   static final List<Profile> ALL =
       Stream.concat(
-              WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())),
+              Stream.concat(WITHOUT_STREAMS.stream(), WITH_ABSENCES.stream())
+                  .flatMap(plain -> Stream.of(plain, plain.withStreams())),
               MISHAPS.stream())
           .toList();
 

@@ -71,6 +71,10 @@ final class Scenario {
     return invariants.log();
   }
 
+  KeptInvariants kept() {
+    return invariants.kept();
+  }
+
   SimNode node(String id) {
     return cluster.node(id);
   }

@@ -37,6 +37,7 @@ final class SimCluster {
   private final Set<String> expectedMembers = new LinkedHashSet<>();
   private final Set<String> dismissed = new HashSet<>();
   private final Set<String> withoutFiles = new HashSet<>();
+  private final Set<String> unreachable = new HashSet<>();
   private boolean registering;
   private long quietUntilNanos;
 
@@ -53,6 +54,7 @@ final class SimCluster {
    * @param deduplicationWindow shortest time that a key is remembered
    * @param retainedFor retention by age, null without a limit
    * @param deduplicationBytes deduplication window in bytes
+   * @param absentAfter when the master leaves a secondary behind
    */
   record Shape(
       int masters,
@@ -65,7 +67,8 @@ final class SimCluster {
       boolean keys,
       Duration deduplicationWindow,
       @Nullable Duration retainedFor,
-      long deduplicationBytes) {
+      long deduplicationBytes,
+      Duration absentAfter) {
     /** Creates a shape whose nodes have no keys. */
     Shape(
         int masters,
@@ -86,7 +89,8 @@ final class SimCluster {
           false,
           Duration.ofHours(1),
           null,
-          1L << 40);
+          1L << 40,
+          NodeSettings.Retention.NEVER);
     }
 
     /** Returns this shape with keys for all nodes. */
@@ -97,6 +101,14 @@ final class SimCluster {
     /** Returns this shape with a deduplication window and a retention by time. */
     Shape withAges(Duration deduplicated, @Nullable Duration retained) {
       return Records.with(this, "deduplicationWindow", deduplicated, "retainedFor", retained);
+    }
+
+    Shape withAbsentAfter(Duration limit) {
+      return Records.with(this, "absentAfter", limit);
+    }
+
+    boolean leavesBehind() {
+      return !absentAfter.equals(NodeSettings.Retention.NEVER);
     }
 
     private List<String> ids() {
@@ -143,6 +155,9 @@ final class SimCluster {
             new SimNetwork.Tap() {
               @Override
               public List<PeerMessage> intercept(String from, String to, PeerMessage message) {
+                if (unreachable.contains(from) || unreachable.contains(to)) {
+                  return List.of();
+                }
                 if (message instanceof KeptChunk chunk && withoutFiles.contains(to)) {
                   return List.of(
                       new KeptChunk(chunk.name(), chunk.position(), 0, ByteBuffer.allocate(0)));
@@ -226,8 +241,7 @@ final class SimCluster {
             "deduplicationAge",
             shape.deduplicationWindow()),
         AppendLogMode.TEXT,
-        new NodeSettings.Retention(
-            shape.retainedBytes(), shape.retainedFor(), NodeSettings.Retention.NEVER),
+        new NodeSettings.Retention(shape.retainedBytes(), shape.retainedFor(), shape.absentAfter()),
         Settings.defaults(NodeSettings.Streams.class),
         false);
   }
@@ -240,6 +254,11 @@ final class SimCluster {
   /** Returns the nodes that get no kept files, as if those were far larger. Callers change it. */
   Set<String> withoutFiles() {
     return withoutFiles;
+  }
+
+  /** Returns the nodes that get no message through, whatever else heals. Callers change it. */
+  Set<String> unreachable() {
+    return unreachable;
   }
 
   Shape shape() {

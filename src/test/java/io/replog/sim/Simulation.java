@@ -74,7 +74,9 @@ final class Simulation {
     SplittableGenerator shapes = random.split();
     boolean small = shapes.nextBoolean() && !profile.has(Hazard.MEMBERS);
     int most = profile.secondaries();
-    int secondaries = profile.has(Hazard.CHURN) ? most : small ? 2 : 1 + shapes.nextInt(most);
+    int fewest = profile.has(Hazard.ABSENCES) ? 2 : 1;
+    int secondaries =
+        profile.has(Hazard.CHURN) ? most : small ? 2 : fewest + shapes.nextInt(most - fewest + 1);
     int masters = profile.masters() == 1 ? 1 : 2 + shapes.nextInt(profile.masters() - 1);
     boolean declared =
         profile.has(Hazard.MEMBERS) ? shapes.nextInt(3) == 0 : masters > 1 || shapes.nextInt(3) > 0;
@@ -91,6 +93,9 @@ final class Simulation {
             profile.has(Hazard.TRIMS) && shapes.nextBoolean() ? 5000L : null);
     if (profile.has(Hazard.CLOCKS)) {
       shape = shape.withAges(seconds(shapes, 6), seconds(shapes, 10));
+    }
+    if (profile.has(Hazard.ABSENCES)) {
+      shape = shape.withAbsentAfter(seconds(shapes, 2));
     }
     this.invariants = new Watcher(shape);
     this.cluster = new SimCluster(shape, clock, trace, random.split(), invariants, portBug);
@@ -253,6 +258,9 @@ final class Simulation {
     settle();
     if (profile.has(Hazard.COMPACTION)) {
       awaitLastStep();
+    }
+    if (profile.has(Hazard.ABSENCES)) {
+      streams.counts().put("trim without a seat", invariants.trimsWithoutSeat());
     }
     Linearizability.check(history, invariants.log());
   }

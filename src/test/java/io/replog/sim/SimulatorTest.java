@@ -63,6 +63,8 @@ class SimulatorTest {
     "injected,100",
     "everything,150",
     "trims,150",
+    "absences,20",
+    "absences+faults,20",
     "clocks,60",
     "churn,40",
     "triggered,200",

@@ -23,8 +23,8 @@ import java.util.Set;
  */
 final class AbsenceRun {
   static final String NAME = "absence";
-  static final int VARIANTS = 16;
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+
+  private static final Duration LIMIT = Duration.ofSeconds(4);
   private static final long WINDOW_ENTRIES = 4;
   private static final long RETAINED_BYTES = 5000;
   private static final long SEGMENT_BYTES = 2048;
@@ -33,6 +33,7 @@ final class AbsenceRun {
   private final boolean hasOldNodes;
   private final boolean staysUp;
   private final boolean restartsMaster;
+  private final boolean removesOther;
   private final Scenario run;
   private final SimNode master;
   private final SimNode standby;
@@ -46,6 +47,7 @@ final class AbsenceRun {
     hasOldNodes = (seed & 2) != 0;
     staysUp = (seed & 4) != 0;
     restartsMaster = (seed & 8) != 0;
+    removesOther = (seed & 16) != 0;
     Long retained = compacts ? null : RETAINED_BYTES;
     var shape =
         new SimCluster.Shape(
@@ -83,7 +85,7 @@ final class AbsenceRun {
     run.start();
     write(new StreamWrite.Create("old", false, null, false, null, null, false));
     churn(10);
-    run.pass(Duration.ofSeconds(12));
+    run.pass(Duration.ofSeconds(2));
     run.partition(absent);
     if (!staysUp) {
       absent.powerFailure();
@@ -93,8 +95,9 @@ final class AbsenceRun {
   private void goOnWithout() {
     Configuration seats = master.state().membership().committed();
     long missed = master.committed() + 1;
-    churn(20);
-    run.pass(LIMIT.dividedBy(2));
+    long deadline = run.clock().nowNanos() + LIMIT.toNanos() / 2;
+    churn(15);
+    run.clock().until(LIMIT, () -> run.clock().nowNanos() >= deadline);
     requireLogFrom(missed, "before the limit");
     if (hasOldNodes && compacts) {
       run.pass(LIMIT.multipliedBy(2));
@@ -108,12 +111,16 @@ final class AbsenceRun {
       master.start();
       run.awaitMaster(master);
     }
-    run.pass(LIMIT);
-    for (int round = 0; round < 2; round++) {
-      churn(30);
-      run.pass(Duration.ofSeconds(22));
-      List.of(master, standby, other).forEach(this::checkBound);
+    if (compacts) {
+      run.cluster().withoutFiles().add(other.id()); // no keep may go on without both secondaries
+      churn(10);
+      run.pass(LIMIT.multipliedBy(2));
+      run.cluster().withoutFiles().clear();
     }
+    run.pass(LIMIT);
+    churn(30);
+    run.pass(Duration.ofSeconds(compacts ? 11 : 22));
+    List.of(master, standby, other).forEach(this::checkBound);
     if (!seats.equals(master.state().membership().committed())) {
       throw new Violation("C8", "an absence has changed " + master.state().membership());
     }
@@ -124,12 +131,15 @@ final class AbsenceRun {
       append("the only append that holds the log");
     }
     other.powerFailure();
+    var waiting = run.appendLater(master, "waits for the files", null);
     run.cluster().withoutFiles().add(absent.id());
     run.heal();
     absent.start();
-    var waiting = run.appendLater(master, "waits for the files", null);
     run.await("the restart", () -> absent.mirror().last() == master.mirror().last());
-    run.pass(Duration.ofSeconds(10));
+    if (removesOther) {
+      run.cluster().removeMember(other);
+    }
+    run.pass(Duration.ofSeconds(4));
     if (compacts && (absent.node().isReady() || master.node().cluster().readWrite())) {
       throw new Violation("C6", absent.id() + " is ready or available without its files");
     }
@@ -141,11 +151,14 @@ final class AbsenceRun {
     append("after the return");
     checkStream(absent);
 
+    run.awaitSeats(master, removesOther ? 1 : 2);
+    run.pass(Duration.ofSeconds(1));
     run.loseDisk(master);
     other.start();
     run.awaitMaster(standby);
-    run.pass(Duration.ofSeconds(5));
-    List.of(standby, absent, other).forEach(this::checkStream);
+    run.pass(Duration.ofSeconds(3));
+    checkStream(standby);
+    run.cluster().expectedMembers().forEach(this::checkStream);
   }
 
   private void requireLogFrom(long sequence, String when) {

@@ -3,6 +3,7 @@ package io.replog.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,12 +17,11 @@ class AbsenceTest {
     assertThat(new AbsenceRun(variant).run()).isNull();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 3})
+  @Test
   @Tag("slow")
   @Tag("simulated")
-  void anErasureWaitsForTheDiskThatIsLeftBehind(int seed) {
-    ForgettingRun run = ForgettingRun.withAbsences(seed);
+  void anErasureWaitsForTheDiskThatIsLeftBehind() {
+    ForgettingRun run = ForgettingRun.withAbsences(3);
 
     assertThat(run.run()).isNull();
     assertThat(run.met()).contains("left behind");

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Takes a compacted cluster of release 0.4.0, with kept files, caps, cuts, a finished erasure and
  * an archive, through an upgrade and back. Each version leads a mixed cluster, compacts and erases
- * in it, and gives its kept files to an empty node of the other version.
+ * in it, and gives its kept files to an empty node of the other version. A secondary of the release
+ * also returns behind the beginning of the log.
  */
 @Tag("slow")
 class CompactedUpgradeIT {
@@ -40,6 +41,7 @@ class CompactedUpgradeIT {
                 .setting("REPLOG_COMPACTION_ENABLED", "true")
                 .setting("REPLOG_ARCHIVE_URL", archiveUrl)
                 .setting("REPLOG_ARCHIVE_INTERVAL", "200ms")
+                .setting("REPLOG_RETENTION_ABSENT_AFTER", "2s")
                 .setting("REPLOG_SEGMENT_SIZE", "1MiB"));
     kept = new LongLivedData(master());
     kept.growAndCompact(master());
@@ -61,6 +63,9 @@ class CompactedUpgradeIT {
       check();
       forgetAndErase();
 
+      if (!version.equals(release.path())) {
+        leaveReleasedSecondaryBehind();
+      }
       stop(version, cluster.secondary(1));
       start(cluster.secondary(1));
       check();
@@ -72,6 +77,28 @@ class CompactedUpgradeIT {
     cluster.nodes().forEach(node -> node.process().kill());
     assertThat(release.run("archive", "verify", archiveUrl)).contains("intact");
     assertRestores(archiveUrl);
+  }
+
+  /** The last node of the release misses its files, and then restores the majority by itself. */
+  private void leaveReleasedSecondaryBehind() {
+    TestNode released = cluster.secondary(1);
+    NodeApi master = master();
+    released.process().kill();
+    long missed = master.lastSequence() + 1;
+    kept.growAndCompact(master);
+    Wait.until(
+        "the master trims what the secondary has missed",
+        TO_ERASE,
+        () -> master.cluster().number("firstSequence") > missed);
+
+    cluster.secondary(0).process().kill();
+    released.start();
+    Wait.until("appends go on", TO_ERASE, () -> LongLivedData.waste(master) == 201);
+
+    assertThat(released.process().output()).contains("log restarted");
+    assertThat(released.api().cluster().at("compaction").number("boundary")).isGreaterThan(missed);
+    kept.assertServedBy(released.api());
+    start(cluster.secondary(0));
   }
 
   private static void stop(Path nextVersion, TestNode... nodes) {

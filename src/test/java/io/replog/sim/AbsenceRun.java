@@ -9,6 +9,7 @@ import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.UnreadableStreamException;
+import io.replog.history.Reach;
 import io.replog.node.api.StreamApi;
 import io.replog.replication.PeerFeature;
 import java.time.Duration;
@@ -209,7 +210,7 @@ final class AbsenceRun {
   private void checkStream(SimNode node) {
     long committed = run.active().committed();
     StreamApi.Lookup old = run.answer(then -> node.node().streams().lookUp("old", committed, then));
-    var lookup = StreamInvariants.lookupOf(node);
+    var lookup = node.node().wholeLog().lookup(Reach.LONG);
     try {
       Links.Page page = Links.page(old.row(), Offset.BEGINNING, 1000, Links.PAGE_BYTES, lookup);
       List<String> found = page.appends().stream().map(body -> new String(body, UTF_8)).toList();

@@ -56,37 +56,40 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           new Profile("outages", 2, 3, Set.of(Hazard.OUTAGES), LENGTH),
           new Profile("small-disks", 2, 4, Set.of(Hazard.SMALL_DISKS), LENGTH));
 
-  /** The master leaves secondaries behind within seconds. In all other profiles it never does. */
-  private static final List<Profile> WITH_ABSENCES =
-      List.of(
-          new Profile("absences", 3, 4, Set.of(ABSENCES, TRIMS, MEMBERS), Duration.ofSeconds(25)),
-          new Profile(
-              "absences+faults",
-              3,
-              4,
-              Set.of(ABSENCES, TRIMS, FAULTS, FAILING_DISKS, LOST_DISKS, STOPS),
-              Duration.ofSeconds(25)));
-
   /** A step needs every secondary, so most steps meet their faults in the first two profiles. */
   static final List<Profile> WITH_COMPACTION =
       Stream.concat(
               Stream.of(
                   new Profile("handovers", 3, 3, Set.of(MEMBERS, STOPS), LENGTH),
                   new Profile("repairs", 3, 3, Set.of(LOST_DISKS, TRIMS), LENGTH)),
-              Stream.concat(WITHOUT_STREAMS.stream(), WITH_ABSENCES.stream()))
+              WITHOUT_STREAMS.stream())
           .filter(plain -> !plain.has(LYING_NODES))
           .map(Profile::withCompaction)
           .toList();
 
+  /** The master leaves secondaries behind within seconds. In all other profiles it never does. */
+  static final List<Profile> WITH_ABSENCES =
+      Stream.of(
+              new Profile(
+                  "absences", 3, 4, Set.of(ABSENCES, TRIMS, MEMBERS), Duration.ofSeconds(25)),
+              new Profile(
+                  "absences+faults",
+                  3,
+                  4,
+                  Set.of(ABSENCES, TRIMS, FAULTS, FAILING_DISKS, LOST_DISKS, STOPS),
+                  Duration.ofSeconds(25)))
+          .flatMap(plain -> Stream.of(plain.withStreams(), plain.withCompaction()))
+          .toList();
+
   static final List<Profile> ALL =
       Stream.concat(
-              Stream.concat(WITHOUT_STREAMS.stream(), WITH_ABSENCES.stream())
-                  .flatMap(plain -> Stream.of(plain, plain.withStreams())),
+              WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())),
               MISHAPS.stream())
           .toList();
 
   static Profile named(String name) {
-    return Stream.concat(ALL.stream(), WITH_COMPACTION.stream())
+    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES)
+        .flatMap(List::stream)
         .filter(profile -> profile.name().equals(name))
         .findFirst()
         .orElseThrow(

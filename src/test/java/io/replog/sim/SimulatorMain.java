@@ -32,6 +32,7 @@ final class SimulatorMain {
         switch (name) {
           case "all" -> Profile.ALL;
           case "compaction" -> Profile.WITH_COMPACTION;
+          case "absences" -> Profile.WITH_ABSENCES;
           default -> List.of(Profile.named(name));
         };
     boolean failed = false;

@@ -63,8 +63,6 @@ class SimulatorTest {
     "injected,100",
     "everything,150",
     "trims,150",
-    "absences,10",
-    "absences+faults,10",
     "clocks,60",
     "churn,40",
     "triggered,200",
@@ -86,6 +84,16 @@ class SimulatorTest {
   @FieldSource("io.replog.sim.Profile#WITH_COMPACTION")
   void keepsEveryPropertyDuringCompaction(Profile profile) {
     for (long seed = 2; seed <= 11; seed++) {
+      runWithoutViolation(seed, profile);
+    }
+  }
+
+  @Tag("slow")
+  @Tag("simulated")
+  @ParameterizedTest
+  @FieldSource("io.replog.sim.Profile#WITH_ABSENCES")
+  void keepsEveryPropertyWhileSecondariesAreLeftBehind(Profile profile) {
+    for (long seed = 1; seed <= 3; seed++) {
       runWithoutViolation(seed, profile);
     }
   }

@@ -91,6 +91,9 @@ public final class SecondaryReplicator {
   /** How much of the master's log the secondary has on disk in the current reconciliation. */
   private long copiedSequence;
 
+  /** The store whose status has contradicted the master's log. A trim must not hide that. */
+  private @Nullable UUID contradicting;
+
   private boolean continuationScheduled;
   private NodeLoop.@Nullable Timer retryTimer;
   private StoreAcks storeAcks;
@@ -345,6 +348,7 @@ public final class SecondaryReplicator {
       return;
     }
     if (!localLog.contains(status.lastSequence(), status.lastHash())) {
+      contradicting = status.store();
       markDiverged("the master's log lacks the secondary's last entry " + status.lastSequence());
       return;
     }
@@ -363,6 +367,7 @@ public final class SecondaryReplicator {
         session.send(new HashRequest(sequence));
       }
       case CommonPrefixSearch.Result.Diverged(String why) -> {
+        contradicting = search.replicaStatus().store();
         markDiverged(why);
         // The log stays as it is, but the secondary must learn this epoch and stop obeying earlier
         // masters. Round 0 and keepFrom 0: no read waits for the answer, and nothing is trimmed.
@@ -391,6 +396,11 @@ public final class SecondaryReplicator {
       throw new IllegalStateException(
           "the log was trimmed beyond the committed sequence: " + restartAt);
     }
+    if (restartAt != null && status.store().equals(contradicting)) {
+      // a restart would discard the entries that only this secondary has
+      markDiverged("the master has trimmed the entries that the secondary contradicts");
+      return;
+    }
     state = new Reconciling(status, loop.nanoTime());
     copiedSequence = 0;
     session.send(
@@ -410,6 +420,7 @@ public final class SecondaryReplicator {
   // ---- streaming
 
   private void replicateAfter(long sequence) {
+    contradicting = null;
     if (!sender.restartAfter(sequence)) {
       startOverFromStatus();
     } else if (sequence < localLog.lastSequence()) {

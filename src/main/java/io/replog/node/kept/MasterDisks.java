@@ -5,6 +5,7 @@ import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.storage.kept.KeptDirectory;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -38,7 +39,10 @@ final class MasterDisks {
   /** The most recently heard node comes last. */
   private final LinkedHashMap<String, Contact> contacts = new LinkedHashMap<>();
 
-  /** The nodes that would count a store without its kept files, as release 0.4.0 does. */
+  /**
+   * The nodes that would count a store without its kept files, as release 0.4.0 does. The saved
+   * list has each of them twice, because that release would read a suffix as part of the name.
+   */
   private final Set<String> old = new HashSet<>();
 
   private List<String> saved = List.of();
@@ -57,7 +61,9 @@ final class MasterDisks {
     for (String line : saved) {
       boolean hasDeparted = line.endsWith(DEPARTED);
       String node = line.substring(0, line.length() - (hasDeparted ? DEPARTED.length() : 0));
-      contacts.put(node, withoutReport(node, hasDeparted));
+      if (contacts.put(node, withoutReport(node, hasDeparted)) != null) {
+        old.add(node);
+      }
     }
   }
 
@@ -122,6 +128,8 @@ final class MasterDisks {
     List<String> names =
         reports().stream()
             .sorted(Comparator.comparing(report -> !report.hasDeparted()))
+            .flatMap(
+                report -> Collections.nCopies(old.contains(report.node()) ? 2 : 1, report).stream())
             .map(report -> report.node() + (report.hasDeparted() ? DEPARTED : ""))
             .toList();
     if (!names.equals(saved) && !job.isRunning() && loop.nanoTime() - retryNanos >= 0) {

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -171,6 +172,31 @@ class KeptFileTest {
       assertThatThrownBy(() -> kept.lookup(false).covers(7)).isInstanceOf(KeptFileException.class);
       assertThat(kept.firstSequence()).isOne();
     }
+  }
+
+  @Test
+  void aReplayOfOneOfManyStreamsReadsWholeBlocks() throws IOException {
+    var out = new ByteArrayOutputStream();
+    var writer = new KeptFileWriter(out::writeBytes, KeptFileWriter.BLOCK_BYTES);
+    for (int sequence = 1; sequence <= 10_000; sequence++) {
+      var entry = new KeptEntry(sequence, new byte[160]);
+      writer.addAppend("s" + sequence % 10, 1 + sequence / 10, sequence, List.of(entry));
+    }
+    Catalog.File file =
+        writer.finish(new LogStart(10_001, LogStart.ORIGIN.hashBefore(), 1, 1), 1, 1);
+    SimDisk disk = new SimDisk("disk");
+    disk.put(KeptDirectory.path(file.name()), out.toByteArray());
+    KeptLog kept = new KeptLog(new KeptDirectory(disk), file.end()::sequence);
+    kept.publish(new Catalog(1, file.end(), LogStart.ORIGIN, 1, 1, List.of(file)), true);
+    AtomicInteger reads = new AtomicInteger();
+    disk.onOpen(_ -> reads.incrementAndGet()); // each read opens the file
+
+    KeptLookup lookup = kept.lookup(false);
+    for (int sequence = 10_000; sequence > 0; sequence -= 10) {
+      assertThat(lookup.payloadAt(sequence)).hasSize(160);
+    }
+
+    assertThat(reads.get()).isBetween(1, 10);
   }
 
   @Test

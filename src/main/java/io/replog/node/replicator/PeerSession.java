@@ -186,6 +186,7 @@ public final class PeerSession {
   }
 
   /** Returns a sender that drops its messages once the current link has closed. */
+  @SuppressWarnings("ReferenceEquality") // a link is one connection
   public Consumer<ToSecondary> senderOnCurrentLink() {
     PeerLink current = link;
     return message -> {

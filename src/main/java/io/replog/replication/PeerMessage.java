@@ -81,7 +81,8 @@ public sealed interface PeerMessage {
    * @param membership configurations in force
    * @param newStart null, or the new start of the secondary's log if the secondary must discard all
    *     its entries. This happens if its log ends before the master's trimmed log starts, or
-   *     differs there. {@code commonSequence} is then the last trimmed sequence.
+   *     differs there. {@code commonSequence} is then the last trimmed sequence, or the end of the
+   *     secondary's log if the master has had that entry of the secondary's log epoch.
    */
   record ReconcileLog(
       Mastership mastership,

@@ -65,6 +65,7 @@ public final class LocalLog {
   private final DiskSpace space = new DiskSpace(this);
   private final CatalogEntries catalogEntries;
   private final IncompleteMark incomplete;
+  private final EpochEnds epochEnds = new EpochEnds();
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private List<Frame> lastFrames = List.of();
@@ -231,6 +232,11 @@ public final class LocalLog {
     return sequence < log().firstSequence() - 1;
   }
 
+  /** Returns whether this log is known to have had the entry of an earlier epoch at a sequence. */
+  public boolean hasHad(long epoch, long sequence) {
+    return epochEnds.reaches(epoch, sequence);
+  }
+
   /**
    * Appends frames to the log and requests an fsync.
    *
@@ -241,6 +247,7 @@ public final class LocalLog {
     if (fullByFault) {
       throw new DiskFullException("data directory", new IOException("disk full by injected fault"));
     }
+    long epochBefore = log().lastEpoch();
     try {
       catalogEntries.beforeAppend(frames);
       log().append(frames);
@@ -257,6 +264,7 @@ public final class LocalLog {
       throw e;
     }
     wasAppendRefused = false;
+    epochEnds.onAppended(epochBefore, frames);
     streams.onAppended(frames);
     lastFrames = frames;
     lastFramesJoined = null;
@@ -376,6 +384,7 @@ public final class LocalLog {
         last,
         file,
         why);
+    epochEnds.forgetAfter(sequence);
     try {
       log().truncateAfter(sequence);
     } finally {
@@ -435,7 +444,9 @@ public final class LocalLog {
               + committed);
     }
     long last = lastSequence();
-    if (last > committed && !prefix) {
+    // one master writes all entries of an epoch, so its later entry stands for its earlier ones
+    boolean precedesStart = last < start.before() && log().lastEpoch() == start.epochBefore();
+    if (last > committed && !prefix && !precedesStart) {
       String file = RollbackFile.write(directory.log(), committed + 1, loop.currentTimeMillis());
       LOG.warn(
           "rolled back node={} from={} to={} file={} why={}",
@@ -454,6 +465,7 @@ public final class LocalLog {
         last,
         why);
     incomplete.set();
+    epochEnds.forgetAfter(committed);
     try {
       log().restartAt(start);
     } finally {

@@ -403,13 +403,17 @@ public final class SecondaryReplicator {
     }
     state = new Reconciling(status, loop.nanoTime());
     copiedSequence = 0;
+    boolean isTrimmedPrefix =
+        restartAt != null
+            && status.lastSequence() < common
+            && localLog.hasHad(status.logEpoch(), status.lastSequence());
     session.send(
         new ReconcileLog(
             mastership,
             status.lastSequence(),
             status.lastHash(),
-            common,
-            localLog.hashAt(common),
+            isTrimmedPrefix ? status.lastSequence() : common,
+            isTrimmedPrefix ? status.lastHash() : localLog.hashAt(common),
             localLog.lastSequence(),
             localLog.lastHash(),
             membership.get(),

@@ -233,9 +233,12 @@ final class ReplicationReceiver {
                   .formatted(start.sequence(), committed)));
       return;
     }
+    boolean isPrefix =
+        localLog.isReconciledWithMaster()
+            || (request.commonSequence() < start.before()
+                && localLog.log().lastEpoch() == localLog.state().logEpoch());
     try {
-      localLog.restartAt(
-          start, localLog.isReconciledWithMaster(), "reconciled with epoch " + mastership.epoch());
+      localLog.restartAt(start, isPrefix, "reconciled with epoch " + mastership.epoch());
     } catch (StorageException e) {
       onStorageFailure(peer, mastership, e);
       return;

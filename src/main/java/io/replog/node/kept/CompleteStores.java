@@ -5,6 +5,7 @@ import io.replog.core.stream.CatalogEntry;
 import io.replog.node.local.CatalogEntries;
 import io.replog.node.local.LocalLog;
 import io.replog.replication.PeerMessage.KeptStatus;
+import io.replog.storage.kept.Catalog;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ public final class CompleteStores {
     /** The store has yet to fetch files of the catalog in force. */
     LACKS_FILES,
 
-    /** The master waits for the store's report, or still replays its own log. */
+    /** The master waits for the store's report, or for the replay of its own log. */
     UNKNOWN
   }
 
@@ -69,10 +70,13 @@ public final class CompleteStores {
     if (complete.contains(store)) {
       return Standing.COUNTS;
     }
-    if (store == null || localLog.streams().appliedSequence() < localLog.committedSequence()) {
+    if (store == null) {
       return Standing.UNKNOWN;
     }
     KeptStatus status = statusOf(node, store);
+    if (localLog.streams().appliedSequence() < localLog.committedSequence()) {
+      return status != null && hasWholeHistory(status, entry) ? Standing.COUNTS : Standing.UNKNOWN;
+    }
     if (inForce == null || (status != null && status.has(inForce))) {
       complete.add(store);
       return Standing.COUNTS;
@@ -105,6 +109,27 @@ public final class CompleteStores {
   @Nullable KeptStatus statusOf(String node, @Nullable UUID store) {
     KeptPeer peer = peers.get(node);
     return peer != null && peer.status().store().equals(store) ? peer.status() : null;
+  }
+
+  /**
+   * Judges a store during the master's replay, which may still find a later keep. The store has all
+   * live entries in any case if it has the files of a catalog that reaches its log. That log begins
+   * no later than the master's if this master has restarted it since the report.
+   */
+  private boolean hasWholeHistory(KeptStatus status, @Nullable CatalogEntry entry) {
+    long known = entry == null ? 0 : entry.sequence();
+    if (peers.values().stream().anyMatch(peer -> peer.status().sequence() > known)) {
+      return false;
+    }
+    long first = Math.max(status.firstSequence(), localLog.log().firstSequence());
+    Hash name = entry == null ? null : entry.catalog();
+    if (entry == null || name == null) {
+      return first == 1;
+    }
+    Catalog inForce = inventory.catalog(name);
+    return inForce != null
+        && inForce.boundary().sequence() >= first
+        && entry.catalogs().stream().allMatch(status::has);
   }
 
   /**

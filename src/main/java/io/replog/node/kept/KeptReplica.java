@@ -203,6 +203,15 @@ public final class KeptReplica {
     return isReady;
   }
 
+  /** Returns whether this node lacks a kept file before its log, or may lack one. */
+  public boolean lacksFiles() {
+    Catalog served = history.kept().published();
+    return expectsCatalog
+        && (served == null
+            || served.boundary().sequence() < localLog.log().firstSequence()
+            || !isComplete(catalogInForce()));
+  }
+
   /** Returns null if compaction has never been on. From any thread. */
   public CompactionApi.@Nullable Status shown() {
     return shown;

@@ -1,5 +1,6 @@
 package io.replog.node.secondary;
 
+import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
@@ -557,7 +558,7 @@ public final class SecondaryRole {
       return; // before its truncation, this log may have entries that the master lacks
     }
     NodeState state = localLog.state();
-    var newest = state.membership().newest();
+    Configuration newest = configurationToAcknowledge(currentMaster);
     send(
         currentMaster,
         new Acknowledge(
@@ -572,6 +573,19 @@ public final class SecondaryRole {
             newest.version(),
             round,
             localLog.isWritable()));
+  }
+
+  /**
+   * A master of release 0.4.0 believes that every seat has the kept files. With the consent of a
+   * secondary that lacks them, it could remove the only other seat that has them.
+   */
+  private Configuration configurationToAcknowledge(IncomingLink to) {
+    Membership membership = localLog.state().membership();
+    boolean mustWait =
+        membership.newest().seats().size() < membership.committed().seats().size()
+            && !to.link().features().contains(PeerFeature.ABSENCE)
+            && kept.lacksFiles();
+    return mustWait ? membership.committed() : membership.newest();
   }
 
   private ReplicaStatus replicaStatus() {

@@ -45,6 +45,10 @@ final class KeptInventory {
   private final Set<Hash> complete = new HashSet<>();
   private @Nullable Hash servedName;
   private @Nullable Catalog served;
+
+  /** The node has deleted the replaced files of this entry, and must not fetch them again. */
+  private @Nullable CatalogEntry replaced;
+
   private long seenChanges = -1;
   private boolean needsSweep = true;
   private boolean isPausing;
@@ -91,6 +95,27 @@ final class KeptInventory {
         && !needsSweep
         && !job.isRunning()
         && Objects.equals(servedName, entry.catalog());
+  }
+
+  /** Returns whether no catalog here reaches the log, so that no reader can use their files. */
+  boolean mayHaveReplacedFiles() {
+    long first = localLog.log().firstSequence();
+    return !Objects.equals(replaced, entries.saved())
+        && first > 1
+        && Stream.concat(catalogs.values().stream(), Stream.ofNullable(served))
+            .allMatch(catalog -> catalog.boundary().sequence() < first);
+  }
+
+  /** Deletes the files that a committed catalog omits, which is later than the saved entry. */
+  void deleteReplaced(CatalogEntry saved, Catalog later) {
+    if (job.isRunning() || !saved.equals(entries.saved()) || !mayHaveReplacedFiles()) {
+      return;
+    }
+    Set<Hash> needed = new HashSet<>(saved.catalogs());
+    later.localFiles().forEach(file -> needed.add(file.name()));
+    replaced = saved;
+    seenChanges = -1;
+    run(() -> directory.retain(needed), () -> {});
   }
 
   void sweepAgain() {
@@ -197,7 +222,9 @@ final class KeptInventory {
         lacking.add(new MissingFile(file.name(), file, isInForce));
       }
     }
-    lacking.forEach(file -> missing.putIfAbsent(file.name(), file));
+    if (!entry.equals(replaced)) {
+      lacking.forEach(file -> missing.putIfAbsent(file.name(), file));
+    }
     if (lacking.isEmpty()) {
       complete.add(name);
     }
@@ -246,6 +273,7 @@ final class KeptInventory {
           }
           problem = why;
           needsSweep = true;
+          replaced = null;
           isPausing = true;
         });
   }

@@ -56,6 +56,7 @@ public final class KeptReplica {
   private final Map<String, KeptPeer> peers = new TreeMap<>();
   private final KeptInventory inventory;
   private final KeptFetcher fetcher;
+  private final ReplacedFiles replaced;
   private final CompleteStores stores;
   private final KeptCensus census;
   private final DiskEraser eraser;
@@ -99,6 +100,14 @@ public final class KeptReplica {
     this.fetcher =
         new KeptFetcher(
             config, loop, localLog, history, inventory.missing(), peers.values(), this::onChange);
+    this.replaced =
+        new ReplacedFiles(
+            localLog,
+            entries,
+            inventory,
+            loop,
+            config.replication().requestTimeout(),
+            peers.values());
     this.stores = new CompleteStores(localLog, entries, inventory, fetcher, peers);
     this.census = new KeptCensus(localLog, history, loop, role, peers.values());
     this.eraser = new DiskEraser(localLog, history, loop, inventory, fetcher, this::onChange);
@@ -116,6 +125,9 @@ public final class KeptReplica {
             peer -> loop.nanoTime() - peer.heardNanos() > config.detection().unhealthy().toNanos());
     inventory.tick();
     fetcher.tick();
+    if (role == NodeRole.SECONDARY) {
+      replaced.tick();
+    }
     sent = null;
     advance();
     if (isFenced()) {
@@ -189,6 +201,7 @@ public final class KeptReplica {
       case KeptChunk chunk when chunk.name().equals(KeptCensus.NAME) -> census.onChunk(node, chunk);
       case KeptRequest request -> link.accept(chunk(request));
       case KeptChunk chunk -> {
+        replaced.onChunk(node, chunk);
         fetcher.onChunk(node, chunk);
         fetcher.advance();
       }

@@ -166,7 +166,8 @@ final class CompactedLog {
             inForce,
             next,
             lost,
-            Erasure.NONE);
+            Erasure.NONE,
+            0);
     log.append(
         FrameCodec.encode(
             new HashChain(),

@@ -103,7 +103,8 @@ class ErasableObjectsTest {
   }
 
   private List<Deletion> list(int limit) {
-    CatalogEntry keep = new CatalogEntry(SourceLog.CLUSTER, 1, 130, inForce, null, lost, ERASURE);
+    CatalogEntry keep =
+        new CatalogEntry(SourceLog.CLUSTER, 1, 130, inForce, null, lost, ERASURE, 0);
     return new ErasableObjects(own, List.of(earlier, own), ERASURE).list(keep, inUse, limit);
   }
 

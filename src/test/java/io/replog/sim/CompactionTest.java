@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Directed runs of compaction. {@link KeptInvariants} checks every turn of them too. */
@@ -367,6 +368,54 @@ class CompactionTest {
     assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.DONE);
     run.pass(Duration.ofSeconds(15));
     nodes.forEach(node -> assertThat(read(node)).isEqualTo(old));
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("simulated")
+  void aStandbyThatHasMissedARebuildSetsAsideTheFileThatOnlyItHas() {
+    compacted();
+    Catalog intact = master.node().kept().published();
+    String path = KeptDirectory.path(intact.files().get(1).name());
+    byte[] content = standby.disk().content(path);
+    standby.kill();
+    Hash name = HashChain.ofContent(intact.encode());
+    damageEverywhere(KeptDirectory.path(name), "kept/spare");
+    for (SimNode node : run.cluster().nodes()) {
+      if (node != standby) {
+        node.disk().remove(path);
+        node.disk().put("kept/masters", "master-1 departed".getBytes(UTF_8)); // after ten minutes
+        node.start();
+      }
+    }
+    run.kept().acceptLoss();
+    run.awaitMaster(master);
+    run.pass(Duration.ofSeconds(5));
+    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    run.pass(Duration.ofSeconds(1));
+    write(new StreamWrite.Delete("old"));
+    churn(20);
+    run.await("a step", () -> progress().steps() > 1);
+
+    standby.start();
+    run.await("the file", () -> standby.disk().exists(path + ".set-aside"));
+    assertThat(standby.disk().content(path + ".set-aside")).isEqualTo(content);
+    run.pass(Duration.ofSeconds(10));
+    List<String> aside = setAside(standby);
+    assertThat(setAside(secondary)).isEmpty();
+
+    standby.kill();
+    standby.start();
+    churn(20);
+    var _ = run.<CompactionApi.EraseResult>answer(then -> master.node().erase(false, then));
+    run.await("the obstacle", () -> String.valueOf(progress()).contains(path + ".set-aside"));
+    assertThat(setAside(standby)).as("later steps delete as usual").isEqualTo(aside);
+    aside.forEach(standby.disk()::remove);
+    run.await("the erasure", () -> progress().erasure().erasedBefore() > 0);
+  }
+
+  private static List<String> setAside(SimNode node) {
+    return node.disk().paths().stream().filter(path -> path.endsWith(".set-aside")).toList();
   }
 
   @Test

@@ -75,6 +75,12 @@ final class KeptInvariants {
     mayGiveUp = false;
   }
 
+  /** The operator gives up a file that has live entries. */
+  void acceptLoss() {
+    live.replaceAll((_, read) -> new Read(new ArrayList<>(), read.isTrimmedWithLog()));
+    messages.clear();
+  }
+
   FileHolders holders() {
     return holders;
   }

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param catalog the catalog in force; null before the first step has ended
  * @param next the catalog that an offer proposes; null in a keep
  * @param lost files that the operator has given up, so that no node waits for them
+ * @param rebuiltAt the keep that has last replaced a lost catalog, or 0
  */
 public record CatalogEntry(
     UUID cluster,
@@ -30,7 +31,8 @@ public record CatalogEntry(
     @Nullable Hash catalog,
     @Nullable Hash next,
     List<Hash> lost,
-    Erasure erasure) {
+    Erasure erasure,
+    long rebuiltAt) {
   private static final String OFFER = "\u001estream offer __ds ";
   private static final String KEEP = "\u001estream keep __ds ";
 
@@ -72,7 +74,8 @@ public record CatalogEntry(
           lost == null ? List.of() : Stream.of(lost.split(",", -1)).map(Hash::parse).toList(),
           erasure == null
               ? Erasure.NONE
-              : Erasure.parse(erasure, fields.getOrDefault("times", "0,0")));
+              : Erasure.parse(erasure, fields.getOrDefault("times", "0,0")),
+          Long.parseLong(fields.getOrDefault("rebuilt", "0")));
     } catch (IllegalArgumentException malformed) {
       return null;
     }
@@ -108,7 +111,8 @@ public record CatalogEntry(
                 : " lost=" + lost.stream().map(Hash::toString).collect(joining(",")))
             + (erasure.equals(Erasure.NONE)
                 ? ""
-                : " erasure=" + erasure.text() + erasure.timesField());
+                : " erasure=" + erasure.text() + erasure.timesField())
+            + (rebuiltAt == 0 ? "" : " rebuilt=" + rebuiltAt);
     return text.getBytes(US_ASCII);
   }
 

@@ -292,6 +292,8 @@ public final class Compactor {
               rebuilt,
               null,
               entry.lost(),
+              erasures.current(),
+              log.nextSequence(),
               isCommitted ->
                   onResult.accept(
                       isCommitted
@@ -348,6 +350,7 @@ public final class Compactor {
           null,
           entry == null ? List.of() : entry.lost(),
           change.erasure(),
+          rebuiltAt(),
           change.onResult());
       return null;
     }
@@ -446,7 +449,7 @@ public final class Compactor {
 
   private void append(
       @Nullable Hash catalog, @Nullable Hash next, List<Hash> lost, Consumer<Boolean> onResult) {
-    append(catalog, next, lost, erasures.current(), onResult);
+    append(catalog, next, lost, erasures.current(), rebuiltAt(), onResult);
   }
 
   private void append(
@@ -454,6 +457,7 @@ public final class Compactor {
       @Nullable Hash next,
       List<Hash> lost,
       Erasure erasure,
+      long rebuiltAt,
       Consumer<Boolean> onResult) {
     var entry =
         new CatalogEntry(
@@ -463,7 +467,8 @@ public final class Compactor {
             catalog,
             next,
             lost,
-            erasure);
+            erasure,
+            rebuiltAt);
     isAppending = true;
     appendedNanos = context.loop().nanoTime();
     log.appendOwn(
@@ -510,6 +515,11 @@ public final class Compactor {
 
   private boolean isOlderThan(Duration age) {
     return context.loop().nanoTime() - appendedNanos >= age.toNanos();
+  }
+
+  private long rebuiltAt() {
+    CatalogEntry entry = saved();
+    return entry == null ? 0 : entry.rebuiltAt();
   }
 
   private @Nullable CatalogEntry saved() {

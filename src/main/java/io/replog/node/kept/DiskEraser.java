@@ -163,6 +163,7 @@ final class DiskEraser {
   private List<String> deleteAndSync(long seal, List<Hash> lost, List<String> rolledBack) {
     List<String> left = new ArrayList<>();
     try {
+      left.addAll(history.kept().directory().setAsideFiles());
       history.kept().directory().purge(lost);
       LogFiles.deleteBefore(disk, seal);
       for (String name : rolledBack) {

@@ -10,6 +10,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.CatalogRebuild;
 import io.replog.storage.kept.KeptDirectory;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -245,10 +246,19 @@ final class KeptInventory {
     Stream.concat(catalogs.values().stream(), Stream.ofNullable(served))
         .forEach(catalog -> catalog.localFiles().forEach(file -> names.add(file.name())));
     needsSweep = false;
-    Catalog inForce = catalogs.get(requireNonNull(entries.saved()).catalog());
+    CatalogEntry entry = requireNonNull(entries.saved());
+    Catalog inForce = catalogs.get(entry.catalog());
+    boolean servesIt = Objects.equals(servedName, entry.catalog());
     run(
         () -> {
+          boolean followsRebuild = !directory.hasNotedRebuild(entry.rebuiltAt());
+          if (followsRebuild) {
+            CatalogRebuild.setAsideOthers(directory, names);
+          }
           directory.retain(names);
+          if (followsRebuild && servesIt) {
+            directory.noteRebuild(entry.rebuiltAt());
+          }
           if (inForce != null) {
             directory.saveSpare(inForce);
           }

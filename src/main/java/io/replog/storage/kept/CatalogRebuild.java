@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,7 +75,41 @@ public final class CatalogRebuild {
                         further.size() == 1 ? "" : " and " + (further.size() - 1) + " more"));
           }
         });
+    reportGaps(catalog);
     return catalog;
+  }
+
+  /**
+   * Sets aside the kept files that a node no longer needs after a rebuild. The master may not have
+   * reached this node, so one of them may be the last copy of live entries.
+   */
+  public static void setAsideOthers(KeptDirectory directory, Set<Hash> needed) {
+    List<Hash> others = directory.stored().stream().filter(name -> !needed.contains(name)).toList();
+    for (Catalog.File file : describe(directory, others)) {
+      LOG.warn(
+          "set aside a kept file that the rebuilt catalog omits file={} from={} to={}",
+          directory.setAside(file.name()),
+          file.first(),
+          file.last());
+    }
+  }
+
+  /** Only the lost catalog could tell a gap of dead entries from a lost file. */
+  private static void reportGaps(Catalog catalog) {
+    List<String> gaps = new ArrayList<>();
+    long next = 1;
+    for (Catalog.File file : catalog.files()) {
+      if (file.first() > next) {
+        gaps.add(next + "-" + (file.first() - 1));
+      }
+      next = file.last() + 1;
+    }
+    if (next < catalog.boundary().sequence()) {
+      gaps.add(next + "-" + catalog.boundary().before());
+    }
+    if (!gaps.isEmpty()) {
+      LOG.warn("no kept file has these entries, so they were deleted or are lost ranges={}", gaps);
+    }
   }
 
   /** A file has all live entries of its range, so it stands in for any file within that range. */
@@ -132,10 +167,14 @@ public final class CatalogRebuild {
     return new LogStart(sequence, LogStart.ORIGIN.hashBefore(), 0, 0);
   }
 
-  /** A failed read aborts, because the file may be intact. */
   private static List<Catalog.File> describe(KeptDirectory directory) {
+    return describe(directory, directory.stored());
+  }
+
+  /** A failed read aborts, because the file may be intact. */
+  private static List<Catalog.File> describe(KeptDirectory directory, List<Hash> names) {
     List<Catalog.File> files = new ArrayList<>();
-    for (Hash name : directory.stored()) {
+    for (Hash name : names) {
       try {
         long bytes = directory.size(name);
         files.add(new KeptFile(name, bytes, directory.source(name)).describe(bytes));

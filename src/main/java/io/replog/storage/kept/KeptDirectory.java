@@ -36,6 +36,8 @@ public final class KeptDirectory {
   private static final String CURRENT = NAME + "/current";
   private static final String SPARE = NAME + "/spare";
   private static final String MASTERS = NAME + "/masters";
+  private static final String REBUILT = NAME + "/rebuilt";
+  private static final String SET_ASIDE = ".set-aside";
   private static final String DRAFT = ".tmp";
   private static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
 
@@ -312,6 +314,42 @@ public final class KeptDirectory {
             }
           }
         });
+  }
+
+  /** Returns whether the node has set aside its files after this rebuild; true for 0. */
+  public boolean hasNotedRebuild(long sequence) {
+    try {
+      return sequence == 0
+          || (disk.exists(REBUILT)
+              && new String(read(REBUILT, 0, 20), US_ASCII).equals(Long.toString(sequence)));
+    } catch (IOException e) {
+      throw StorageException.of(disk.describe(REBUILT), e);
+    }
+  }
+
+  public void noteRebuild(long sequence) {
+    replace(REBUILT, Long.toString(sequence).getBytes(US_ASCII));
+  }
+
+  /** Durably renames a file, so that only an operator deletes it. Returns its full path. */
+  synchronized String setAside(Hash name) {
+    change(
+        path(name),
+        () -> {
+          intact.remove(name);
+          changes.incrementAndGet();
+          disk.rename(path(name), path(name) + SET_ASIDE);
+          disk.syncDirectory(NAME);
+        });
+    return disk.describe(path(name) + SET_ASIDE);
+  }
+
+  /** Returns the full paths of the files that were set aside. */
+  public List<String> setAsideFiles() throws IOException {
+    return disk.list(NAME).stream()
+        .filter(name -> name.endsWith(SET_ASIDE))
+        .map(name -> disk.describe(NAME + "/" + name))
+        .toList();
   }
 
   public boolean hasOpenDrafts() {

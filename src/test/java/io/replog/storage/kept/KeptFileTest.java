@@ -211,7 +211,8 @@ class KeptFileTest {
             hash,
             hash,
             List.of(hash, hash),
-            new Erasure(4, 3, 1, 2, 1, 6, 5));
+            new Erasure(4, 3, 1, 2, 1, 6, 5),
+            2);
     KeptDirectory directory = KeptDirectory.recover(disk);
     directory.saveCurrent(entry);
     assertThat(new KeptDirectory(disk.afterPowerFailure()).readCurrent()).isEqualTo(entry);
@@ -233,7 +234,7 @@ class KeptFileTest {
 
   @Test
   void anImportedKeepHasNoEffect() {
-    var keep = new CatalogEntry(new UUID(1, 2), 3, 4, null, null, List.of(), Erasure.NONE);
+    var keep = new CatalogEntry(new UUID(1, 2), 3, 4, null, null, List.of(), Erasure.NONE, 0);
     assertThat(CatalogEntry.of(frame(keep, 3, 4, ""), keep.cluster())).isEqualTo(keep);
     assertThat(CatalogEntry.of(frame(keep, 3, 4, ""), new UUID(1, 3))).isNull();
     assertThat(CatalogEntry.of(frame(keep, 5, 4, ""), keep.cluster())).isNull();

@@ -2,8 +2,10 @@ package io.replog.node;
 
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.Node;
+import io.replog.node.local.StreamApplier;
 import io.replog.node.master.ActiveMaster;
 import io.replog.node.replicator.PeerSession;
+import java.lang.reflect.Field;
 
 /** Gives the simulator access to package-private state of a node. */
 public final class NodeProbe {
@@ -12,6 +14,18 @@ public final class NodeProbe {
   /** Returns the offer or keep that a node obeys, or null. */
   public static CatalogEntry savedCatalogEntry(Node node) {
     return ((LocalNode) node).history.catalogEntries().saved();
+  }
+
+  /** Keeps a node that has just started from replaying its streams, as if its log were huge. */
+  public static void stallReplay(Node node) throws ReflectiveOperationException {
+    Field isScheduled = StreamApplier.class.getDeclaredField("isPartScheduled");
+    isScheduled.setAccessible(true);
+    isScheduled.set(((LocalNode) node).localLog.streams(), true);
+  }
+
+  /** Returns how far a node has replayed its streams. */
+  public static long appliedSequence(Node node) {
+    return ((LocalNode) node).localLog.streams().appliedSequence();
   }
 
   /** Returns the epoch in which a node is the active master, 0 if it is not active. */

@@ -291,6 +291,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         });
   }
 
+  /** Returns the master that this one has replaced for its silence, until it is heard again. */
+  public @Nullable String silentPredecessor() {
+    return context.otherMasters().silentPredecessor();
+  }
+
   /** Records the machine of each node, for {@link #cluster()}. */
   public void machines(Map<String, String> byNode) {
     loop.execute(() -> context.desired().machines(byNode));

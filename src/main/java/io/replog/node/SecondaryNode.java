@@ -97,6 +97,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     loop.schedule(config.detection().heartbeat(), this::tick);
     checkForPause();
     localLog.saveMark();
+    role.watchMaster();
     role.requestLeave();
     localLog.checkDisk();
     role.reportFreeSpace();

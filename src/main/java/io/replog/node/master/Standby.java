@@ -121,13 +121,16 @@ public final class Standby extends NonLeadingPhase {
 
   /**
    * Updates the known active master. Of the secondaries that follow a master, the one with the
-   * highest promised epoch decides.
+   * highest promised epoch decides. A secondary's word holds for one election timeout: it may have
+   * died on the master's machine, and its link stays open for much longer.
    */
   private void updateActiveMaster() {
     ReplicaStatus newest = null;
+    long validMillis = context().config().detection().electionTimeout().toMillis();
     for (PeerSession session : context().secondaries().all()) {
       ReplicaStatus status = session.replicaStatus();
       if (session.hasReported()
+          && session.lastContactMillis() < validMillis
           && status != null
           && status.activeNode() != null
           && (newest == null || status.promisedEpoch() > newest.promisedEpoch())) {
@@ -149,7 +152,7 @@ public final class Standby extends NonLeadingPhase {
             context().config().id(),
             before.node());
         context().otherMasters().lost(before.node());
-        scheduleAttempt();
+        scheduleAttempt(!context().otherMasters().healthy().isEmpty());
       }
     } else {
       ClusterView.Active active = new ClusterView.Active(node, url);
@@ -180,13 +183,18 @@ public final class Standby extends NonLeadingPhase {
             + " needs another --id";
   }
 
+  private void scheduleAttempt() {
+    scheduleAttempt(true);
+  }
+
   /**
    * Schedules the next attempt: after an election timeout if an active master is known, earlier if
    * not, and later if this node's disk is full or has just failed, so that another node goes first.
-   * The delay is random, so that two standbys do not start takeovers at the same time again and
-   * again, and each prevents the other's.
+   *
+   * @param mayHaveRival adds a random delay, so that two standbys do not start takeovers at the
+   *     same time again and again, and each prevents the other's
    */
-  private void scheduleAttempt() {
+  private void scheduleAttempt(boolean mayHaveRival) {
     if (attemptTimer != null) {
       attemptTimer.cancel();
     }
@@ -194,7 +202,8 @@ public final class Standby extends NonLeadingPhase {
     long minimum = context().active() == null ? timeout / 16 : timeout;
     minimum += context().localLog().shouldStandBack() ? 4 * timeout : 0;
     long spread = context().active() == null ? timeout / 4 : timeout;
-    Duration wait = Duration.ofNanos(minimum + context().random().nextLong(spread + 1));
+    Duration wait =
+        Duration.ofNanos(minimum + (mayHaveRival ? context().random().nextLong(spread + 1) : 0));
     attemptTimer = context().loop().schedule(wait, this::attemptTakeover);
   }
 

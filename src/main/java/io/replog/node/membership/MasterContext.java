@@ -293,7 +293,7 @@ public final class MasterContext {
     }
     active = now;
     if (now != null) {
-      otherMasters.heard(now.node(), now.url());
+      otherMasters.leads(now.node(), now.url());
     }
   }
 

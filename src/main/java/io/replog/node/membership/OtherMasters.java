@@ -31,14 +31,53 @@ public final class OtherMasters {
   private final NodeLoop loop;
   private final Map<String, Contact> contacts = new TreeMap<>();
   private @Nullable String lost;
+  private volatile @Nullable String silentPredecessor;
+
+  /** The last other node that a secondary has followed, and its last status request since. */
+  private @Nullable String leader;
+
+  private @Nullable Long leaderHeardAtNanos;
 
   OtherMasters(NodeConfig config, NodeLoop loop) {
     this.config = config;
     this.loop = loop;
   }
 
-  /** Records that a secondary is in contact with the master-capable node {@code node}. */
+  /** Records that a secondary has forwarded a status request of {@code node}. */
   public void heard(String node, String url) {
+    recordContact(node, url);
+    if (node.equals(leader)) {
+      leaderHeardAtNanos = loop.nanoTime();
+      silentPredecessor = null;
+    }
+  }
+
+  /** Records that a secondary follows {@code node}. */
+  void leads(String node, String url) {
+    recordContact(node, url);
+    if (node.equals(config.id())) {
+      return;
+    }
+    // a master that steps down is heard through one secondary while another still follows it
+    if (!node.equals(leader)
+        || leaderHeardAtNanos == null
+        || loop.nanoTime() - leaderHeardAtNanos > config.detection().heartbeat().toNanos()) {
+      leader = node;
+      leaderHeardAtNanos = null;
+      silentPredecessor = node;
+    }
+  }
+
+  /**
+   * Returns the master from which this node has taken over, unless that master has stepped down or
+   * was heard since. The voters have then missed it for an election timeout. The result has a
+   * meaning only while this node leads. Any thread may call it.
+   */
+  public @Nullable String silentPredecessor() {
+    return silentPredecessor;
+  }
+
+  private void recordContact(String node, String url) {
     Contact known = contacts.get(node);
     if (node.equals(config.id()) || (known == null && contacts.size() == MAX)) {
       return;

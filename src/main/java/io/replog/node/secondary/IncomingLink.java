@@ -1,6 +1,7 @@
 package io.replog.node.secondary;
 
 import io.replog.replication.PeerLink;
+import io.replog.replication.PeerMessage.StatusRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class IncomingLink {
   private final PeerLink link;
   private @Nullable String node;
+  private @Nullable StatusRequest statusRequest;
 
   public IncomingLink(PeerLink link) {
     this.link = link;
@@ -29,6 +31,15 @@ public final class IncomingLink {
 
   void setNode(String id) {
     node = id;
+  }
+
+  /** The last request with which the node has identified itself. */
+  @Nullable StatusRequest statusRequest() {
+    return statusRequest;
+  }
+
+  void setStatusRequest(StatusRequest request) {
+    statusRequest = request;
   }
 
   void close() {

@@ -52,7 +52,7 @@ final class MasterLinks {
         .orElse(null);
   }
 
-  List<IncomingLink> except(IncomingLink link) {
+  List<IncomingLink> except(@Nullable IncomingLink link) {
     return links.stream().filter(other -> other != link).toList();
   }
 }

@@ -50,6 +50,7 @@ import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
+import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -213,6 +214,7 @@ public final class SecondaryRole {
     }
     if (toSecondary instanceof StatusRequest request) {
       peers.add(peer, request.node());
+      peer.setStatusRequest(request);
       kept.setOldMaster(peers.nodeWithout(PeerFeature.KEPT_FILES));
     }
     if (kept.refuses(peer.node(), peer.link().features().contains(PeerFeature.KEPT_FILES))) {
@@ -305,8 +307,35 @@ public final class SecondaryRole {
   private void onStepDown(IncomingLink peer, StepDown stepDown) {
     if (acceptEpoch(peer, stepDown.mastership())) {
       voteGranter.onStepDown();
-      peers.except(peer).forEach(other -> send(other, statusResponse()));
+      StatusRequest signOfLife = peer.statusRequest();
+      if (signOfLife != null) { // so that its successor does not report it as silent
+        peers.except(peer).forEach(other -> send(other, signOfLife));
+      }
+      tellStandbys(peer);
     }
+  }
+
+  /**
+   * Called at every heartbeat. If the election timeout ends before the next one, the standbys learn
+   * of it at that moment, and not only when they ask again.
+   */
+  public void watchMaster() {
+    Duration left = voteGranter.timeUntilMasterIsSilent();
+    if (active != null
+        && left.isPositive()
+        && left.compareTo(config.detection().heartbeat()) <= 0) {
+      loop.schedule(
+          left,
+          () -> {
+            if (voteGranter.isMasterSilent()) {
+              tellStandbys(master);
+            }
+          });
+    }
+  }
+
+  private void tellStandbys(@Nullable IncomingLink ofMaster) {
+    peers.except(ofMaster).forEach(other -> send(other, statusResponse()));
   }
 
   private void onVoteRequest(IncomingLink peer, VoteRequest request) {

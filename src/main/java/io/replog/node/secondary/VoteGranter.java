@@ -59,6 +59,11 @@ final class VoteGranter {
     return loop.nanoTime() - masterHeardAtNanos >= electionTimeout.toNanos();
   }
 
+  /** Time until the election timeout ends; negative after that. */
+  Duration timeUntilMasterIsSilent() {
+    return electionTimeout.minus(timeSinceMasterHeard());
+  }
+
   /** Time since the current master was heard last. */
   Duration timeSinceMasterHeard() {
     return Duration.ofNanos(loop.nanoTime() - masterHeardAtNanos);

@@ -192,7 +192,7 @@ final class KubernetesReporter implements AutoCloseable {
 
   /**
    * Only a master that hears a majority judges others: one that is cut off hears nobody. After a
-   * takeover less silence is enough, because the election timeout has passed already.
+   * takeover less silence is enough, and a silent predecessor has had its election timeout already.
    */
   private Set<String> silentMasters(ClusterView view) {
     Duration usual = settings.detection().suspected().multipliedBy(2);
@@ -205,8 +205,12 @@ final class KubernetesReporter implements AutoCloseable {
     if (!view.readWrite() || heard < view.membership().committed().writeQuorum()) {
       return Set.of();
     }
+    String predecessor = hasJustTakenOver ? node.silentPredecessor() : null;
     return view.masters().stream()
-        .filter(other -> requireNonNullElse(other.lastContactMs(), 0L) >= limit.toMillis())
+        .filter(
+            other ->
+                other.node().equals(predecessor)
+                    || requireNonNullElse(other.lastContactMs(), 0L) >= limit.toMillis())
         .map(ClusterView.Master::node)
         .collect(Collectors.toSet());
   }

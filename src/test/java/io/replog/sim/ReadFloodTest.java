@@ -2,6 +2,7 @@ package io.replog.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.replication.PeerMessage;
 import java.time.Duration;
@@ -10,18 +11,23 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Linearizable reads arrive faster than one secondary acknowledges their heartbeats. */
+/**
+ * Linearizable reads arrive faster than one secondary acknowledges their heartbeats. The other one
+ * is so far away that the master keeps asking both.
+ */
 @Tag("slow")
 @Tag("simulated")
 class ReadFloodTest {
+  private static final NetworkConditions FAR =
+      new NetworkConditions(3_000_000, 4_000_000, 0, 0, 0, 1);
+
   private int sentToSlow;
 
   @Test
   void heartbeatsDoNotPileUpAtASlowSecondary() {
     Scenario scenario =
         new Scenario(
-            1,
-            2,
+            new SimCluster.Shape(1, 2, true, 10_000, FAR, 1_000_000, null),
             7,
             new PlantedPortBug() {
               @Override
@@ -30,7 +36,9 @@ class ReadFloodTest {
                 sentToSlow += to.equals("secondary-1") ? 1 : 0;
                 return List.of(message);
               }
-            });
+            },
+            Trace.off());
+    SimulatorMain.quiet(Level.OFF);
     scenario.start();
     scenario.node("secondary-1").pause();
 

@@ -5,6 +5,7 @@ import io.replog.node.local.NodeLoop;
 import io.replog.node.replicator.SecondaryReplicator;
 import java.time.Duration;
 import java.util.Collection;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes an {@link ActiveMaster} send a heartbeat when the secondaries would otherwise learn a new
@@ -12,11 +13,23 @@ import java.util.Collection;
  * heartbeat is needed. Once the whole log is committed, the master sends a heartbeat before it
  * answers the append. A client that then reads from a secondary usually finds the entry committed.
  *
+ * <p>A client that appends in a tight loop is the exception: its next batch carries the sequence
+ * almost as soon. So in a quick series of commits, the master waits a moment for that batch. If
+ * none comes, the client may itself be waiting for a reader on a secondary, and the master waits
+ * more and more rarely.
+ *
  * <p>On the node's thread only.
  */
 final class CommitNotifier {
   /** Delay before a heartbeat if a batch will probably carry the committed sequence earlier. */
   private static final Duration DELAY = Duration.ofMillis(5);
+
+  /** How long the master waits for the next batch of a series. */
+  private static final Duration SERIES_DELAY = Duration.ofMillis(1);
+
+  // Limits of the number of commits between a wait in vain and the next wait
+  private static final int MIN_BACKOFF = 16;
+  private static final int MAX_BACKOFF = 1024;
 
   private final NodeLoop loop;
   private final LocalLog localLog;
@@ -24,6 +37,10 @@ final class CommitNotifier {
   private final Runnable sendHeartbeats;
   private boolean scheduled;
   private boolean ended;
+  private long wholeLogCommittedAtNanos;
+  private int backoff = MIN_BACKOFF;
+  private int commitsUntilWait = MIN_BACKOFF;
+  private NodeLoop.@Nullable Timer seriesTimer;
 
   /**
    * @param replicators live view: one replicator for each secondary that has reported its status
@@ -47,7 +64,7 @@ final class CommitNotifier {
    */
   void onCommitAdvanced(boolean entriesFollow) {
     if (!entriesFollow && localLog.committedSequence() == localLog.lastSequence()) {
-      send(localLog.committedSequence());
+      onWholeLogCommitted(localLog.committedSequence());
     } else {
       schedule();
     }
@@ -56,6 +73,34 @@ final class CommitNotifier {
   /** Called when the master loses its role. */
   void end() {
     ended = true;
+  }
+
+  private void onWholeLogCommitted(long sequence) {
+    long now = loop.nanoTime();
+    boolean isSeries = now - wholeLogCommittedAtNanos < DELAY.toNanos();
+    wholeLogCommittedAtNanos = now;
+    if (seriesTimer != null) {
+      seriesTimer.cancel();
+      seriesTimer = null;
+    }
+    if (!isSeries) {
+      commitsUntilWait = Math.max(commitsUntilWait, MIN_BACKOFF);
+    }
+    if (commitsUntilWait > 0) {
+      commitsUntilWait--;
+      send(sequence);
+    } else {
+      backoff /= 2;
+      seriesTimer = loop.schedule(SERIES_DELAY, () -> endWait(sequence));
+    }
+  }
+
+  private void endWait(long sequence) {
+    if (!wasSent(sequence)) {
+      backoff = Math.clamp(8L * backoff, MIN_BACKOFF, MAX_BACKOFF);
+      commitsUntilWait = backoff;
+      send(sequence);
+    }
   }
 
   /** Sends a heartbeat after the delay, unless batches have carried the sequence until then. */
@@ -76,12 +121,14 @@ final class CommitNotifier {
     if (ended) {
       return;
     }
-    boolean wasSent =
-        replicators.stream().allMatch(replicator -> replicator.hasSentCommitted(sequence));
-    if (!wasSent) {
+    if (!wasSent(sequence)) {
       sendHeartbeats.run();
     } else if (localLog.committedSequence() > sequence) {
       schedule(); // more entries were committed during the delay
     }
+  }
+
+  private boolean wasSent(long sequence) {
+    return replicators.stream().allMatch(replicator -> replicator.hasSentCommitted(sequence));
   }
 }

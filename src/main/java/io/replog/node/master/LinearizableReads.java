@@ -10,8 +10,10 @@ import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReadIndexResponse;
 import io.replog.replication.PeerMessage.ToSecondary;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * confirmed in a later heartbeat round that this master still leads. Reads of one turn share one
  * round.
  *
+ * <p>A round asks only the secondaries that were the quickest to form a quorum, and the others if
+ * those are late. The choice saves messages, and has no part in what confirms a read.
+ *
  * <p>On the node's thread only.
  */
 final class LinearizableReads {
@@ -31,6 +36,12 @@ final class LinearizableReads {
    */
   private static final int MAX_UNACKNOWLEDGED_ROUNDS = 1024;
 
+  /** Far below {@link #MAX_UNACKNOWLEDGED_ROUNDS}, so that nobody is too far behind to be asked. */
+  private static final int ROUNDS_PER_CHOICE = 256;
+
+  /** All secondaries are asked when a read has waited for one to two times this long. */
+  private static final Duration PATIENCE = Duration.ofMillis(2);
+
   private record Waiting(
       long round, long committedSequence, long deadlineNanos, Consumer<ReadPermit> onResult) {}
 
@@ -39,6 +50,12 @@ final class LinearizableReads {
   private final Supplier<Heartbeat> nextHeartbeat;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private boolean roundScheduled;
+
+  /** The secondaries to ask up to {@link #lastRoundOfChoice}; empty to ask all. */
+  private List<SecondaryReplicator> quickest = List.of();
+
+  private long lastRoundOfChoice;
+  private boolean isWatching;
 
   /**
    * @param replicators live view: one replicator for each secondary that has reported its status
@@ -103,19 +120,54 @@ final class LinearizableReads {
 
   private void startRound() {
     roundScheduled = false;
+    sendRound();
+  }
+
+  private void sendRound() {
     Heartbeat heartbeat = nextHeartbeat.get();
-    for (SecondaryReplicator replicator : replicators) {
+    if (heartbeat.round() > lastRoundOfChoice) {
+      quickest = List.of();
+    }
+    for (SecondaryReplicator replicator : quickest.isEmpty() ? replicators : quickest) {
       if (heartbeat.round() - replicator.storeAcks().round() <= MAX_UNACKNOWLEDGED_ROUNDS) {
         replicator.heartbeat(heartbeat);
       }
     }
     acknowledged();
+    watchQuickest();
+  }
+
+  /** One timer serves many rounds, because most reads take far less than the patience. */
+  private void watchQuickest() {
+    if (!isWatching && !quickest.isEmpty() && !waiting.isEmpty()) {
+      isWatching = true;
+      long round = context.heartbeatRound();
+      context.loop().schedule(PATIENCE, () -> askAllIfUnconfirmed(round));
+    }
+  }
+
+  private void askAllIfUnconfirmed(long round) {
+    isWatching = false;
+    if (!waiting.isEmpty() && waiting.getFirst().round() <= round) {
+      choose(List.of());
+      sendRound();
+    } else {
+      watchQuickest();
+    }
+  }
+
+  private void choose(List<SecondaryReplicator> chosen) {
+    quickest = chosen;
+    lastRoundOfChoice = context.heartbeatRound() + ROUNDS_PER_CHOICE;
   }
 
   /** Called after an acknowledgement. Grants the reads whose round is confirmed. */
   void acknowledged() {
     while (!waiting.isEmpty() && confirmed(waiting.getFirst().round())) {
       Waiting read = waiting.removeFirst();
+      if (read.round() > lastRoundOfChoice) {
+        choose(replicators.stream().filter(r -> r.storeAcks().round() >= read.round()).toList());
+      }
       read.onResult().accept(new ReadPermit.Granted(read.committedSequence()));
     }
   }

@@ -8,6 +8,7 @@
  * @property {string} mode
  * @property {string} [modeReason]
  * @property {number} firstSequence
+ * @property {number} lastSequence
  * @property {{node: string, status: string, state: string}[]} [nodes]
  * @property {{logBytes: number, keptBytes: number, freeBytes?: number, oldest?: Oldest, leftBehind?: {node: string, bytesToCopy: number}[]}} [storage]
  * @property {{retentionHeldBy?: {stream: string, sequence: number}, lowDisks?: LowDisk[]}} [streams]

@@ -107,6 +107,7 @@ const share = (part, whole) => (100 * part < whole ? 'under 1 %' : `${Math.round
 
 /** @param {ClusterDocument} lead */
 function oldest(lead) {
+  if (lead.lastSequence === 0) return [paragraph('The log is empty.')];
   const hold = holdOf(lead);
   if (!hold) {
     return [paragraph(`The log begins at entry ${number(lead.firstSequence)}.`),

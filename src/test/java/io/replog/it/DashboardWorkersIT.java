@@ -72,6 +72,13 @@ class DashboardWorkersIT {
   }
 
   @Test
+  @Order(0)
+  void anEmptyLogHasNoOldestEntry() {
+    open(master.url(), "?view=storage");
+    assertThat(page.locator("#oldest")).hasText("The log is empty.");
+  }
+
+  @Test
   @Order(1) // the picture shows one pool
   void twoClicksLeadToAStuckOrderWhichTheUserSkips() {
     write("orders/7", "{\"order\":7,\"item\":\"B-404\",\"id\":12345678901234567890}", "\"paid\"");

@@ -118,5 +118,16 @@ class Cluster:
         return int(stat(self.processes[server])[21]) * resource.getpagesize() / 2**20
 
 
+def make_class_cache(home: Path) -> None:
+    """The first node of a checkout has the cache made in the background, which would disturb a measurement."""
+    if os.environ.get("REPLOG_COLLECT_CLASSES") == "false":
+        return
+    with contextlib.ExitStack() as stack:
+        Cluster(stack, size=1).start_replog([home / "replog"])
+    wait_for("the class cache", lambda: not any(home.glob("target/classes-of-node*/making")))
+    if not any(cache.stat().st_size for cache in home.glob("target/classes-of-node*/replog.aot")):
+        sys.exit(f"{home} has no class cache; run src/image/train to see why")
+
+
 def stat(process: subprocess.Popen[bytes]) -> list[str]:
     return Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()

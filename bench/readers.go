@@ -1,10 +1,11 @@
-// Readers is the client of bench/reads for replays and live events. It checks what it reads, and prints as JSON how
-// many bytes or events it has got.
+// Readers is the client of bench/reads for replays, live events and large appends. It checks what it reads, and prints
+// as JSON how many bytes or events it has got or sent.
 package main
 
 import (
 	"bufio"
 	"bytes"
+	"crypto/rand"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -16,11 +17,13 @@ import (
 )
 
 var (
-	prefix  = flag.String("prefix", "", "the URL of a stream without its five digits")
+	write   = flag.String("write", "", "the URL of a stream without its five digits, for writes")
+	read    = flag.String("read", "", "the same for reads")
 	streams = flag.Int("streams", 1, "streams")
 	first   = flag.Int("first", 0, "the stream with which a replay begins")
 	length  = flag.Int64("length", 0, "replay the streams in turn; each must have so many bytes")
 	readers = flag.Int("readers", 0, "or else create the streams, each with one writer and so many live readers")
+	blob    = flag.Int("blob", 0, "or else create the streams, each with one writer of so many random bytes")
 	seconds = flag.Float64("seconds", 1, "duration")
 
 	client = http.Client{Timeout: time.Minute,
@@ -34,9 +37,16 @@ func check(err error) {
 }
 
 func call(method string, stream int, query string, body []byte) *http.Response {
-	request, err := http.NewRequest(method, fmt.Sprintf("%s%05d%s", *prefix, stream, query), bytes.NewReader(body))
+	prefix, contentType := *write, "text/plain"
+	if method == "GET" {
+		prefix = *read
+	}
+	if *blob > 0 {
+		contentType = "application/octet-stream"
+	}
+	request, err := http.NewRequest(method, fmt.Sprintf("%s%05d%s", prefix, stream, query), bytes.NewReader(body))
 	check(err)
-	request.Header.Set("Content-Type", "text/plain")
+	request.Header.Set("Content-Type", contentType)
 	response, err := client.Do(request)
 	check(err)
 	if response.StatusCode >= 300 {
@@ -52,7 +62,7 @@ func discard(response *http.Response) int64 {
 	return count
 }
 
-// A step returns the bytes or events that it has got.
+// A step returns the bytes or events that it has got or sent.
 type step func(turn int) int64
 
 func replay(turn int) (count int64) {
@@ -94,14 +104,30 @@ func chat(stream int) step {
 	}
 }
 
+// upload returns a step that appends random bytes.
+func upload(stream int) step {
+	discard(call("PUT", stream, "", nil))
+	body := make([]byte, *blob)
+	_, err := rand.Read(body)
+	check(err)
+	return func(int) int64 {
+		discard(call("POST", stream, "", body))
+		return int64(len(body))
+	}
+}
+
 func main() {
 	flag.Parse()
-	steps := []step{replay}
-	if *readers > 0 {
-		steps = nil
-		for stream := range *streams {
+	var steps []step
+	for stream := range *streams {
+		if *readers > 0 {
 			steps = append(steps, chat(stream))
+		} else if *blob > 0 {
+			steps = append(steps, upload(stream))
 		}
+	}
+	if steps == nil {
+		steps = []step{replay}
 	}
 	began, counts := time.Now(), make(chan int64)
 	for _, next := range steps {

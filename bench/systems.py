@@ -11,14 +11,13 @@ from pathlib import Path
 from typing import Any
 
 from harness import HOME, Cluster, java
+from turns import Figures
 
 MESSAGE = "########".ljust(100, "x")
 CLIENTS = {"64 clients": 64, "one client": 1, "pipelined": 64, "batches of 64": 16}
 STREAMS = {"1 stream": 1, "10,000 streams": 10_000}
 PRODUCERS = {"Java producer": "messages", "Java producer, stream": "stream"}
 RATE, COST, MEDIAN, SLOW = "appends/s", "core-µs", "median, ms", "99th percentile, ms"
-
-Figures = dict[str, float]
 
 
 class System(Cluster):
@@ -58,14 +57,15 @@ class System(Cluster):
 
 
 class Replog(System):
-    def __init__(self, stack: contextlib.ExitStack, client: Path, home: Path, size: int = 3, tls: bool = False) -> None:
+    def __init__(self, stack: contextlib.ExitStack, client: Path, home: Path, size: int = 3, tls: bool = False,
+                 **settings: str) -> None:
         super().__init__(stack, client, size)
-        self.home, settings = home, {}
+        self.home = home
         if tls:
             secret = self.data / "secret"
             secret.touch(0o600)
             secret.write_text(secrets.token_hex(32))
-            settings = {"REPLOG_CLUSTER_SECRET_FILE": str(secret), "REPLOG_TLS_REQUIRED": "false"}
+            settings |= {"REPLOG_CLUSTER_SECRET_FILE": str(secret), "REPLOG_TLS_REQUIRED": "false"}
         self.start_replog([home / "replog"], **settings)
 
     def run(self, load: str, seconds: float) -> Any:

@@ -27,6 +27,7 @@ final class ReplogProcess {
           "-XX:TieredStopAtLevel=1",
           "-XX:-UsePerfData",
           "-Dio.netty.jfr.enabled=false",
+          "-Djdk.reflect.useNativeAccessorOnly=true", // reflection then generates no classes
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:ArchiveRelocationMode=0");
 

@@ -8,22 +8,29 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Segments that are damaged while the node runs. */
 @Tag("slow")
+@TestMethodOrder(OrderAnnotation.class)
 class LogRepairIT {
   private static final Duration TO_REPAIR = Duration.ofSeconds(30);
   private static final int EARLY = 3000;
   private static final String TEXT = "x".repeat(2000);
 
+  @RegisterExtension static final Processes ofClass = Processes.ofAllTests();
+  private static TestCluster shared;
+
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
   @Test
   void aSecondaryFindsAndRepairsDamageThatNoReaderHits() throws IOException {
-    TestCluster cluster = filled(plan(true).secondaries(2));
+    TestCluster cluster = filled(plan(processes, true));
     TestNode secondary = cluster.secondary(0);
     long pid = secondary.process().pid();
     Path file = SegmentFiles.of(secondary).getFirst();
@@ -51,8 +58,9 @@ class LogRepairIT {
   }
 
   @Test
+  @Order(1)
   void aReaderThatHitsDamageGetsFileAndOffsetAndTheMasterRepairsIt() throws IOException {
-    TestCluster cluster = filled(plan(false).secondaries(2));
+    TestCluster cluster = withoutScrubbing();
     TestNode master = cluster.master();
     Path file = SegmentFiles.of(master).getFirst();
     byte[] before = Files.readAllBytes(file);
@@ -74,14 +82,16 @@ class LogRepairIT {
   }
 
   @Test
+  @Order(3)
   void aMasterRepairsDamageThatItFindsWhileASecondaryCatchesUp() throws IOException {
-    TestCluster cluster = filled(plan(false).secondaries(2));
+    TestCluster cluster = withoutScrubbing();
     TestNode stopped = cluster.secondary(1);
     stopped.process().stop();
     Processes.delete(stopped.data());
     TestNode master = cluster.master();
     long pid = master.process().pid();
     Path file = SegmentFiles.of(master).getFirst();
+    int earlier = master.process().output().length();
     SegmentFiles.flip(file, Files.size(file) / 2);
 
     stopped.start();
@@ -90,15 +100,16 @@ class LogRepairIT {
         "the damage is repaired",
         TO_REPAIR,
         master.process(),
-        () -> master.process().output().contains("damage repaired"));
+        () -> master.process().output().substring(earlier).contains("damage repaired"));
     cluster.awaitWhole();
     assertThat(master.process().pid()).isEqualTo(pid);
     cluster.assertEqualLogs();
   }
 
   @Test
+  @Order(2)
   void damageInTheOpenSegmentIsRepairedAtTheNextStart() throws IOException {
-    TestCluster cluster = filled(plan(false).secondaries(2));
+    TestCluster cluster = withoutScrubbing();
     TestNode secondary = cluster.secondary(0);
     Path file = SegmentFiles.last(secondary);
     SegmentFiles.flip(file, EARLY);
@@ -116,7 +127,7 @@ class LogRepairIT {
 
   @Test
   void aNodeWithoutOthersStopsWithFileAndOffset() throws IOException {
-    TestCluster cluster = filled(plan(true).registering().secondaries(0));
+    TestCluster cluster = filled(plan(processes, true).registering().secondaries(0));
     TestNode master = cluster.master();
     Path file = SegmentFiles.of(master).getFirst();
 
@@ -126,8 +137,16 @@ class LogRepairIT {
     assertThat(master.process().output()).contains("the node stops: " + file + " is damaged at");
   }
 
-  private TestCluster.Plan plan(boolean scrub) {
-    return TestCluster.with(processes)
+  /** Returns the cluster that several tests share. Each of them leaves it repaired. */
+  private static TestCluster withoutScrubbing() {
+    if (shared == null) {
+      shared = filled(plan(ofClass, false));
+    }
+    return shared;
+  }
+
+  private static TestCluster.Plan plan(Processes owner, boolean scrub) {
+    return TestCluster.with(owner)
         .setting("REPLOG_SEGMENT_SIZE", "1MiB")
         .setting("REPLOG_REPAIR_TIMEOUT", "10s")
         .setting("REPLOG_SCRUB_RATE", scrub ? "64MiB" : "0")

@@ -4,8 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.node.MasterNode;
 import io.replog.node.api.Faults;
+import io.replog.replication.PeerFeature;
+import io.replog.replication.PeerLink;
+import io.replog.replication.PeerMessage;
+import io.replog.replication.PeerMessage.StatusRequest;
+import io.replog.replication.PeerMessage.StatusResponse;
+import io.replog.replication.PeerMessage.WrongCluster;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +70,46 @@ class TakeoverPauseTest {
     first.switchFaults(new Faults(Duration.ZERO, 0, false, 0, Set.of(), true)); // a full disk
     scenario.awaitMaster(second);
     assertThat(silentPredecessor()).isNull();
+  }
+
+  /** Such a master would take a status for that of its own secondary, and obey its epoch. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMasterOfAnotherClusterIsToldOfNoTakeover(boolean stepsDown) {
+    start(2, 7);
+    List<PeerMessage> received = new ArrayList<>();
+    PeerLink link =
+        new PeerLink() {
+          @Override
+          public Set<PeerFeature> features() {
+            return PeerFeature.ALL;
+          }
+
+          @Override
+          public void send(PeerMessage message) {
+            received.add(message);
+          }
+
+          @Override
+          public long queuedBytes() {
+            return 0;
+          }
+
+          @Override
+          public void close() {}
+        };
+    var request = new StatusRequest("other", new UUID(1, 1), "http://other", new UUID(2, 2));
+    scenario.node("secondary-0").node().acceptLink(link).received(request);
+    if (stepsDown) {
+      first.stop();
+    } else {
+      scenario.partition(first);
+    }
+    scenario.awaitMaster(second);
+
+    assertThat(received)
+        .hasAtLeastOneElementOfType(WrongCluster.class)
+        .doesNotHaveAnyElementsOfTypes(StatusResponse.class);
   }
 
   private long pauseMillis(int secondaries, long seed) {

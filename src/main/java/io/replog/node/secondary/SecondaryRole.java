@@ -334,8 +334,15 @@ public final class SecondaryRole {
     }
   }
 
+  /** A master of another cluster would take the status for that of its own secondary. */
   private void tellStandbys(@Nullable IncomingLink ofMaster) {
-    peers.except(ofMaster).forEach(other -> send(other, statusResponse()));
+    for (IncomingLink other : peers.except(ofMaster)) {
+      StatusRequest request = other.statusRequest();
+      UUID cluster = request == null ? null : request.clusterId();
+      if (cluster == null || cluster.equals(localLog.state().clusterId())) {
+        send(other, statusResponse());
+      }
+    }
   }
 
   private void onVoteRequest(IncomingLink peer, VoteRequest request) {

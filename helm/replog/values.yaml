@@ -150,7 +150,7 @@ erase:
   schedule: ""
   # -- Agree that each erasure deletes the earlier restore points of the archive. Required with an archive
   giveUpHistory: false
-  # -- The job fails if the erasure takes longer. The default outlasts the deduplication window
+  # -- Time limit for the erasure, in s. The job fails after it
   waitSeconds: 108000
 
 restore:

@@ -230,7 +230,7 @@ public record NodeSettings(
           @Doc(
               "How long retention, compaction and `trim` wait for a secondary that is down or makes"
                   + " no progress. They then go on with a majority, and sooner if a disk is low."
-                  + " The secondary keeps its seat, and catches up when it returns. With `never`"
+                  + " The secondary keeps its vote, and catches up when it returns. With `never`"
                   + " they wait for every secondary.")
           Duration absentAfter) {
     /** The value of {@code absentAfter} with which the master leaves no secondary behind. */

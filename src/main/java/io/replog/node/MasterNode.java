@@ -324,8 +324,8 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     switch (message) {
       case KeptMessage about -> context.kept().onMessage(session.node(), about, session::send);
       case GossipMessage gossip -> detector.onGossip(session.node(), gossip, session::send);
-      case StatusRequest(String node, _, String url, _) -> {
-        context.otherMasters().heard(node, url);
+      case StatusRequest(String node, var store, String url, _) -> {
+        context.otherMasters().heard(node, url, store);
         context.kept().onMasterHeard(node);
       }
       case ArchiveReport report -> history.archiveNote().learn(report.state());

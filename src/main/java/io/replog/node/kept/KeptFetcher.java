@@ -67,6 +67,7 @@ final class KeptFetcher {
   private long requestedNanos;
   private int rounds;
   private boolean needsRoom;
+  private boolean isPostponed;
   private @Nullable String problem;
 
   /** Both collections are live views. */
@@ -121,12 +122,16 @@ final class KeptFetcher {
     }
   }
 
+  void setPostponed(boolean postponed) {
+    isPostponed = postponed;
+  }
+
   /** Begins the next transfer, unless one runs. */
   void advance() {
     if (missing.isEmpty()) {
       problem = null;
       needsRoom = false;
-    } else if (transfer == null && !job.isRunning()) {
+    } else if (isIdle() && !isPostponed) {
       Stream.concat(
               Stream.ofNullable(missing.get(history.kept().lastMissed())),
               missing.values().stream())

@@ -157,6 +157,11 @@ public final class KeptReplica {
     publish();
   }
 
+  /** Sets whether missing files wait, so that they do not slow down a candidate's copy. */
+  public void postponeFetching(boolean postponed) {
+    fetcher.setPostponed(postponed);
+  }
+
   /** Tells a peer of the format before that peer copies anything. */
   public void greet(String node, UUID store, Consumer<KeptMessage> link) {
     if (isFenced() && sent != null && statusOf(node, store) == null) {

@@ -4,6 +4,7 @@ import io.replog.core.DamagedFrameException;
 import io.replog.core.Era;
 import io.replog.core.Frame;
 import io.replog.core.FrameChecker;
+import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
 import io.replog.core.NodeState;
 import io.replog.core.PrefixSearch;
@@ -154,7 +155,10 @@ final class LogAdoption {
     }
   }
 
-  /** Called when a store has answered with entries. */
+  /**
+   * Called when a store has answered with entries. Requests the next ones first, so that the store
+   * reads and sends them while this node checks and writes these.
+   */
   void onFetchResponse(PeerSession session, FetchResponse fetched) {
     LocalLog localLog = context.localLog();
     if (!(step instanceof Step.Fetching fetching)
@@ -162,10 +166,17 @@ final class LogAdoption {
         || fetched.fromSequence() != localLog.lastSequence() + 1) {
       return;
     }
+    long lastWanted = fetching.best().lastSequence();
     FrameChecker checker = new FrameChecker(localLog.lastSequence(), localLog.lastHash());
     List<Frame> frames;
     try {
-      frames = checker.all(fetched.frames());
+      frames = FrameCodec.decodeAll(fetched.frames());
+      if (!frames.isEmpty() && frames.getLast().last().sequence() < lastWanted) {
+        session.send(new FetchRequest(frames.getLast().last().sequence() + 1));
+      }
+      for (Frame frame : frames) {
+        checker.check(frame);
+      }
     } catch (DamagedFrameException e) {
       takeover.failed("damaged entries from " + session.node() + ": " + e.getMessage());
       return;
@@ -181,7 +192,12 @@ final class LogAdoption {
       takeover.failed("cannot store: " + e.getMessage());
       return;
     }
-    fetchMore(session, fetching.best());
+    // The local log is a prefix of the log that this status describes. With the commit, the streams
+    // get these frames from memory, and need no replay after the takeover.
+    localLog.commit(fetched.status().committedSequence());
+    if (localLog.lastSequence() >= lastWanted) {
+      fetchMore(session, fetching.best());
+    }
   }
 
   void onDisconnected(PeerSession session) {

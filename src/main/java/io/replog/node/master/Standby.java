@@ -29,6 +29,7 @@ public final class Standby extends NonLeadingPhase {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private final StandbyCatchUp catchUp;
+  private final RivalCandidate rival;
   private boolean isPolling;
   private NodeLoop.@Nullable Timer attemptTimer;
   private boolean eager;
@@ -46,6 +47,7 @@ public final class Standby extends NonLeadingPhase {
     super(phases);
     this.eager = eager;
     this.catchUp = new StandbyCatchUp(context());
+    this.rival = new RivalCandidate(context());
   }
 
   @Override
@@ -116,7 +118,10 @@ public final class Standby extends NonLeadingPhase {
             idConflict, takeoverObstacle(), context().localLog().lackOfRoom(), missingVoters())
         .filter(Objects::nonNull)
         .findFirst()
-        .orElse("this node knows of no active master");
+        .orElse(
+            rival.isAhead()
+                ? "another master is copying the log to take over"
+                : "this node knows of no active master");
   }
 
   /**
@@ -222,6 +227,8 @@ public final class Standby extends NonLeadingPhase {
     String takeoverObstacle = takeoverObstacle();
     if (catchUp.isFetching() && allSecondariesHearAMaster()) {
       // A takeover would get no vote, and would discard the response.
+      scheduleAttempt();
+    } else if (rival.isAhead()) {
       scheduleAttempt();
     } else if (takeoverObstacle == null) {
       logMissingVoters();

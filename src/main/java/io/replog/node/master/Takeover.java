@@ -89,6 +89,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
 
   @Override
   public void leave() {
+    context().kept().postponeFetching(false);
     if (!succeeded) {
       replicators.values().forEach(SecondaryReplicator::onDisconnected);
     }
@@ -106,6 +107,8 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     replicators.values().forEach(SecondaryReplicator::tick);
     if (step instanceof Step.Adopting(LogAdoption adoption)) {
       adoption.tick();
+      // keeps the links to idle voters open, and shows this candidate to the other masters
+      context().secondaries().all().forEach(PeerSession::requestStatus);
     }
     if (step instanceof Step.Reconciling) {
       Heartbeat heartbeat = nextHeartbeat();
@@ -118,7 +121,9 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
 
   @Override
   public void onStatus(PeerSession session, ReplicaStatus status) {
-    if (status.promisedEpoch() > mastership.epoch()) {
+    // The next attempt needs the copy too, so a rival ends an adoption only if it has got further.
+    long rivalEpoch = step instanceof Step.Adopting ? status.logEpoch() : status.promisedEpoch();
+    if (rivalEpoch > mastership.epoch()) {
       giveUp(session.node() + " has promised a higher epoch");
     } else if (step instanceof Step.Reconciling) {
       SecondaryReplicator replicator = replicators.get(session);
@@ -262,6 +267,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     extendDeadline();
     LogAdoption adoption = new LogAdoption(context(), mastership, votes.values(), this);
     step = new Step.Adopting(adoption);
+    context().kept().postponeFetching(true);
     adoption.begin();
   }
 
@@ -302,6 +308,13 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
    * epoch.
    */
   void adopted() {
+    for (PeerSession session : context().secondaries().all()) {
+      ReplicaStatus status = session.replicaStatus();
+      if (status != null && status.promisedEpoch() > mastership.epoch()) {
+        giveUp(session.node() + " has promised a higher epoch");
+        return;
+      }
+    }
     context()
         .localLog()
         .saveState(

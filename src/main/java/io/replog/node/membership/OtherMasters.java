@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +26,7 @@ public final class OtherMasters {
   /** Maximum number of nodes. Further ones are ignored. */
   private static final int MAX = 100;
 
-  private record Contact(String url, FailureDetector detector) {}
+  private record Contact(String url, @Nullable UUID store, FailureDetector detector) {}
 
   private final NodeConfig config;
   private final NodeLoop loop;
@@ -79,6 +80,12 @@ public final class OtherMasters {
 
   private void recordContact(String node, String url) {
     Contact known = contacts.get(node);
+    heard(node, url, known == null ? null : known.store());
+  }
+
+  /** Like {@link #heard(String, String)}, for a message that also names the node's store. */
+  public void heard(String node, String url, @Nullable UUID store) {
+    Contact known = contacts.get(node);
     if (node.equals(config.id()) || (known == null && contacts.size() == MAX)) {
       return;
     }
@@ -88,7 +95,7 @@ public final class OtherMasters {
                 config.detection().suspected(), config.detection().unhealthy(), loop.nanoTime())
             : known.detector();
     detector.answered(loop.nanoTime());
-    contacts.put(node, new Contact(url, detector));
+    contacts.put(node, new Contact(url, store, detector));
     lost = node.equals(lost) ? null : lost;
   }
 
@@ -106,6 +113,15 @@ public final class OtherMasters {
         .filter(master -> master.status() == NodeStatus.HEALTHY && !master.node().equals(lost))
         .map(ClusterView.Master::node)
         .toList();
+  }
+
+  /** Returns whether a secondary has recently heard the node with this store. */
+  public boolean isHealthy(UUID store) {
+    return contacts.values().stream()
+        .anyMatch(
+            contact ->
+                store.equals(contact.store())
+                    && contact.detector().status(loop.nanoTime()) == NodeStatus.HEALTHY);
   }
 
   /** Returns the nodes, ordered by id. */

@@ -1,0 +1,57 @@
+package io.replog.node.master;
+
+import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.PeerSession;
+import io.replog.replication.PeerMessage.ReplicaStatus;
+import java.time.Duration;
+import java.util.UUID;
+
+/**
+ * Tells a {@link Standby} with an empty log to leave the takeover to a candidate that is already
+ * copying the log. The standby could not lead sooner, and its copy would slow the candidate's down.
+ * It does not wait for a candidate that is silent, fails repeatedly, or takes too long. No safety
+ * rule relies on this class.
+ *
+ * <p>On the node's thread only.
+ */
+final class RivalCandidate {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  /** Allows for one split vote. */
+  private static final int MAX_ATTEMPTS = 2;
+
+  private final MasterContext context;
+  private final long createdNanos;
+
+  RivalCandidate(MasterContext context) {
+    this.context = context;
+    this.createdNanos = context.loop().nanoTime();
+  }
+
+  boolean isAhead() {
+    return context.localLog().lastSequence() == 0
+        && context.timeWithoutMaster().compareTo(PATIENCE) < 0
+        && context.secondaries().all().stream()
+            .filter(PeerSession::hasReported)
+            .map(PeerSession::replicaStatus)
+            .anyMatch(status -> status != null && awaitsRival(status));
+  }
+
+  private boolean awaitsRival(ReplicaStatus voter) {
+    long attempts = voter.promisedEpoch() - voter.logEpoch();
+    UUID candidate = voter.promisedTo();
+    return voter.lastSequence() > 0
+        && attempts > 0
+        && attempts <= MAX_ATTEMPTS
+        && candidate != null
+        && !candidate.equals(context.state().store())
+        && mayBeAlive(candidate);
+  }
+
+  /** A node that has just started has heard nobody yet. */
+  private boolean mayBeAlive(UUID candidate) {
+    return context.otherMasters().isHealthy(candidate)
+        || context.loop().nanoTime() - createdNanos
+            < context.config().detection().electionTimeout().toNanos();
+  }
+}

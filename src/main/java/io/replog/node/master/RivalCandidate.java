@@ -4,6 +4,8 @@ import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 
 /**
@@ -29,16 +31,22 @@ final class RivalCandidate {
   }
 
   boolean isAhead() {
-    return context.localLog().lastSequence() == 0
-        && context.timeWithoutMaster().compareTo(PATIENCE) < 0
-        && context.secondaries().all().stream()
+    if (context.localLog().lastSequence() > 0
+        || context.timeWithoutMaster().compareTo(PATIENCE) >= 0) {
+      return false;
+    }
+    List<ReplicaStatus> voters =
+        context.secondaries().all().stream()
             .filter(PeerSession::hasReported)
             .map(PeerSession::replicaStatus)
-            .anyMatch(status -> status != null && awaitsRival(status));
+            .filter(Objects::nonNull)
+            .toList();
+    long lastLed = voters.stream().mapToLong(ReplicaStatus::logEpoch).max().orElse(0);
+    return voters.stream().anyMatch(voter -> awaitsRival(voter, lastLed));
   }
 
-  private boolean awaitsRival(ReplicaStatus voter) {
-    long attempts = voter.promisedEpoch() - voter.logEpoch();
+  private boolean awaitsRival(ReplicaStatus voter, long lastLed) {
+    long attempts = voter.promisedEpoch() - lastLed;
     UUID candidate = voter.promisedTo();
     return voter.lastSequence() > 0
         && attempts > 0

@@ -11,8 +11,8 @@ import java.util.UUID;
 /**
  * Tells a {@link Standby} with an empty log to leave the takeover to a candidate that is already
  * copying the log. The standby could not lead sooner, and its copy would slow the candidate's down.
- * It does not wait for a candidate that is silent, fails repeatedly, or takes too long. No safety
- * rule relies on this class.
+ * The wait ends early if the candidate is silent or fails repeatedly. A candidate that is slow, or
+ * whose disk has failed, gets the whole {@link #PATIENCE}. No safety rule relies on this class.
  *
  * <p>On the node's thread only.
  */

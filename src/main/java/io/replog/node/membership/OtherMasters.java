@@ -45,8 +45,8 @@ public final class OtherMasters {
   }
 
   /** Records that a secondary has forwarded a status request of {@code node}. */
-  public void heard(String node, String url) {
-    recordContact(node, url);
+  public void heard(String node, String url, UUID store) {
+    recordContact(node, url, store);
     if (node.equals(leader)) {
       leaderHeardAtNanos = loop.nanoTime();
       silentPredecessor = null;
@@ -55,7 +55,8 @@ public final class OtherMasters {
 
   /** Records that a secondary follows {@code node}. */
   void leads(String node, String url) {
-    recordContact(node, url);
+    Contact known = contacts.get(node);
+    recordContact(node, url, known == null ? null : known.store());
     if (node.equals(config.id())) {
       return;
     }
@@ -78,13 +79,7 @@ public final class OtherMasters {
     return silentPredecessor;
   }
 
-  private void recordContact(String node, String url) {
-    Contact known = contacts.get(node);
-    heard(node, url, known == null ? null : known.store());
-  }
-
-  /** Like {@link #heard(String, String)}, for a message that also names the node's store. */
-  public void heard(String node, String url, @Nullable UUID store) {
+  private void recordContact(String node, String url, @Nullable UUID store) {
     Contact known = contacts.get(node);
     if (node.equals(config.id()) || (known == null && contacts.size() == MAX)) {
       return;

@@ -12,24 +12,30 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Truncated and damaged log files: {@code replog verify} reports them, and the node repairs them.
+ * The tests share a cluster. The first two count its entries, and the last leaves it damaged.
  */
 @Tag("slow")
+@TestMethodOrder(OrderAnnotation.class)
 class TornTailIT {
   private static final Duration TO_REFUSE = TestNode.TO_LOAD;
 
-  @RegisterExtension final Processes processes = Processes.ofOneTest();
+  @RegisterExtension static final Processes processes = Processes.ofAllTests();
 
-  private TestCluster cluster;
+  private static TestCluster cluster;
 
-  @BeforeEach
-  void appendSome() {
+  @BeforeAll
+  static void appendSome() {
     cluster = TestCluster.with(processes).setting("REPLOG_REPAIR_TIMEOUT", "10s").make().start();
     for (int batch = 0; batch < 20; batch++) {
       int number = batch;
@@ -39,7 +45,14 @@ class TornTailIT {
     }
   }
 
+  @BeforeEach
+  void startStoppedNodes() {
+    cluster.nodes().stream().filter(node -> !node.process().isAlive()).forEach(TestNode::start);
+    cluster.awaitWhole();
+  }
+
   @Test
+  @Order(2)
   void aSecondaryWithATruncatedLogCatchesUpAndVotesAgain() throws IOException {
     TestNode secondary = cluster.secondary(0);
     assertThat(secondary.process().stop()).as("exit code after SIGTERM").isIn(0, 143);
@@ -57,6 +70,7 @@ class TornTailIT {
   }
 
   @Test
+  @Order(3)
   void aSecondaryRemovesATornTailAndContinues() throws IOException {
     TestNode secondary = cluster.secondary(0);
     secondary.process().kill();
@@ -78,6 +92,7 @@ class TornTailIT {
   }
 
   @Test
+  @Order(1)
   void damageInTheMiddleIsRepairedFromOtherNodesAndTheStoreKeepsItsId() throws IOException {
     TestNode secondary = cluster.secondary(1);
     secondary.process().stop();
@@ -112,6 +127,7 @@ class TornTailIT {
   }
 
   @Test
+  @Order(4)
   void aMasterRepairsItsLogFromItsSecondaries() throws IOException {
     TestNode master = cluster.master();
     master.process().stop();
@@ -128,6 +144,7 @@ class TornTailIT {
   }
 
   @Test
+  @Order(5)
   void aDamagedNodeWithoutOthersStopsWithFileAndOffset() throws IOException {
     for (TestNode node : cluster.nodes()) {
       node.process().stop();

@@ -448,7 +448,7 @@ public final class SimDisk implements Disk {
         byte[] bytes = new byte[from.remaining()];
         from.get(bytes);
         long growth = position + bytes.length - file.size();
-        long room = growth <= 0 ? 0 : capacity - used();
+        long room = growth <= 0 || isRoomy() ? capacity : capacity - used();
         boolean full = growth > 0 && growth > room;
         if (full) {
           bytes =

@@ -113,8 +113,8 @@ public final class ValidFrameSearch {
    * there is none.
    */
   public static long firstNonZero(DiskFile file, long start, long end) throws IOException {
-    ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
-    ByteBuffer zeros = ByteBuffer.allocate(WINDOW_BYTES);
+    ByteBuffer window = ByteBuffer.allocate(Math.clamp(end - start, 0, WINDOW_BYTES));
+    ByteBuffer zeros = ByteBuffer.allocate(window.capacity());
     for (long at = start; at < end; at += window.limit()) {
       window.clear().limit((int) Math.min(WINDOW_BYTES, end - at));
       if (file.read(window, at) == 0) {

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param property the safety property or the rule that the bug breaks
  * @param profiles the simulator's profiles that find the bug; {@code all} for all profiles
  * @param file the source file below {@code src/main/java/io/replog}, without {@code .java}
- * @param firstRun where in its runs the search begins; it then wraps around
+ * @param firstRun where in its runs the search begins
  * @param original text that the file contains exactly once; white space may differ
  * @param replacement the text that replaces it
  */

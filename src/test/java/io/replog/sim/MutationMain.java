@@ -133,7 +133,7 @@ final class MutationMain {
         mutation,
         () -> {
           while (runs[0] < seeds && found[0] == null) {
-            int run = (mutation.firstRun() - 1 + runs[0]++) % seeds;
+            int run = mutation.firstRun() - 1 + runs[0]++;
             long seed = 1L + run / profiles.size();
             Violation violation = profiles.get(run % profiles.size()).apply(seed);
             found[0] = counts(mutation, violation) ? violation : null;
@@ -142,7 +142,7 @@ final class MutationMain {
     System.out.printf(
         "mutation %s: run=%d tried=%d seconds=%.1f %s%n",
         mutation.name(),
-        (mutation.firstRun() - 2 + runs[0]) % seeds + 1,
+        mutation.firstRun() - 1 + runs[0],
         runs[0],
         (System.nanoTime() - began) / 1e9,
         found[0] == null ? "SURVIVES" : "found by property " + found[0].getMessage());

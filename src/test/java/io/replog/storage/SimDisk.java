@@ -308,12 +308,22 @@ public final class SimDisk implements Disk {
     beginForce("sync of directory " + directory, null);
     List<DirectoryChange> covered =
         unsynced.stream().filter(change -> change.directory.equals(directory)).toList();
-    forcing(directory);
+    boolean overlaps = directory.equals(LogFiles.LOG) && logForces > 0;
+    if (!overlaps) {
+      forcing(directory);
+    }
     for (DirectoryChange change : covered) {
       // another sync may have covered the change meanwhile
       if (unsynced.remove(change)) {
         change.names.forEach((path, file) -> set(durableFiles, path, file));
       }
+    }
+    // A truncation, and a sync on the node's thread, must wait until a running sync ends. A
+    // simulation with one thread cannot wait, so the machine crashes instead. It crashes after this
+    // sync, or a node that copies faster than its disk syncs would never keep its progress.
+    if (overlaps) {
+      down = true;
+      throw new SimulatedCrash(operations, "two syncs of the log at once");
     }
     checkLock();
   }
@@ -369,16 +379,9 @@ public final class SimDisk implements Disk {
     }
   }
 
-  /**
-   * Calls the listener during an fsync. A truncation of the log must wait until a running sync
-   * ends. A simulation with one thread cannot wait, so the machine crashes instead.
-   */
+  /** Calls the listener during an fsync. */
   private void forcing(String path) throws IOException {
     boolean log = path.startsWith(LogFiles.LOG);
-    if (log && path.equals(LogFiles.LOG) && logForces > 0) {
-      down = true;
-      throw new SimulatedCrash(operations, "a truncation during a sync");
-    }
     logForces += log ? 1 : 0;
     try {
       forceListener.forcing(path, path.equals(LogFiles.MARK));

@@ -221,8 +221,9 @@ class ArchiveMishapTest {
 
     run.assertHeld("lacks the entries before " + first);
     run.store.resetTo(share);
-    run.clock.run(Duration.ofSeconds(5));
-    assertThat(run.status().lastError()).isNull();
+    // no longer, or the retention deletes entries that only the real archive has
+    assertThat(run.clock.until(Duration.ofSeconds(5), () -> run.status().lastError() == null))
+        .isTrue();
     run.store.resetTo(beneathTheMount);
     run.assertHeld("lacks the entries before " + first);
     Archive.allowNewArchive(run.store, cluster);

@@ -120,8 +120,9 @@ class LostMessagesTest {
     cluster.network().mend();
     var outcome = append(master, new WriteConcern.All());
 
+    // the link opens only when the attempt to connect through the partition has timed out
+    assertThat(clock.until(REQUEST_TIMEOUT, () -> loss.type == null)).isTrue();
     assertThat(clock.until(REQUEST_TIMEOUT, () -> outcome.get() != null)).isTrue();
-    assertThat(loss.type).isNull();
   }
 
   /** The standby has the first entry, but lacks the second one. */

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("slow")
 class CompactedUpgradeIT {
+  private static final Pattern TRIMMED = Pattern.compile("log trimmed: firstSequence=(\\d+)");
   private static final Duration TO_ERASE = Duration.ofMinutes(2);
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
@@ -82,14 +84,19 @@ class CompactedUpgradeIT {
   /** The last node of the release misses its files, and then restores the majority by itself. */
   private void leaveReleasedSecondaryBehind() {
     TestNode released = cluster.secondary(1);
-    NodeApi master = master();
+    TestNode leader = cluster.awaitActive();
+    NodeApi master = leader.api();
     released.process().kill();
     long missed = master.lastSequence() + 1;
-    kept.growAndCompact(master);
+    kept.growAndCompact(master, "majority");
     Wait.until(
         "the master trims what the secondary has missed",
         TO_ERASE,
-        () -> master.cluster().number("firstSequence") > missed);
+        () ->
+            TRIMMED
+                .matcher(leader.process().output())
+                .results()
+                .anyMatch(line -> Long.parseLong(line.group(1)) > missed));
 
     cluster.secondary(0).process().kill();
     released.start();

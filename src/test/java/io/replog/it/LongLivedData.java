@@ -28,7 +28,7 @@ final class LongLivedData {
     master.send("PUT", POSITION, "text/plain", position.getBytes(UTF_8)).expect(204);
     write(master, "PUT", "growing", "").expect(201);
     write(master, "PUT", "source", "inherited").expect(201);
-    grow(master);
+    grow(master, "all");
     write(master, "POST", "orders", "b").expect(204);
     write(master, "PUT", "fork", "", "Stream-Forked-From", STREAMS + "orders").expect(201);
     write(master, "PUT", "heir", "", "Stream-Forked-From", STREAMS + "source").expect(201);
@@ -38,7 +38,7 @@ final class LongLivedData {
     write(master, "POST", "fork", "f").expect(204);
     assertThat(waste(master)).isEqualTo(201);
     write(master, "POST", "orders", "c").expect(204);
-    grow(master);
+    grow(master, "all");
     notePage(master, "orders", "-1", "abc");
     notePage(master, "orders", position, "bc");
     notePage(master, "fork", "-1", "abf");
@@ -57,8 +57,12 @@ final class LongLivedData {
 
   /** Checks that the master knows the producer, appends, and lets compaction pass all the data. */
   void growAndCompact(NodeApi master) {
+    growAndCompact(master, "all");
+  }
+
+  void growAndCompact(NodeApi master, String writeConcern) {
     produce(master, messages.size() - 1).expect(204);
-    grow(master);
+    grow(master, writeConcern);
     long last = master.lastSequence();
     for (int i = 0; i < 20; i++) {
       Wait.until("the disks have room", TO_HAPPEN, () -> waste(master) == 201);
@@ -96,10 +100,10 @@ final class LongLivedData {
         .isEqualTo(messages);
   }
 
-  private void grow(NodeApi master) {
+  private void grow(NodeApi master, String writeConcern) {
     String message = "message " + messages.size();
     produce(master, messages.size()).expect(200);
-    master.append(message).expect(201);
+    master.append(Append.of(message).w(writeConcern)).expect(201);
     messages.add(message);
   }
 

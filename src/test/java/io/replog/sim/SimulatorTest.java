@@ -142,7 +142,7 @@ class SimulatorTest {
   @Test
   void clientsOfStreamsMeetEveryKindOfAnswer() {
     Set<String> met = new TreeSet<>();
-    for (long seed = 1; seed <= 10; seed++) {
+    for (long seed = 1; seed <= 30; seed++) {
       runWithoutViolation(seed, Profile.named("trims+streams"))
           .streams()
           .forEach((what, count) -> met.add(count > 0 ? what : ""));

@@ -89,6 +89,12 @@ final class Chromium implements AutoCloseable {
     return page;
   }
 
+  /** Closes a page's window. Playwright fails if it intercepts a request meanwhile. */
+  static void closeWindow(Page page) {
+    page.context().pages().forEach(Page::unrouteAll);
+    page.context().close();
+  }
+
   /** Returns the warnings and errors that pages logged to the console since the last call. */
   List<String> newErrors() {
     List<String> all = List.copyOf(newErrors);

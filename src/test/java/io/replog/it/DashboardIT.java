@@ -67,7 +67,7 @@ class DashboardIT {
 
   @AfterEach
   void assertNoPageErrors() {
-    page.context().close();
+    Chromium.closeWindow(page);
     releaseSecondary();
     assertThat(chromium.newErrors()).isEmpty();
   }
@@ -399,7 +399,7 @@ class DashboardIT {
             .start();
     TestNode old = split.active();
     TestNode other = split.otherMaster(old);
-    page.context().close();
+    Chromium.closeWindow(page);
     page = chromium.open(old.url().resolve("/?present"), 1280, ColorScheme.LIGHT);
     Page lecture = page;
     assertThat(lecture.locator("[data-node=" + other.id() + "]")).containsText("standby");
@@ -442,7 +442,7 @@ class DashboardIT {
       assertThat(look.locator("td.differs")).hasText("differs: lost");
       assertThat(look.evaluate("document.documentElement.scrollWidth")).isEqualTo(width);
     }
-    look.context().close();
+    Chromium.closeWindow(look);
     assertAllFitsOnAProjector(other);
     assertRejectionIsShownUntilAppendsWork(lecture);
     old.process().kill();
@@ -453,7 +453,7 @@ class DashboardIT {
     assertThat(lecture).hasURL(other.url() + "/?present=&w=1");
     assertThat(lecture.locator("#w input:checked")).hasValue("1");
     assertThat(lecture.locator("[data-node=" + old.id() + "]")).containsText("role unknown");
-    lecture.context().close();
+    Chromium.closeWindow(lecture);
     split.nodes().forEach(node -> node.process().kill());
     // the new master does not have every entry that the page requests
     ignoreErrors(".*( of (404|409|50[237])|ERR_(CONNECTION|SOCKET_NOT_CONNECTED|INCOMPLETE)).*");
@@ -477,7 +477,7 @@ class DashboardIT {
     assertThat(look.locator("#answers li").first()).containsText("507");
     assertThat(look.locator(".legend")).isVisible();
     assertThat(look.evaluate("document.documentElement.scrollHeight")).isEqualTo(720);
-    look.context().close();
+    Chromium.closeWindow(look);
   }
 
   private static void assertRejectionIsShownUntilAppendsWork(Page lecture) {
@@ -526,7 +526,7 @@ class DashboardIT {
     for (int column = 0; column < 3; column++) {
       assertThat(row.nth(column)).hasText("seen from everywhere");
     }
-    secondaryPage.context().close();
+    Chromium.closeWindow(secondaryPage);
   }
 
   @Test
@@ -538,13 +538,14 @@ class DashboardIT {
     api.locator("#operations-cluster-cluster .try-out__btn").click();
     api.locator("#operations-cluster-cluster .execute").click();
     assertThat(api.locator(".live-responses-table")).containsText("READ_WRITE");
-    api.context().close();
+    Chromium.closeWindow(api);
   }
 
   /** The pages of one context share six connections to the node, and all of them are visible. */
   @Test
   void tenDashboardsWorkInOneBrowser() {
     for (int open = 1; open < 10; open++) {
+      page.setViewportSize(400, 200); // painting ten large pages would take both cores
       page = page.context().newPage();
       page.navigate(cluster.master().url().toString());
       assertThat(node("master-0")).containsText("healthy");

@@ -67,7 +67,7 @@ class DashboardWorkersIT {
 
   @AfterEach
   void assertNoPageErrors() {
-    page.context().close();
+    Chromium.closeWindow(page);
     assertThat(chromium.newErrors()).isEmpty();
   }
 
@@ -241,7 +241,7 @@ class DashboardWorkersIT {
 
   private void open(URI node, String query) {
     if (page != null) {
-      page.context().close();
+      Chromium.closeWindow(page);
     }
     page = chromium.open(node.resolve("/" + query), 1280, ColorScheme.LIGHT);
   }
@@ -259,7 +259,7 @@ class DashboardWorkersIT {
 
   /** Ignores the browser's own messages about responses with these statuses. */
   private void ignoreErrors(String statuses) {
-    page.context().close();
+    Chromium.closeWindow(page);
     assertThat(chromium.newErrors())
         .allMatch(text -> text.matches("(?s).*status of (" + statuses + ") .*"));
   }

@@ -89,9 +89,15 @@ final class Chromium implements AutoCloseable {
     return page;
   }
 
-  /** Closes a page's window. Playwright fails if it intercepts a request meanwhile. */
+  /**
+   * Closes a page's window. Playwright fails if it intercepts a request meanwhile, so the routes go
+   * first. And the page's scripts end before that, or their requests would bypass the routes.
+   */
   static void closeWindow(Page page) {
-    page.context().pages().forEach(Page::unrouteAll);
+    for (Page open : page.context().pages()) {
+      open.navigate("about:blank");
+      open.unrouteAll();
+    }
     page.context().close();
   }
 

@@ -303,10 +303,12 @@ final class ProcessNemesis {
   /**
    * Flips a byte in the middle of the log while the node is down. The restarted node must name the
    * file. It either repairs the log from other nodes and continues, or ends; then it gets an empty
-   * disk.
+   * disk. In a short file the middle can lie in the last frame, which is a lost tail. The node must
+   * then take a new store id, and gets an empty disk too.
    */
   private void damage(TestNode node) {
-    if (SegmentFiles.end(SegmentFiles.last(node)) < 16 << 10) {
+    boolean isShort = SegmentFiles.end(SegmentFiles.last(node)) < 16 << 10;
+    if (isShort) {
       // The mark lags by a heartbeat. Above it, recovery rightly takes a flip for a torn tail.
       LockSupport.parkNanos(Duration.ofSeconds(3).toNanos());
     }
@@ -316,7 +318,16 @@ final class ProcessNemesis {
     event(what);
     SegmentFiles.flip(file, SegmentFiles.end(file) / 2);
     node.start();
-    repairedOrReplaced(node, file, what);
+    String output = outputOfTheStart(node);
+    if (isShort && output.contains("this copy has lost entries") && !output.contains(REPAIRED)) {
+      assertThat(output).as(what).contains(file.getFileName().toString(), "newStore=");
+      event(node.id() + " has lost the tail of its log");
+      node.process().kill();
+      removeDisk(node);
+      faulty.put(node, FaultyState.KILLED);
+    } else {
+      repairedOrReplaced(node, file, what);
+    }
   }
 
   /**
@@ -351,11 +362,15 @@ final class ProcessNemesis {
     return node.process().output().split(REPAIRED, -1).length - 1;
   }
 
-  private void repairedOrReplaced(TestNode node, Path file, String what) {
+  private static String outputOfTheStart(TestNode node) {
     await()
         .atMost(TO_REFUSE)
         .until(() -> !node.process().isAlive() || node.process().output().contains(" listening "));
-    String output = node.process().output();
+    return node.process().output();
+  }
+
+  private void repairedOrReplaced(TestNode node, Path file, String what) {
+    String output = outputOfTheStart(node);
     if (!output.contains(file.getFileName().toString())) {
       throw new AssertionError(what + ": not reported in: " + output);
     }

@@ -543,6 +543,7 @@ class DashboardIT {
 
   /** The pages of one context share six connections to the node, and all of them are visible. */
   @Test
+  @Tag("load") // ten polling pages need both cores, so no other test may run beside them
   void tenDashboardsWorkInOneBrowser() {
     for (int open = 1; open < 10; open++) {
       page.setViewportSize(400, 200); // painting ten large pages would take both cores

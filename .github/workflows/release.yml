@@ -47,7 +47,7 @@ jobs:
         run: |
           "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
           sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
-      - run: .ci/run
+      - run: .ci/run --all-steps
       - run: mvn -B -ntp -f client package
       - name: collect the files of the release
         env:

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ports. A line that ends in an ampersand starts a process that continues to run. Any other line
  * must end with exit code 0 and print the text after {@code # awaitOutput}.
  */
+@Tag("half-1")
 class CourseIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh course\n(.*?)\n```$");
   private static final Pattern SHOWS = Pattern.compile("^(.*?)\\s+# shows (.*)$");

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * generous because build machines are busy.
  */
 @Tag("slow")
+@Tag("half-1")
 class FailoverIT {
   private static final int COUNT = Integer.getInteger("replog.it.failover.count", 2);
   private static final Duration AT_MOST = Duration.ofSeconds(20);

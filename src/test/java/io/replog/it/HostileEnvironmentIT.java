@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * DiskFullIT} tests full disks and {@link FailingFsyncIT} failing ones.
  */
 @Tag("slow")
+@Tag("half-1")
 class HostileEnvironmentIT {
   private static final Duration TO_NOTICE = Duration.ofSeconds(20);
   private static final int PIPE_BYTES = 64 << 10;

@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 @Tag("load")
 @Timeout(300)
+@Tag("half-0")
 class LoadCasesIT {
   private static final String LOAD = "token-of-the-heavy-client";
   private static final String OTHER = "token-of-another-client";

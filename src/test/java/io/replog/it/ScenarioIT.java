@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * scenario.
  */
 @Tag("slow")
+@Tag("half-1")
 class ScenarioIT {
   private static final Duration TO_PLAY = Duration.ofMinutes(3);
 

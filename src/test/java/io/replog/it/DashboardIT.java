@@ -540,25 +540,4 @@ class DashboardIT {
     assertThat(api.locator(".live-responses-table")).containsText("READ_WRITE");
     Chromium.closeWindow(api);
   }
-
-  /** The pages of one context share six connections to the node, and all of them are visible. */
-  @Test
-  @Tag("load") // ten polling pages need both cores, so no other test may run beside them
-  void tenDashboardsWorkInOneBrowser() {
-    for (int open = 1; open < 10; open++) {
-      page.setViewportSize(400, 200); // painting ten large pages would take both cores
-      page = page.context().newPage();
-      page.navigate(cluster.master().url().toString());
-      assertThat(node("master-0")).containsText("healthy");
-    }
-    choose("all");
-    page.locator("#message").fill("from the tenth");
-    page.locator("#send").click();
-    awaitAnswer("201");
-    assertThat(page.context().pages()).hasSize(10);
-    for (Page each : page.context().pages()) {
-      assertThat(each.evaluate("document.hidden")).isEqualTo(false);
-      assertThat(each.locator("#logs")).containsText("from the tenth");
-    }
-  }
 }

@@ -39,7 +39,7 @@ class TenDashboardsIT {
       page.locator("#message").fill("from the tenth");
       page.locator("#send").click();
 
-      assertThat(page.locator("#answers li").first()).containsText("201");
+      assertThat(page.locator("#answers li").first().locator(".result")).containsText("201");
       assertThat(page.context().pages()).hasSize(10);
       for (Page each : page.context().pages()) {
         assertThat(each.evaluate("document.hidden")).isEqualTo(false);

@@ -113,6 +113,10 @@ class BenchTest {
   }
 
   private int bench(String options) {
+    return benchWithWarmUp(" --warm-up 0" + options);
+  }
+
+  private int benchWithWarmUp(String options) {
     CommandLine line = new CommandLine(new CommandsTest.Top());
     line.addSubcommand(new BenchCommand());
     line.setExecutionExceptionHandler(
@@ -120,8 +124,7 @@ class BenchTest {
     return line.setOut(new PrintWriter(out, true))
         .setErr(new PrintWriter(err, true))
         .execute(
-            ("bench --warm-up 0 --url http://127.0.0.1:" + server.getAddress().getPort() + options)
-                .split(" "));
+            ("bench --url http://127.0.0.1:" + server.getAddress().getPort() + options).split(" "));
   }
 
   private double number(String name) {
@@ -250,6 +253,17 @@ class BenchTest {
     assertThat(bench(" --rate 400 --clients 1 --count 100 --output json")).isZero();
     assertThat(number("p50")).isGreaterThan(250);
     assertThat(number("max")).isGreaterThanOrEqualTo(500);
+  }
+
+  /** The warm-up has 200 appends, but its first response comes only after its end. */
+  @Test
+  void openLoopLeavesTheBacklogOfTheWarmUpBehind() {
+    stallAt = 1;
+    stallMs = 600;
+    assertThat(benchWithWarmUp(" --warm-up 0.5 --rate 400 --clients 1 --count 10 --output json"))
+        .isZero();
+    assertThat(number("appends")).isEqualTo(10);
+    assertThat(appends).hasValueBetween(10, 11);
   }
 
   @Test

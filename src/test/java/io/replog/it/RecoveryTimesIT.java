@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,13 +49,13 @@ class RecoveryTimesIT {
     TestNode down = cluster.secondary(1);
     down.process().kill();
     append(cluster, BEHIND, 100);
-    Thread bench =
-        Thread.ofVirtual().start(() -> System.out.println("meanwhile: " + bench(cluster)));
+    FutureTask<String> meanwhile = new FutureTask<>(() -> bench(cluster));
+    Thread.ofVirtual().start(meanwhile);
     long began = System.nanoTime();
     down.start();
     down.awaitReady();
     print(BEHIND + " entries behind, caught up after", began);
-    bench.join();
+    System.out.println("meanwhile: " + meanwhile.get());
     System.out.println("before: " + before);
     cluster.assertEqualLogs();
   }

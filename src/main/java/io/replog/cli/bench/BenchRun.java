@@ -153,6 +153,10 @@ public final class BenchRun implements AutoCloseable {
     }
     long now = System.nanoTime();
     due = (long) ((now - began) / 1e9 * rate);
+    if (now >= countFrom) {
+      // skip the warm-up's unsent appends, behind which the measured ones would wait
+      sent = Math.max(sent, (long) Math.ceil((countFrom - began) / 1e9 * rate) - 1);
+    }
     while (sent < due && !free.isEmpty() && !isCountReached()) {
       Connection next = free.removeFirst();
       if (next.isOpen()) {

@@ -53,7 +53,10 @@ class WaitingAppendsIT {
     }
   }
 
-  /** Sends appends without waiting for responses, and waits until all entries are in the log. */
+  /**
+   * Sends appends without waiting for responses, and waits until all entries are committed. Until
+   * then, the master holds some of them for its disk and for the secondary that runs.
+   */
   private static List<CompletableFuture<Answer>> appends(TestCluster cluster, int count, int size) {
     long last = cluster.api().lastSequence() + count;
     List<CompletableFuture<Answer>> sent = new ArrayList<>();
@@ -68,7 +71,9 @@ class WaitingAppendsIT {
       }
     }
     Wait.until(
-        "all entries are in the log", TO_BE_WRITTEN, () -> cluster.api().lastSequence() == last);
+        "all entries are committed",
+        TO_BE_WRITTEN,
+        () -> cluster.api().cluster().number("committedSequence") == last);
     return sent;
   }
 }

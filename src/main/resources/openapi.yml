@@ -1166,7 +1166,7 @@ paths:
     delete:
       tags: [operating]
       operationId: giveUpFile
-      summary: Gives up a kept file that no node and no archive has, so that compaction and new seats go on
+      summary: Gives up a kept file that no node and no archive has, so that compaction and new secondaries go on
       parameters:
         - {name: name, in: path, required: true, schema: {type: string, pattern: "^[0-9a-fA-F]{64}$"}}
       responses:

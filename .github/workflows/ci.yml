@@ -63,8 +63,8 @@ jobs:
           persist-credentials: false
           fetch-depth: 0 # k8s/e2e upgrades from the chart of the released commit
       - run: kind create cluster --config kind-config.yaml
-      - run: docker build -t replog:0.5.0 .
-      - run: kind load docker-image replog:0.5.0 --name replog
+      - run: docker build -t replog:0.6.0 .
+      - run: kind load docker-image replog:0.6.0 --name replog
       - name: Install micromamba, with which the tests get their S3 servers
         run: |
           "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0

@@ -24,6 +24,7 @@ import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.connection.TlsDetector;
 import io.replog.http.request.RequestBody;
 import io.replog.http.settings.HttpSettings;
+import io.replog.http.settings.Timeouts;
 import io.replog.http.stream.StreamReads;
 import jakarta.inject.Singleton;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,7 @@ public final class ServerPipeline
       new WriteBufferWaterMark(16 << 10, 32 << 10);
 
   private final HttpSettings settings;
+  private final Timeouts timeouts;
   private final NettyHttpServerConfiguration server;
   private final @Nullable AccessSettings access;
 
@@ -62,6 +64,7 @@ public final class ServerPipeline
    */
   ServerPipeline(
       HttpSettings settings,
+      Timeouts timeouts,
       NettyHttpServerConfiguration server,
       @Nullable AccessSettings access,
       RequestAuthenticator authenticator,
@@ -71,6 +74,7 @@ public final class ServerPipeline
       ConnectionDrain drain) {
     this.drain = drain;
     this.settings = settings;
+    this.timeouts = timeouts;
     this.server = server;
     this.access = access;
 
@@ -109,7 +113,9 @@ public final class ServerPipeline
     var router =
         new RequestRouter(
             channel, settings.hosts(), authenticator, appends.get(), reads.get(), bodies);
-    var handler = new PipeliningHandler(settings.limits(), router, connections.admit(channel));
+    var handler =
+        new PipeliningHandler(
+            settings.limits(), timeouts.halfClosed(), router, connections.admit(channel));
     pipeline.addAfter(codec, "replog-pipelining", handler);
     drain.add(channel, handler);
   }

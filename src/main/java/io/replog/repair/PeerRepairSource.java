@@ -16,15 +16,21 @@ import java.util.concurrent.ExecutionException;
  */
 final class PeerRepairSource implements RepairSource {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
+  static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
 
   /** A response can be one frame of any size. Collecting it takes up to three times its length. */
   private static final long MAX_RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
   private final URI url;
   private final PeerHttp peers;
+  private final Duration responseTimeout;
 
   PeerRepairSource(URI url, PeerHttp peers) {
+    this(url, peers, RESPONSE_TIMEOUT);
+  }
+
+  PeerRepairSource(URI url, PeerHttp peers, Duration responseTimeout) {
+    this.responseTimeout = responseTimeout;
     this.url = url;
     this.peers = peers;
   }
@@ -32,7 +38,7 @@ final class PeerRepairSource implements RepairSource {
   @Override
   public ByteBuffer frames(long from, long upTo) throws IOException {
     URI target = url.resolve("/frames?from=" + from + "&upTo=" + upTo);
-    PeerCall call = peers.get(target, CONNECT_TIMEOUT).within(RESPONSE_TIMEOUT);
+    PeerCall call = peers.get(target, CONNECT_TIMEOUT).within(responseTimeout);
     try {
       byte[] body = call.collect(MAX_RESPONSE_BYTES, _ -> {}).get();
       int status = call.head().get().status().code();

@@ -13,6 +13,7 @@ import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
+import io.replog.http.settings.Timeouts;
 import io.replog.node.SecondaryNode;
 import io.replog.node.api.Node;
 import io.replog.node.local.NodeLoop;
@@ -64,6 +65,7 @@ final class HttpSetup {
                     allowedHosts(),
                     lifecycle.proxyTimeouts(),
                     settings.streams()),
+                Timeouts.DEFAULT,
                 new ReadFactory.Loop(thread),
                 endpoint);
     registration().ifPresent(builder::singletons);

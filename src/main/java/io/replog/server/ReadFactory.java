@@ -2,6 +2,7 @@ package io.replog.server;
 
 import io.micronaut.context.annotation.Factory;
 import io.replog.http.response.ReaderThreads;
+import io.replog.http.settings.Timeouts;
 import io.replog.node.api.Node;
 import io.replog.node.claim.ClaimLimits;
 import io.replog.node.claim.Claims;
@@ -31,8 +32,9 @@ public final class ReadFactory {
   }
 
   @Singleton
-  ReadIndex readIndex(Node node, Loop loop, MasterContact master, Renewals renewals) {
-    return new ReadIndex(node, loop.thread(), master, renewals);
+  ReadIndex readIndex(
+      Node node, Loop loop, MasterContact master, Renewals renewals, Timeouts timeouts) {
+    return new ReadIndex(node, loop.thread(), master, renewals, timeouts.confirmation());
   }
 
   @Singleton

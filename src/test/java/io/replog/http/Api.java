@@ -16,6 +16,7 @@ import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.ProxyTimeouts;
+import io.replog.http.settings.Timeouts;
 import io.replog.replication.http.PeerHttp;
 import java.io.IOException;
 import java.io.InputStream;
@@ -47,6 +48,7 @@ import java.util.stream.Stream;
  */
 final class Api implements AutoCloseable {
   private static final Duration TOO_LONG = Duration.ofSeconds(20);
+  static final Duration BRIEF = Duration.ofMillis(400);
   static final ProxyTimeouts PATIENT = new ProxyTimeouts(TOO_LONG, TOO_LONG, Duration.ZERO);
 
   final FakeNode node;
@@ -133,9 +135,12 @@ final class Api implements AutoCloseable {
     return new Api(true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of());
   }
 
-  /** A server with configured host names. */
+  /** A server with configured host names, and the timeouts of the product. */
   static Api named(AllowedHosts hosts) {
-    return new Api(true, null, HttpLimits.DEFAULT, hosts, PATIENT, Map.of());
+    return new Api(
+        new FakeNodeContext(true, null, HttpLimits.DEFAULT, hosts, PATIENT, new PeerHttp(null))
+            .timeouts(Timeouts.DEFAULT)
+            .start());
   }
 
   /**
@@ -145,6 +150,11 @@ final class Api implements AutoCloseable {
   static Api impatient() {
     return new Api(
         true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), ProxyTimeouts.DEFAULT, Map.of());
+  }
+
+  /** A server for a test that waits until one of its {@link Timeouts} ends. */
+  static Api brief() {
+    return new Api(new FakeNodeContext().timeouts(new Timeouts(BRIEF, BRIEF, BRIEF)).start());
   }
 
   /** A server whose appends wait for a master to lead. */

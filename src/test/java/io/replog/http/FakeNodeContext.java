@@ -9,6 +9,7 @@ import io.replog.config.Settings;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
+import io.replog.http.settings.Timeouts;
 import io.replog.replication.http.HttpPeerTransport;
 import io.replog.replication.http.PeerHttp;
 import io.replog.replication.http.ReplicationEndpoint;
@@ -30,6 +31,10 @@ import java.util.Objects;
  */
 public final class FakeNodeContext extends DefaultApplicationContextBuilder {
   private final List<Object> beans = new ArrayList<>();
+
+  /** To a server, a client that has left looks half-closed. Many tests wait until it gives up. */
+  private Timeouts timeouts =
+      new Timeouts(Api.BRIEF, Timeouts.DEFAULT.afterTakeover(), Timeouts.DEFAULT.confirmation());
 
   public FakeNodeContext() {
     this(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), Api.PATIENT, new PeerHttp(null));
@@ -67,6 +72,11 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
         peers);
   }
 
+  FakeNodeContext timeouts(Timeouts chosen) {
+    timeouts = chosen;
+    return this;
+  }
+
   @Override
   public ApplicationContextBuilder singletons(Object... more) {
     beans.addAll(Arrays.asList(more));
@@ -79,6 +89,7 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
     ApplicationContext context = super.build();
     beans.stream().filter(Objects::nonNull).forEach(context::registerSingleton);
     beans.clear();
+    context.registerSingleton(timeouts);
     return context;
   }
 }

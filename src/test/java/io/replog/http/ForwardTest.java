@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,12 +37,27 @@ class ForwardTest {
   @RegisterExtension static final SharedApi sharedStandby = new SharedApi();
 
   private final Api master = sharedMaster.get();
-  private final Api standby = sharedStandby.get();
+  private Api standby = sharedStandby.get();
+  private Api brief;
 
   @BeforeEach
   void start() {
     standby.node.view = FakeNode.view(NodeRole.STANDBY, List.of());
     active("http://127.0.0.1:" + master.port());
+  }
+
+  @AfterEach
+  void closeBrief() {
+    if (brief != null) {
+      brief.close();
+    }
+  }
+
+  /** Replaces the standby by one that soon gives up on a deposed master. */
+  private void useBriefStandby() {
+    brief = Api.brief();
+    standby = brief;
+    start();
   }
 
   private void active(String url) {
@@ -163,14 +179,15 @@ class ForwardTest {
     await().until(() -> master.node.waiting() == 0);
   }
 
+  @Tag("slow")
   @Test
   void aSilentMasterGivesUnknownOutcomeAfterTheClientsTimeout() {
     master.node.answers = false;
-    try (Api brief = Api.impatient()) {
-      brief.node.view = standby.node.view;
-      brief.node.outcome = standby.node.outcome;
+    try (Api impatient = Api.impatient()) {
+      impatient.node.view = standby.node.view;
+      impatient.node.outcome = standby.node.outcome;
 
-      assertThat(brief.post("/messages", "{\"message\":\"a\",\"timeoutMs\":10}").problem())
+      assertThat(impatient.post("/messages", "{\"message\":\"a\",\"timeoutMs\":10}").problem())
           .isEqualTo("unknown-outcome");
       await().until(() -> master.node.waiting() == 0);
     }
@@ -178,6 +195,7 @@ class ForwardTest {
 
   @Test
   void aSilentMasterGivesUnknownOutcomeOnceTheStandbyKnowsNoMaster() {
+    useBriefStandby();
     master.node.answers = false;
     var answer = standby.later(standby.append("{\"message\":\"a\"}"));
     await().until(() -> master.node.waiting() == 1);
@@ -211,6 +229,7 @@ class ForwardTest {
 
   @Test
   void takeoverAbortsAResponseThatTheOldMasterDoesNotFinish() throws IOException {
+    useBriefStandby();
     try (var paused = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       active("http://127.0.0.1:" + paused.getLocalPort());
       paused.setSoTimeout(20_000);

@@ -46,7 +46,11 @@ class OrdinaryHttpTest {
   }
 
   private static Socket halfClosed(String request) throws IOException {
-    Socket socket = api.connect();
+    return halfClosed(api, request);
+  }
+
+  private static Socket halfClosed(Api at, String request) throws IOException {
+    Socket socket = at.connect();
     socket.getOutputStream().write(request.getBytes(UTF_8));
     socket.shutdownOutput();
     return socket;
@@ -83,14 +87,18 @@ class OrdinaryHttpTest {
 
   @Test
   void aHalfCloseLimitsTheWaitAndTheClientStillGetsAnAnswer() throws IOException {
-    api.node.answers = false;
-    Socket append = halfClosed(APPEND);
-    Socket poll = halfClosed(get("?from=9999&wait=60000"));
-    Socket tail = halfClosed(get("?from=10").replace("Host", "Accept: text/event-stream\r\nHost"));
+    try (Api brief = Api.brief()) {
+      brief.node.append("m");
+      brief.node.answers = false;
+      Socket append = halfClosed(brief, APPEND);
+      Socket poll = halfClosed(brief, get("?from=9999&wait=60000"));
+      Socket tail =
+          halfClosed(brief, get("?from=1").replace("Host", "Accept: text/event-stream\r\nHost"));
 
-    assertThat(rest(append)).startsWith("HTTP/1.1 202 ").contains("\"satisfied\":false");
-    assertThat(rest(poll)).startsWith("HTTP/1.1 200 ").contains("\"messages\":[]");
-    assertThat(rest(tail)).contains("id: 10-");
+      assertThat(rest(append)).startsWith("HTTP/1.1 202 ").contains("\"satisfied\":false");
+      assertThat(rest(poll)).startsWith("HTTP/1.1 200 ").contains("\"messages\":[]");
+      assertThat(rest(tail)).contains("id: 1-");
+    }
   }
 
   @ParameterizedTest

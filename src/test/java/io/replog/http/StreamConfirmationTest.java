@@ -26,9 +26,9 @@ class StreamConfirmationTest {
   private static final String UP_TO_DATE = "Stream-Up-To-Date";
 
   @AutoClose private final Api master = Api.start();
-  @AutoClose private final Api secondary = Api.start();
+  @AutoClose private Api secondary = Api.start();
   private final ScriptedStreams written = new ScriptedStreams(master.node);
-  private final ScriptedStreams copied = new ScriptedStreams(secondary.node);
+  private ScriptedStreams copied = new ScriptedStreams(secondary.node);
 
   @BeforeEach
   void follow() {
@@ -109,6 +109,10 @@ class StreamConfirmationTest {
 
   @Test
   void aNodeThatDoesNotCatchUpSaysSo() {
+    secondary.close();
+    secondary = Api.brief();
+    copied = new ScriptedStreams(secondary.node);
+    follow();
     written.create("s", "text/plain");
     assertThat(secondary.get(PATH).problem()).isEqualTo("behind");
     await().until(copied.waiting::isEmpty);

@@ -12,6 +12,7 @@ record SimReads(MasterContact contact, Renewals renewals, ReadIndex index) {
   static SimReads of(Node node, NodeLoop loop, MasterCalls calls) {
     MasterContact contact = new MasterContact(node, loop, calls);
     Renewals renewals = new Renewals(node, loop, contact);
-    return new SimReads(contact, renewals, new ReadIndex(node, loop, contact, renewals));
+    return new SimReads(
+        contact, renewals, new ReadIndex(node, loop, contact, renewals, ReadIndex.LIMIT));
   }
 }

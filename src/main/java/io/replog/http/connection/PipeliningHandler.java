@@ -45,8 +45,8 @@ import org.slf4j.LoggerFactory;
  * KiB, and one request for the framework. So no connection can hold up the node's heartbeats.
  *
  * <p><b>Half-close.</b> A client that has closed its output may still read, or may have left: TCP
- * does not tell. Its requests wait for {@value #HALF_CLOSED_SECONDS} s, and then get the response
- * that they would get after their own time limit.
+ * does not tell. Its requests wait for a few seconds, and then get the response that they would get
+ * after their own time limit.
  */
 public final class PipeliningHandler extends ChannelDuplexHandler {
   private static final Logger LOG = LoggerFactory.getLogger(PipeliningHandler.class);
@@ -62,9 +62,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private static final int MAX_HELD_BYTES = 64 << 10;
 
   private static final int HEAD_BYTES = 1 << 10;
-  private static final int HALF_CLOSED_SECONDS = 5;
 
   private final HttpLimits limits;
+  private final Duration halfClosedTimeout;
   private final Exchange.Router router;
   private final ConnectionLimit.Place place;
   private final Deadlines deadlines;
@@ -103,8 +103,13 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** True after the last response. */
   private volatile boolean isFinished;
 
-  public PipeliningHandler(HttpLimits limits, Exchange.Router router, ConnectionLimit.Place place) {
+  public PipeliningHandler(
+      HttpLimits limits,
+      Duration halfClosedTimeout,
+      Exchange.Router router,
+      ConnectionLimit.Place place) {
     this.limits = limits;
+    this.halfClosedTimeout = halfClosedTimeout;
     this.router = router;
     this.place = place;
     this.deadlines = new Deadlines(limits);
@@ -390,7 +395,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     }
     advance();
     if (!isFinished) {
-      every(Duration.ofSeconds(HALF_CLOSED_SECONDS), this::endWaits);
+      every(halfClosedTimeout, this::endWaits);
     }
   }
 

@@ -21,6 +21,7 @@ import io.replog.http.response.OpenResponses;
 import io.replog.http.response.Permits;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
+import io.replog.http.settings.Timeouts;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
 import io.replog.node.api.Node;
@@ -52,9 +53,6 @@ public final class Forwarder {
   private static final int MAX_REQUESTS = 256;
   private static final int MAX_ANSWER_BYTES = 2 << 20;
 
-  /** How long a deposed master may go on with a response that it has begun. */
-  private static final Duration TIME_AFTER_TAKEOVER = Duration.ofSeconds(3);
-
   /** How long a deposed master has to say that it has not taken a request. */
   private static final Duration TIME_TO_REFUSE = Duration.ofMillis(250);
 
@@ -66,6 +64,7 @@ public final class Forwarder {
   private final OpenResponses openResponses;
   private final PeerHttp peers;
   private final ProxyTimeouts timeouts;
+  private final Duration timeAfterTakeover;
   private final Permits appends = new Permits(MAX_REQUESTS);
 
   /** Long polls and slow readers must not take the places of appends. */
@@ -74,7 +73,13 @@ public final class Forwarder {
   /** URL of the master to which the last forwarded request failed; empty if it was answered. */
   private volatile String unreachable = "";
 
-  Forwarder(Node node, OpenResponses openResponses, HttpSettings settings, PeerHttp peers) {
+  Forwarder(
+      Node node,
+      OpenResponses openResponses,
+      HttpSettings settings,
+      Timeouts fixed,
+      PeerHttp peers) {
+    this.timeAfterTakeover = fixed.afterTakeover();
     this.peers = peers;
     this.timeouts = settings.proxy();
     this.node = node;
@@ -187,7 +192,7 @@ public final class Forwarder {
   private void cancelIfDeposed(PeerCall call, String master) {
     ClusterView.Active now = node.cluster().active();
     if (now == null) { // the master may only be late, or about to name its successor
-      CompletableFuture.delayedExecutor(TIME_AFTER_TAKEOVER.toMillis(), MILLISECONDS, Runnable::run)
+      CompletableFuture.delayedExecutor(timeAfterTakeover.toMillis(), MILLISECONDS, Runnable::run)
           .execute(
               () -> {
                 if (node.cluster().active() == null) {
@@ -195,7 +200,7 @@ public final class Forwarder {
                 }
               });
     } else if (!now.url().equals(master)) {
-      call.within(call.head().isDone() ? TIME_AFTER_TAKEOVER : TIME_TO_REFUSE);
+      call.within(call.head().isDone() ? timeAfterTakeover : TIME_TO_REFUSE);
     }
   }
 

@@ -38,6 +38,7 @@ public final class ReadIndex {
   private final MasterContact master;
   private final Renewals renewals;
   private final DecodedRows rows;
+  private final Duration limit;
 
   /** The rounds that have reads, and no result yet. */
   private final Set<Round> open = new LinkedHashSet<>();
@@ -52,7 +53,12 @@ public final class ReadIndex {
    */
   private int resets;
 
-  public ReadIndex(Node node, NodeLoop loop, MasterContact master, Renewals renewals) {
+  /**
+   * @param limit {@link #LIMIT}, except in tests
+   */
+  public ReadIndex(
+      Node node, NodeLoop loop, MasterContact master, Renewals renewals, Duration limit) {
+    this.limit = limit;
     this.node = node;
     this.loop = loop;
     this.master = master;
@@ -97,7 +103,7 @@ public final class ReadIndex {
         renewals.count(row);
       }
     }
-    read.deadlineNanos = loop.nanoTime() + LIMIT.minus(SWEEP_INTERVAL).toNanos();
+    read.deadlineNanos = loop.nanoTime() + limit.minus(SWEEP_INTERVAL).toNanos();
     if (next.reads.isEmpty()) {
       open.add(next);
       scheduleSweep();

@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.config.HttpLimits;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.settings.Timeouts;
 
 /**
  * Passes each request to the end of the pipeline, where a test answers it. POST requests overlap.
@@ -15,7 +16,10 @@ import io.replog.http.response.ClientConnection;
 public final class PassingRouter implements Exchange.Router {
   public static PipeliningHandler newHandler(HttpLimits limits, Channel channel) {
     return new PipeliningHandler(
-        limits, new PassingRouter(), new ConnectionLimit(1, () -> 0).admit(channel));
+        limits,
+        Timeouts.DEFAULT.halfClosed(),
+        new PassingRouter(),
+        new ConnectionLimit(1, () -> 0).admit(channel));
   }
 
   @Override

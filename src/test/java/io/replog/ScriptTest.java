@@ -36,6 +36,7 @@ class ScriptTest {
 
   /** Installs the script with a jar and a JDK. Returns the home of the JDK. */
   private Path install() throws IOException {
+    directory = directory.toRealPath();
     Files.copy(Path.of("replog"), directory.resolve("replog"));
     Files.createDirectories(directory.resolve("src/image"));
     Files.copy(Path.of("src/image/train"), directory.resolve("src/image/train"));
@@ -45,6 +46,7 @@ class ScriptTest {
     Files.createDirectories(jdk.resolve("calls"));
     Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
     program("jdk/bin/java", JAVA);
+    program("jdk/bin/javac", "#!/bin/sh\n");
     // with a low priority, the nodes that fill the cache would take too long on a busy machine
     program("nice", "#!/bin/sh\nshift 2\nexec \"$@\"\n");
     return jdk;
@@ -183,6 +185,21 @@ class ScriptTest {
     program("brew", "#!/bin/sh\n");
 
     assertThat(output(script(jdk, "status"), 1)).contains("brew install openjdk@99");
+  }
+
+  @Test
+  void aJreRunsTheJarButCannotBuildIt() throws Exception {
+    Path jre = install();
+    program("replog", text(Path.of("replog")).replace("needed_java=25", "needed_java=99"));
+    Files.writeString(jre.resolve("release"), "JAVA_VERSION=\"99\"\n");
+    Files.delete(jre.resolve("bin/javac"));
+
+    output(script(jre, "status"), 0);
+    assertThat(calls(jre)).hasSize(1);
+
+    Files.delete(directory.resolve("target/replog.jar"));
+    assertThat(output(script(jre, "status"), 1))
+        .contains("needs JDK 99 or newer: " + jre + " is a JRE, which cannot build the jar");
   }
 
   @Test

@@ -327,7 +327,8 @@ public class CommandsTest {
   }
 
   @Test
-  void verifyChecksDataDirectory(@TempDir Path directory) throws Exception {
+  void verifyChecksDataDirectory(@TempDir Path temporary) throws Exception {
+    Path directory = temporary.toRealPath();
     FileDisk disk = new FileDisk(directory);
     DataDirectory open =
         DataDirectory.open(disk, "n", java.util.UUID::randomUUID, LogOptions.DEFAULT);

@@ -36,6 +36,16 @@ class DocumentedCommandsTest {
     assertThat(checked).isGreaterThan(30);
   }
 
+  /** Ubuntu 22.04 has curl 7.81. */
+  @Test
+  void noCommandNeedsALaterCurl() throws IOException {
+    for (Path page : pages()) {
+      assertThat(code(page).replace("\\\n", ""))
+          .as("%s", page)
+          .doesNotContainPattern("curl .*--json");
+    }
+  }
+
   @Test
   void everyPageWithCommandsSaysWhichOnesATestRuns() throws IOException {
     String table =

@@ -19,6 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -170,7 +171,11 @@ class TerminalWriterTest {
                 System.getProperty("java.class.path"),
                 node.url());
 
-    assertThat(outputOf(script.toString(), "-qec", read, "/dev/null")).contains(SHOWN);
+    String[] inTerminal =
+        OS.LINUX.isCurrentOs()
+            ? new String[] {script.toString(), "-qec", read, "/dev/null"}
+            : new String[] {script.toString(), "-q", "/dev/null", "sh", "-c", read}; // BSD's
+    assertThat(outputOf(inTerminal)).contains(SHOWN);
     assertThat(outputOf("sh", "-c", read)).isEqualTo(HOSTILE + "\n");
   }
 

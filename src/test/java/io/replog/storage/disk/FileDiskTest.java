@@ -98,7 +98,9 @@ class FileDiskTest extends DiskContract {
     assertThatThrownBy(
             () -> DataDirectory.open(new FileDisk(data), "a", UUID::randomUUID, LogOptions.DEFAULT))
         .isInstanceOf(StorageException.class)
-        .hasMessage(file + " is a symbolic link; only the data directory itself may be one");
+        .hasMessage(
+            data.toRealPath().resolve(data.relativize(file))
+                + " is a symbolic link; only the data directory itself may be one");
 
     assertThat(Files.isDirectory(outside) ? new byte[0] : Files.readAllBytes(outside))
         .isEqualTo(before);

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
  * @param property the safety property or the rule that the bug breaks
  * @param profiles the simulator's profiles that find the bug; {@code all} for all profiles
  * @param file the source file below {@code src/main/java/io/replog}, without {@code .java}
- * @param firstRun where in its runs the search begins
+ * @param firstRun the recorded run, which finds the bug; a new search begins there
  * @param original text that the file contains exactly once; white space may differ
  * @param replacement the text that replaces it
  */
@@ -52,6 +53,18 @@ record Mutation(
               head[0], head[1], head[2], head[3], firstRun, part(lines, '-'), part(lines, '+')));
     }
     return all;
+  }
+
+  /** Writes the runs of some mutations, by their names, into a list. */
+  static void record(Path list, Map<String, Integer> runs) throws IOException {
+    List<String> lines = new ArrayList<>();
+    for (String line : Files.readAllLines(list)) {
+      List<String> head = List.of(line.split("\\s+", -1));
+      Integer run = runs.get(head.getFirst());
+      lines.add(
+          run == null ? line : String.join(" ", head.subList(0, 4)) + (run == 1 ? "" : " " + run));
+    }
+    Files.write(list, lines);
   }
 
   private static String part(List<String> lines, char mark) {

@@ -10,34 +10,52 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Inserts the bugs of a list into the product, one after the other, and runs seeds of the simulator
  * until a safety property is violated. Options: {@code seeds=2000}, {@code mutation=NAME} (a
- * regular expression), {@code profile=masters,members}, {@code list=FILE}, {@code jobs=2}.
+ * regular expression), {@code profile=masters,members}, {@code list=FILE}, {@code jobs=2}. With
+ * {@code record}, it writes the run that has found each bug into the list.
  */
 final class MutationMain {
   private static final int SEEDS = 400;
+  private static final Pattern FOUND =
+      Pattern.compile("mutation (\\S+): run=(\\d+) .* found by .*");
 
   private MutationMain() {}
 
   public static void main(String[] arguments) throws Exception {
-    Map<String, String> options = new LinkedHashMap<>();
-    for (String argument : arguments) {
-      String[] parts = argument.split("=", 2);
-      options.put(parts[0], parts.length == 2 ? parts[1] : "");
-    }
+    Map<String, String> options = parse(List.of(arguments));
     boolean found =
         MutationAgent.isLoaded()
             ? search(options)
             : run(Integer.parseInt(options.getOrDefault("jobs", "1")), List.of(arguments));
     System.exit(found ? 0 : 1);
+  }
+
+  private static Map<String, String> parse(List<String> arguments) {
+    Map<String, String> options = new LinkedHashMap<>();
+    for (String argument : arguments) {
+      String[] parts = argument.split("=", 2);
+      options.put(parts[0], parts.length == 2 ? parts[1] : "");
+    }
+    if (options.containsKey("record") && options.containsKey("profile")) {
+      throw new IllegalArgumentException("a recorded run counts in the profiles of the list");
+    }
+    return options;
+  }
+
+  private static Path list(Map<String, String> options) {
+    return Path.of(options.getOrDefault("list", Mutation.LIST.toString()));
   }
 
   /**
@@ -49,6 +67,8 @@ final class MutationMain {
     Path agent = agent();
     try {
       List<Process> processes = new ArrayList<>();
+      List<Thread> readers = new ArrayList<>();
+      Map<String, Integer> runs = new ConcurrentHashMap<>();
       for (int job = 0; job < jobs; job++) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -60,16 +80,34 @@ final class MutationMain {
         command.addAll(arguments);
         command.add("part=" + job + "/" + jobs);
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        Thread.startVirtualThread(() -> process.inputReader().lines().forEach(System.out::println));
+        readers.add(
+            Thread.startVirtualThread(
+                () -> process.inputReader().lines().forEach(line -> print(line, runs))));
         processes.add(process);
       }
       boolean found = true;
       for (Process process : processes) {
         found &= process.waitFor() == 0;
       }
+      for (Thread reader : readers) {
+        reader.join();
+      }
+      Map<String, String> options = parse(arguments);
+      if (options.containsKey("record")) {
+        Mutation.record(list(options), runs);
+      }
       return found;
     } finally {
       Files.delete(agent);
+    }
+  }
+
+  /** Prints a line of a search, and notes the run if that has found a bug. */
+  private static void print(String line, Map<String, Integer> runs) {
+    System.out.println(line);
+    Matcher found = FOUND.matcher(line);
+    if (found.matches()) {
+      runs.put(found.group(1), Integer.parseInt(found.group(2)));
     }
   }
 
@@ -92,8 +130,7 @@ final class MutationMain {
     String name = options.getOrDefault("mutation", ".*");
     int seeds = Integer.parseInt(options.getOrDefault("seeds", String.valueOf(SEEDS)));
     String[] part = options.getOrDefault("part", "0/1").split("/", -1);
-    List<Mutation> all =
-        Mutation.read(Path.of(options.getOrDefault("list", Mutation.LIST.toString())));
+    List<Mutation> all = Mutation.read(list(options));
     boolean found = true;
     for (int i = 0; i < all.size(); i++) {
       Mutation mutation = all.get(i);
@@ -112,6 +149,33 @@ final class MutationMain {
   }
 
   private static boolean search(Mutation mutation, String names, int seeds) throws Exception {
+    long began = System.nanoTime();
+    int[] runs = {0};
+    @Nullable Violation[] found = {null};
+    MutationAgent.with(
+        mutation,
+        () -> {
+          while (runs[0] < seeds && found[0] == null) {
+            Violation violation = simulate(names, mutation.firstRun() + runs[0]++);
+            found[0] = counts(mutation, violation) ? violation : null;
+          }
+        });
+    System.out.printf(
+        "mutation %s: run=%d tried=%d seconds=%.1f %s%n",
+        mutation.name(),
+        mutation.firstRun() - 1 + runs[0],
+        runs[0],
+        (System.nanoTime() - began) / 1e9,
+        found[0] == null ? "SURVIVES" : "found by property " + found[0].getMessage());
+    return found[0] != null;
+  }
+
+  /**
+   * Simulates one run. The runs count from 1, and take the profiles in turn for each seed.
+   *
+   * @param names the profiles, as in {@link Mutation#profiles}
+   */
+  static @Nullable Violation simulate(String names, int run) {
     List<LongFunction<Violation>> profiles =
         switch (names) {
           case RecoveryRun.NAME -> List.of(seed -> new RecoveryRun(seed).run());
@@ -126,27 +190,7 @@ final class MutationMain {
           default ->
               Stream.of(names.split(",", -1)).map(Profile::named).map(MutationMain::runOf).toList();
         };
-    long began = System.nanoTime();
-    int[] runs = {0};
-    @Nullable Violation[] found = {null};
-    MutationAgent.with(
-        mutation,
-        () -> {
-          while (runs[0] < seeds && found[0] == null) {
-            int run = mutation.firstRun() - 1 + runs[0]++;
-            long seed = 1L + run / profiles.size();
-            Violation violation = profiles.get(run % profiles.size()).apply(seed);
-            found[0] = counts(mutation, violation) ? violation : null;
-          }
-        });
-    System.out.printf(
-        "mutation %s: run=%d tried=%d seconds=%.1f %s%n",
-        mutation.name(),
-        mutation.firstRun() - 1 + runs[0],
-        runs[0],
-        (System.nanoTime() - began) / 1e9,
-        found[0] == null ? "SURVIVES" : "found by property " + found[0].getMessage());
-    return found[0] != null;
+    return profiles.get((run - 1) % profiles.size()).apply(1L + (run - 1) / profiles.size());
   }
 
   private static LongFunction<Violation> runOf(Profile profile) {

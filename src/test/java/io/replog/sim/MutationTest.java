@@ -2,9 +2,16 @@ package io.replog.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The simulator finds the bugs that {@link Mutation#LIST} inserts into the product. */
 class MutationTest {
@@ -15,10 +22,34 @@ class MutationTest {
     }
   }
 
+  /** So a commit that brings one of these bugs fails here, also without the test below. */
   @Tag("slow")
   @Tag("simulated")
+  @ParameterizedTest(name = "{0}, run {1}")
+  @MethodSource("recordedRuns")
+  void theUnchangedCodePassesEachRecordedRun(String profiles, int run) {
+    SimulatorMain.quiet(Level.OFF);
+    try {
+      assertThat(MutationMain.simulate(profiles, run)).isNull();
+    } finally {
+      SimulatorMain.quiet(Level.INFO);
+    }
+  }
+
+  static Stream<Arguments> recordedRuns() throws IOException {
+    return Mutation.read(Mutation.LIST).stream()
+        .map(mutation -> Map.entry(mutation.profiles(), mutation.firstRun()))
+        .distinct()
+        .map(run -> Arguments.of(run.getKey(), run.getValue()));
+  }
+
+  @Tag("slow")
+  @Tag("simulated")
+  @Tag("full")
   @Test
-  void findsEveryBugThatIsPlantedInTheSource() throws Exception {
-    assertThat(MutationMain.run(2, List.of())).isTrue();
+  void eachRecordedRunFindsItsBug() throws Exception {
+    assertThat(MutationMain.run(2, List.of("seeds=1")))
+        .as("if the simulator's runs have changed, run `MutationMain record`")
+        .isTrue();
   }
 }

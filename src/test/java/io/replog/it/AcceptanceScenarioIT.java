@@ -44,7 +44,8 @@ class AcceptanceScenarioIT {
 
   @Test
   void anAppendWaitsForTheCopiesItNeedsWithRegisteringSecondaries() throws Exception {
-    TestCluster cluster = TestCluster.with(processes).registering().make();
+    TestCluster cluster =
+        TestCluster.with(processes).jvm(ReplogProcess.TWO_PROCESSORS).registering().make();
     cluster.secondary(0).start();
     cluster.secondary(0).awaitLive(); // the secondary retries until a master answers
     cluster.master().start();

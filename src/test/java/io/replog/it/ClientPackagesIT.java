@@ -49,7 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(400)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("half-1")
 class ClientPackagesIT {
   private static final String TOKEN = "token-of-the-backend";
   private static final String JSON = "application/json";

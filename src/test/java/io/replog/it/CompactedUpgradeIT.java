@@ -5,16 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Takes a compacted cluster of release 0.4.0, with kept files, caps, cuts, a finished erasure and
- * an archive, through an upgrade and back. Each version leads a mixed cluster, compacts and erases
- * in it, and gives its kept files to an empty node of the other version. A secondary of the release
+ * Takes a compacted cluster of a release, with kept files, caps, cuts, a finished erasure and an
+ * archive, through an upgrade and back. Each version leads a mixed cluster, compacts and erases in
+ * it, and gives its kept files to an empty node of the other version. A secondary of the release
  * also returns behind the beginning of the log.
  */
 @Tag("slow")
@@ -31,9 +34,17 @@ class CompactedUpgradeIT {
   private ForgottenData forgotten;
   private long erasure;
 
-  @Test
-  void keptAndErasedDataSurviveAnUpgradeAndARollback() throws Exception {
-    release = ReleasedJar.of("0.4.0", processes);
+  /** Whether the release lets an erasure move idempotency keys into kept files. */
+  private boolean keepsKeys;
+
+  private final Map<String, Long> sequencesOfKeys = new HashMap<>();
+
+  @ParameterizedTest(name = "from {0}")
+  @CsvSource({"0.5.0, true", "0.4.0, false"})
+  void keptAndErasedDataSurviveAnUpgradeAndARollback(String released, boolean keepsKeys)
+      throws Exception {
+    this.keepsKeys = keepsKeys;
+    release = ReleasedJar.of(released, processes);
     archive = processes.newDirectory("archive");
     String archiveUrl = "file://" + archive;
     cluster =
@@ -128,10 +139,21 @@ class CompactedUpgradeIT {
     }
     forgotten.assertErasedIn(archive);
     awaitErasure();
+    sequencesOfKeys.forEach((key, sequence) -> assertThat(appendWith(key)).isEqualTo(sequence));
+  }
+
+  /** A new master rejects a key until it has read those of the kept files. */
+  private long appendWith(String key) {
+    Append append = Append.of("keyed").w("majority").key(key);
+    Wait.until("the master takes " + key, TO_ERASE, () -> master().append(append).status() == 201);
+    return master().append(append).expect(201).json().number("sequence");
   }
 
   /** Asks the standby, which may have another version than the master. */
   private void forgetAndErase() {
+    if (keepsKeys) {
+      sequencesOfKeys.computeIfAbsent("key-" + sequencesOfKeys.size(), this::appendWith);
+    }
     forgotten.advance(master());
     NodeApi standby = cluster.otherMaster(cluster.awaitActive()).api();
     erasure =

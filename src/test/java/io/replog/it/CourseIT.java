@@ -17,7 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * ports. A line that ends in an ampersand starts a process that continues to run. Any other line
  * must end with exit code 0 and print the text after {@code # awaitOutput}.
  */
-@Tag("half-1")
 class CourseIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh course\n(.*?)\n```$");
   private static final Pattern SHOWS = Pattern.compile("^(.*?)\\s+# shows (.*)$");
@@ -121,7 +119,7 @@ class CourseIT {
   }
 
   private static String withFreePorts(String line, Map<String, Integer> ports) {
-    String program = String.join(" ", ReplogProcess.command(ReplogProcess.SMALL, List.of())) + " ";
+    String program = ReplogProcess.shellCommand() + " ";
     return PORT.matcher(line)
         .replaceAll(port -> "" + ports.get(port.group(1)))
         .replace("localhost", "127.0.0.1")

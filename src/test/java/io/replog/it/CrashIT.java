@@ -14,21 +14,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * in every log, once and at its sequence, whatever its write concern was: the master restarts with
  * its disk.
  *
- * <p>{@code -Dreplog.it.crash.rounds=N} sets the number of rounds, {@code -Dreplog.it.crash.seed=N}
+ * <p>{@code -Dreplog.it.crash.rounds=N} sets the number of rounds, {@code -Dreplog.it.seed=N}
  * repeats the choice of nodes.
  */
-@Tag("quick")
+@Tag("slow")
 class CrashIT {
   private static final int ROUNDS = Integer.getInteger("replog.it.crash.rounds", 8);
-  private static final long SEED = Long.getLong("replog.it.crash.seed", System.nanoTime());
+  private static final long SEED = Long.getLong("replog.it.seed", 1);
   private static final int PROGRESS = 30;
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
   @Test
   void acknowledgedEntriesSurviveTheCrashOfAnyNodeAndOfAll() throws Exception {
-    System.out.println("replog.it.crash.seed=" + SEED);
-    TestCluster cluster = TestCluster.with(processes).make().start();
+    System.out.println("replog.it.seed=" + SEED);
+    TestCluster cluster =
+        TestCluster.with(processes).jvm(ReplogProcess.TWO_PROCESSORS).make().start();
     Random random = new Random(SEED);
     try (FaultClients clients = FaultClients.mixed(cluster, 6, 0, SEED)) {
       for (int round = 0; round < ROUNDS; round++) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * <p>{@code -Dreplog.it.cursor.takeovers=20} sets the number of takeovers.
  */
 @Timeout(600)
+@Tag("detection")
 class CursorIT {
   private static final int TAKEOVERS = Integer.getInteger("replog.it.cursor.takeovers", 3);
   private static final Duration SOON = Duration.ofSeconds(30);
@@ -31,7 +33,7 @@ class CursorIT {
 
   @BeforeAll
   static void start() {
-    cluster = TestCluster.with(processes).masters(2).faults().make().start();
+    cluster = TestCluster.with(processes).defaultTimeouts().masters(2).faults().make().start();
   }
 
   @Test

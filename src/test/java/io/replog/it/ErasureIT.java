@@ -48,7 +48,8 @@ class ErasureIT {
         ENDPOINT == null
             ? ObjectStore.of(URI.create(archive))
             : S3Stores.connect(ENDPOINT, place, "test-secret", Map.of());
-    TestCluster.Plan plan = TestCluster.with(processes).masters(2).secondaries(1);
+    TestCluster.Plan plan =
+        TestCluster.with(processes).jvm(ReplogProcess.TWO_PROCESSORS).masters(2).secondaries(1);
     ArchiveIT.aws(ENDPOINT).forEach(plan::setting);
     cluster =
         plan.setting("REPLOG_ARCHIVE_URL", archive)
@@ -120,6 +121,7 @@ class ErasureIT {
     cluster.master().process().kill();
     TestNode copy =
         TestCluster.with(processes)
+            .jvm(ReplogProcess.TWO_PROCESSORS)
             .secondaries(0)
             .setting("REPLOG_COMPACTION_ENABLED", "true")
             .setting("REPLOG_STREAMS_ENABLED", "false")

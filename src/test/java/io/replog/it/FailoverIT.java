@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * generous because build machines are busy.
  */
 @Tag("slow")
-@Tag("half-1")
+@Tag("detection")
 class FailoverIT {
   private static final int COUNT = Integer.getInteger("replog.it.failover.count", 2);
   private static final Duration AT_MOST = Duration.ofSeconds(20);
@@ -33,7 +33,7 @@ class FailoverIT {
 
   @Test
   void theStandbyTakesOverFromAMasterThatCrashesHangsOrStops() throws Exception {
-    TestCluster cluster = TestCluster.with(processes).masters(2).make().start();
+    TestCluster cluster = TestCluster.with(processes).defaultTimeouts().masters(2).make().start();
     Map<String, Consumer<TestNode>> kinds = new LinkedHashMap<>();
     kinds.put("kill -9", node -> node.process().kill());
     kinds.put("SIGSTOP", node -> node.process().pause());

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The secondaries hang or are killed, one after the other, and then run again. */
 @Tag("slow")
+@Tag("detection")
 class FailureDetectionIT {
   /** The master reports UNHEALTHY after 3 s; the rest is for a busy machine. */
   private static final Duration TO_NOTICE = Duration.ofSeconds(8);
@@ -32,7 +33,7 @@ class FailureDetectionIT {
 
   private void failAndRestoreSecondaries(Consumer<TestNode> fail, Consumer<TestNode> restore)
       throws Exception {
-    TestCluster cluster = TestCluster.with(processes).make().start();
+    TestCluster cluster = TestCluster.with(processes).defaultTimeouts().make().start();
     NodeApi master = cluster.api();
     master.append(Append.of("with all").w(3)).expect(201);
 

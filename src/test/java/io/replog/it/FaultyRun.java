@@ -30,6 +30,7 @@ final class FaultyRun {
    */
   static TestCluster.Plan settings(TestCluster.Plan plan) {
     return plan.faults()
+        .defaultTimeouts()
         .setting("REPLOG_SEGMENT_SIZE", "1MiB")
         .setting("REPLOG_REPAIR_TIMEOUT", "10s")
         .setting("REPLOG_SCRUB_RATE", "16MiB")
@@ -57,9 +58,9 @@ final class FaultyRun {
       String checked = HistoryCheck.check(clients, log, directories);
       assertThat(clients.committed()).isPositive();
       verifyDirectories();
-      return "replog.it.nemesis.seed=%d %s: %s".formatted(seed, nemesis.faultCounts(), checked);
+      return "replog.it.seed=%d %s: %s".formatted(seed, nemesis.faultCounts(), checked);
     } catch (Exception | AssertionError failure) {
-      System.out.println("replog.it.nemesis.seed=" + seed);
+      System.out.println("replog.it.seed=" + seed);
       nemesis.events().forEach(System.out::println);
       throw failure;
     }

@@ -193,12 +193,11 @@ class HostileClientsIT {
 
   @Test
   void aMessageCannotControlTheTerminalOfAReader() {
-    String read =
-        String.join(
-            " ", ReplogProcess.command(ReplogProcess.SMALL, List.of("read", "--limit", "1")));
-    var environment = Map.of("REPLOG_URL", node.url().toString(), "REPLOG_TOKEN", TOKEN);
+    String read = ReplogProcess.shellCommand("read", "--limit", "1");
+    var environment =
+        Map.of("REPLOG_URL", node.url().toString(), "REPLOG_TOKEN", TOKEN, "READ", read);
 
-    assertThat(processes.shell(environment, "script -qec '" + read + "' /dev/null").out())
+    assertThat(processes.shell(environment, "script -qec \"$READ\" /dev/null").out())
         .contains("0;title")
         .doesNotContain("\033]", "\007", "\u009b");
     assertThat(processes.shell(environment, read).out()).contains("\033]0;title\007");

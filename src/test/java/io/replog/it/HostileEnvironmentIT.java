@@ -26,7 +26,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * DiskFullIT} tests full disks and {@link FailingFsyncIT} failing ones.
  */
 @Tag("slow")
-@Tag("half-1")
 class HostileEnvironmentIT {
   private static final Duration TO_NOTICE = Duration.ofSeconds(20);
   private static final int PIPE_BYTES = 64 << 10;
@@ -197,7 +196,7 @@ class HostileEnvironmentIT {
     int port = Ports.free(2);
     ReplogProcess cluster =
         command("cluster", "--secondaries", "1", "--port", "" + port, "--data", pipe + "/data");
-    cluster.startThrough("exec >" + output + "; exec");
+    cluster.startThrough("exec >'" + output + "'; exec");
     try (RandomAccessFile reader = new RandomAccessFile(output.toFile(), "rw")) {
       reader.write(new byte[PIPE_BYTES]);
       cluster.start();

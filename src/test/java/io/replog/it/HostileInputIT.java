@@ -34,6 +34,7 @@ class HostileInputIT {
   private static final int MIB = 1 << 20;
   private static final List<String> LITTLE =
       List.of(
+          ReplogProcess.MANY_PROCESSORS,
           "-Xmx64m",
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",

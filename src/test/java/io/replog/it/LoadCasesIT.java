@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 @Tag("load")
 @Timeout(300)
-@Tag("half-0")
+@Tag("full")
 class LoadCasesIT {
   private static final String LOAD = "token-of-the-heavy-client";
   private static final String OTHER = "token-of-another-client";
@@ -76,6 +76,7 @@ class LoadCasesIT {
     Path secret = Files.writeString(files.resolve("secret"), "ours" + "-".repeat(32));
     cluster =
         TestCluster.with(processes)
+            .defaultTimeouts()
             .masters(2)
             .jvm(List.of("@src/image/jvm.options", "-Xmx384m"))
             .setting("REPLOG_AUTH_TOKENS_FILE", tokens.toString())

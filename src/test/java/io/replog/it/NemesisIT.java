@@ -12,13 +12,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * a takeover by another master needs three secondaries, by the same master two; and secondaries
  * alone can be a majority.
  *
- * <p>{@code -Dreplog.it.nemesis.faults=300} sets the number of faults, {@code
- * -Dreplog.it.nemesis.seed=N} repeats the choices.
+ * <p>{@code -Dreplog.it.nemesis.faults=300} sets the number of faults, {@code -Dreplog.it.seed=N}
+ * repeats the choices.
  */
 @Tag("slow")
 class NemesisIT {
   private static final int FAULTS = Integer.getInteger("replog.it.nemesis.faults", 16);
-  private static final long SEED = Long.getLong("replog.it.nemesis.seed", System.nanoTime());
+  private static final long SEED = Long.getLong("replog.it.seed", 1);
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 

@@ -17,14 +17,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** {@code replog cluster}, and the other commands against its nodes. */
 @TestMethodOrder(OrderAnnotation.class)
-@Tag("half-0")
 class OneCommandClusterIT {
   private static final Pattern NODE =
       Pattern.compile("^(\\S+)\\s+(http://\\S+)\\s+process (\\d+)$", Pattern.MULTILINE);

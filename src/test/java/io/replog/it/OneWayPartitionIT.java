@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  *
  * <p>{@code -Dreplog.it.partition.seconds=10} sets the duration of each case.
  */
+@Tag("detection")
 class OneWayPartitionIT {
   private static final Duration TIME =
       Duration.ofSeconds(Integer.getInteger("replog.it.partition.seconds", 2));
@@ -28,7 +30,13 @@ class OneWayPartitionIT {
 
   @Test
   void aNodeThatCannotWinDoesNotDisturbTheMaster() throws Exception {
-    cluster = TestCluster.with(processes).masters(2).portsForMasters(links::port).make().start();
+    cluster =
+        TestCluster.with(processes)
+            .defaultTimeouts()
+            .masters(2)
+            .portsForMasters(links::port)
+            .make()
+            .start();
     int first = cluster.secondary(0).port();
     int second = cluster.secondary(1).port();
     String active = cluster.active().id();

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * again. Each cluster has a standby, because without one the loss of the master ends appends.
  */
 @Tag("slow")
+@Tag("detection")
 class QuorumLossIT {
   private static final Duration TO_NOTICE = Duration.ofSeconds(20);
 
@@ -88,7 +89,13 @@ class QuorumLossIT {
 
   private void start(int secondaries) {
     cluster =
-        TestCluster.with(processes).masters(2).secondaries(secondaries).faults().make().start();
+        TestCluster.with(processes)
+            .defaultTimeouts()
+            .masters(2)
+            .secondaries(secondaries)
+            .faults()
+            .make()
+            .start();
     append(cluster.master());
   }
 

@@ -84,8 +84,7 @@ class ReadmeIT {
   }
 
   private String run(String command, int port) {
-    String program = String.join(" ", ReplogProcess.command(ReplogProcess.SMALL, List.of()));
-    String here = command.replace("./replog", program);
+    String here = command.replace("./replog", ReplogProcess.shellCommand());
     for (int i = 0; i < NODES; i++) {
       here = here.replace("localhost:" + (README_PORT + i), "127.0.0.1:" + (port + i));
     }

@@ -20,7 +20,12 @@ class ReadsIT {
 
   @BeforeAll
   static void start() {
-    cluster = TestCluster.with(processes).setting("REPLOG_FAULTS_ENABLED", "true").make().start();
+    cluster =
+        TestCluster.with(processes)
+            .jvm(ReplogProcess.TWO_PROCESSORS)
+            .setting("REPLOG_FAULTS_ENABLED", "true")
+            .make()
+            .start();
     assertEmptyList(cluster.api());
     assertEmptyList(cluster.secondary(0).api());
     cluster

@@ -2,6 +2,7 @@ package io.replog.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.replog.cli.cluster.LaunchCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -19,9 +20,13 @@ import java.util.concurrent.locks.LockSupport;
  * output to one file.
  */
 final class ReplogProcess {
+  /** With four or more processors, as on most machines, HTTP has threads of its own. */
+  static final String MANY_PROCESSORS = "-XX:ActiveProcessorCount=8";
+
   /** JVM options for a quick start and a small heap. They suffice for a few thousand messages. */
   static final List<String> SMALL =
       List.of(
+          MANY_PROCESSORS,
           "-Xmx128m",
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
@@ -30,6 +35,12 @@ final class ReplogProcess {
           "-Djdk.reflect.useNativeAccessorOnly=true", // reflection then generates no classes
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:ArchiveRelocationMode=0");
+
+  /** Like {@link #SMALL}, but HTTP shares the node's thread. */
+  static final List<String> TWO_PROCESSORS =
+      SMALL.stream()
+          .map(option -> option.equals(MANY_PROCESSORS) ? "-XX:ActiveProcessorCount=2" : option)
+          .toList();
 
   /** JVM options as in production, with a heap that suffices for any log. */
   static final List<String> AS_IN_PRODUCTION =
@@ -87,6 +98,11 @@ final class ReplogProcess {
     }
     command.addAll(arguments);
     return List.copyOf(command);
+  }
+
+  /** Returns the command line of a small JVM for a shell. */
+  static String shellCommand(String... arguments) {
+    return LaunchCommand.shellQuote(command(SMALL, List.of(arguments)));
   }
 
   static Path java() {

@@ -28,7 +28,12 @@ class RetentionIT {
 
   @Test
   void aTrimWaitsForSecondariesThatAreDownAndANewNodeStartsAtTheTrimmedLog() {
-    cluster = TestCluster.with(processes).setting("REPLOG_SEGMENT_SIZE", "1MiB").make().start();
+    cluster =
+        TestCluster.with(processes)
+            .jvm(ReplogProcess.TWO_PROCESSORS)
+            .setting("REPLOG_SEGMENT_SIZE", "1MiB")
+            .make()
+            .start();
     TestNode stopped = cluster.secondary(1);
     fill(6);
     long had = cluster.api().lastSequence();
@@ -75,6 +80,7 @@ class RetentionIT {
   void retentionLimitsTheSizeOfEveryDirectory() {
     cluster =
         TestCluster.with(processes)
+            .jvm(ReplogProcess.TWO_PROCESSORS)
             .secondaries(1)
             .setting("REPLOG_SEGMENT_SIZE", "1MiB")
             .setting("REPLOG_RETENTION_BYTES", "2MiB")

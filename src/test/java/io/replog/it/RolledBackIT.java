@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  *
  * <p>{@code -Dreplog.it.pause.seconds=30} sets how long the master is paused.
  */
+@Tag("detection")
 class RolledBackIT {
   private static final Duration PAUSE =
       Duration.ofSeconds(Integer.getInteger("replog.it.pause.seconds", 8));
@@ -32,7 +34,8 @@ class RolledBackIT {
 
   @Test
   void aResumedMasterRollsBackAndReportsItsUncommittedEntries() throws Exception {
-    TestCluster cluster = TestCluster.with(processes).masters(2).faults().make().start();
+    TestCluster cluster =
+        TestCluster.with(processes).defaultTimeouts().masters(2).faults().make().start();
     TestNode old = cluster.active();
     TestNode other = cluster.otherMaster(old);
     old.api().append(Append.of("kept").w("majority")).expect(201);
@@ -108,7 +111,8 @@ class RolledBackIT {
 
   @Test
   void uncommittedEntriesAreRolledBackWithoutAnotherAppend() {
-    TestCluster cluster = TestCluster.with(processes).masters(2).faults().make().start();
+    TestCluster cluster =
+        TestCluster.with(processes).defaultTimeouts().masters(2).faults().make().start();
     TestNode old = cluster.active();
     TestNode other = cluster.otherMaster(old);
     old.api().append(Append.of("kept").w("majority")).expect(201);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * scenario.
  */
 @Tag("slow")
-@Tag("half-1")
+@Tag("detection")
 class ScenarioIT {
   private static final Duration TO_PLAY = Duration.ofMinutes(3);
 
@@ -64,7 +64,8 @@ class ScenarioIT {
   /** The first play ends with master-1 as the active master. */
   @Test
   void theSplitBrainScenarioCutsOffTheActiveMasterOfARunningCluster() {
-    TestCluster cluster = TestCluster.with(processes).masters(2).faults().make().start();
+    TestCluster cluster =
+        TestCluster.with(processes).defaultTimeouts().masters(2).faults().make().start();
     String urls = cluster.masters().get(0).url() + "," + cluster.masters().get(1).url();
     for (String active : List.of("master-0", "master-1")) {
       Processes.Finished played = processes.run("scenario", "split-brain", "--url", urls);
@@ -75,7 +76,7 @@ class ScenarioIT {
 
   @Test
   void scenariosRunOnARunningCluster(@TempDir Path directory) throws IOException {
-    TestCluster cluster = TestCluster.with(processes).faults().make().start();
+    TestCluster cluster = TestCluster.with(processes).defaultTimeouts().faults().make().start();
     String url = TestNode.url(cluster.master().port()).toString();
     for (String lesson : List.of("write-concern", "inconsistency", "exactly-once")) {
       Processes.Finished played = processes.run("scenario", lesson, "--fast", "--url", url);

@@ -29,11 +29,11 @@ class SecureClusterIT {
           cluster,
           () -> cluster.output().contains("To slow down"));
       String append = printed(cluster, "curl ");
-      String read = String.join(" ", ReplogProcess.command(ReplogProcess.SMALL, List.of("read")));
+      String read = ReplogProcess.shellCommand("read");
 
       assertThat(shell(append)).contains("\"satisfied\":true");
       assertThat(shell(printed(cluster, "export ") + "; " + read)).isEqualTo("hello\n");
-      assertThat(shell(append.replaceFirst("-H @\\S+", ""))).contains("unauthenticated");
+      assertThat(shell(append.replaceFirst("-H @('[^']*'|\\S+)", ""))).contains("unauthenticated");
       assertThat(shell(append.replace("https:", "http:"))).contains("accepts only TLS");
       String register = "{\"id\":\"mine\",\"url\":\"http://127.0.0.1:1\"}";
       assertThat(

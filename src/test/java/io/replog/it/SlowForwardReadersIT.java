@@ -28,7 +28,11 @@ class SlowForwardReadersIT {
   void theStandbyKeepsNoBodyWhileTheResponseWaits() throws IOException {
     var jvm =
         List.of(
-            "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", NodeMemory.TRACKING_OPTION);
+            ReplogProcess.MANY_PROCESSORS,
+            "-Xmx256m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            NodeMemory.TRACKING_OPTION);
     TestCluster cluster =
         TestCluster.with(processes).masters(2).secondaries(1).jvm(jvm).make().start();
     TestNode active = cluster.awaitActive();

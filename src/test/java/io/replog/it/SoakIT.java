@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 class SoakIT {
   private static final int MINUTES = Integer.getInteger("replog.it.soak.minutes", 0);
-  private static final long SEED = Long.getLong("replog.it.nemesis.seed", System.nanoTime());
+  private static final long SEED = Long.getLong("replog.it.seed", 1);
 
   /** Two writers, so that the history of a long run fits into a small heap. */
   private static final int WRITERS = 2;

@@ -12,7 +12,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,7 +24,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * own assertions. Skipped unless {@code src/build/outside-clients} has installed them.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("half-0")
 class StreamClientsIT {
   private static final Path PROGRAMS = Path.of("target", "outside-clients");
 
@@ -135,7 +133,7 @@ class StreamClientsIT {
     Processes.Finished program =
         processes.shell(
             Map.of("WRITE_URL", writeAt.url().toString(), "READ_URL", readAt.url().toString()),
-            "cd " + PROGRAMS + "; exec " + command);
+            "cd '" + PROGRAMS + "'; exec " + command);
     assertThat(program.exitCode()).as("%s%s", program.out(), program.err()).isZero();
     return program.out();
   }

@@ -29,7 +29,6 @@ import picocli.CommandLine.Command;
  * runs.
  */
 @Tag("slow")
-@Tag("half-0")
 class StreamsStayWholeIT {
   private static final Duration TO_HAPPEN = Duration.ofMinutes(1);
   private static final String ENDPOINT = System.getenv("TEST_S3_ENDPOINT");

@@ -36,8 +36,12 @@ final class TestCluster {
 
   /** The plan of a cluster. By default: two declared secondaries without delays or faults. */
   static final class Plan {
+    /** Beside other tests, a healthy node can be silent for longer than the defaults allow. */
+    private static final Map<String, String> LONG_TIMEOUTS =
+        Map.of("REPLOG_ELECTION_TIMEOUT", "3s", "REPLOG_SUSPECTED", "5s", "REPLOG_UNHEALTHY", "8s");
+
     private final Processes processes;
-    private final Map<String, String> environment = new HashMap<>();
+    private final Map<String, String> environment = new HashMap<>(LONG_TIMEOUTS);
     private List<Integer> delaysMs = List.of(0, 0);
     private List<String> jvm = ReplogProcess.SMALL;
     private @Nullable Path keys;
@@ -71,6 +75,14 @@ final class TestCluster {
     /** Gives each master other ports for the secondaries than those on which they listen. */
     Plan portsForMasters(ToIntBiFunction<String, Integer> portForMaster) {
       way = portForMaster;
+      return this;
+    }
+
+    /**
+     * Lets the nodes detect failures as quickly as in production. For the tag {@code detection}.
+     */
+    Plan defaultTimeouts() {
+      environment.keySet().removeAll(LONG_TIMEOUTS.keySet());
       return this;
     }
 

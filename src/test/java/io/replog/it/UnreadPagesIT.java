@@ -71,7 +71,12 @@ class UnreadPagesIT {
         TestCluster.with(processes)
             .secondaries(0)
             .registering()
-            .jvm(List.of("-Xmx256m", "-XX:+UseSerialGC", NodeMemory.TRACKING_OPTION))
+            .jvm(
+                List.of(
+                    ReplogProcess.MANY_PROCESSORS,
+                    "-Xmx256m",
+                    "-XX:+UseSerialGC",
+                    NodeMemory.TRACKING_OPTION))
             .setting("REPLOG_AUTH_TOKENS_FILE", tokens.toString())
             .setting("REPLOG_CLUSTER_SECRET_FILE", secret.toString())
             .setting("REPLOG_TLS_REQUIRED", "false")

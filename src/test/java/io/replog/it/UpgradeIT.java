@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("slow")
 class UpgradeIT {
-  private static final long SEED = Long.getLong("replog.it.upgrade.seed", System.nanoTime());
+  private static final long SEED = Long.getLong("replog.it.seed", 1);
   private static final String TOKEN = "operator-token-0123456789";
   private static final String STREAM = "/v1/stream/s";
 
@@ -39,14 +39,20 @@ class UpgradeIT {
 
   /** Two secondaries give every mix of versions. The last release has the three of production. */
   @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
-  @CsvSource({
-    "0.4.0, true, 3",
-    "0.3.0, true, 2",
-    "0.2.0, false, 2",
-    "0.2.0, true, 2",
-    "0.1.0, true, 2"
-  })
-  void keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(
+  @CsvSource({"0.5.0, true, 3", "0.1.0, true, 2"})
+  void fromTheNewestAndTheOldestRelease(String version, boolean isSecure, int secondaries)
+      throws Exception {
+    keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(version, isSecure, secondaries);
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
+  @CsvSource({"0.4.0, true", "0.3.0, true", "0.2.0, false", "0.2.0, true"})
+  void fromTheReleasesBetween(String version, boolean isSecure) throws Exception {
+    keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(version, isSecure, 2);
+  }
+
+  private void keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(
       String version, boolean isSecure, int secondaries) throws Exception {
     release = ReleasedJar.of(version, processes);
     TestCluster.Plan plan = TestCluster.with(processes).masters(2).secondaries(secondaries);

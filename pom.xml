@@ -33,14 +33,15 @@
     <prometheus.version>1.3.10</prometheus.version>
     <opentelemetry.version>1.62.0</opentelemetry.version>
     <netty.version>4.2.22.Final</netty.version>
-    <jackson-core.version>2.21.10</jackson-core.version>
+    <jackson.version>2.21.10</jackson.version>
+    <micrometer.version>1.15.12</micrometer.version>
     <logback.version>1.5.38</logback.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <commons-lang3.version>3.22.0</commons-lang3.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <aws.version>2.59.7</aws.version>
     <jose4j.version>0.9.7</jose4j.version>
-    <jline.version>3.30.6</jline.version>
+    <jline.version>3.30.17</jline.version>
     <chart.js.version>4.5.1</chart.js.version>
     <swagger-ui.version>5.32.13</swagger-ui.version>
     <playwright.version>1.62.0</playwright.version>
@@ -50,7 +51,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <helm-java.version>0.0.21</helm-java.version>
     <google-java-format.version>1.35.0</google-java-format.version>
-    <surefire.version>3.5.4</surefire.version>
+    <surefire.version>3.6.1</surefire.version>
 
     <!-- For Surefire and Failsafe. The output of passed tests is in target/*-reports/*-output.txt.
          Nodes set the TLS property themselves. The JDK reads it once, at the first handshake of a JVM. -->
@@ -66,10 +67,13 @@
     <!-- JUnit tag expressions: what Surefire and Failsafe run. The profile `slow` selects all tests. -->
     <unit.tags>!slow</unit.tags>
     <it.tags>quick &amp; !slow</it.tags>
+    <!-- when Failsafe looks for tests with the tags `detection` and `load`, none of which is quick -->
+    <slow.phase>none</slow.phase>
 
-    <!-- `mvn verify` checks the format of the sources; `mvn -Pformat validate` formats them -->
-    <format.phase>verify</format.phase>
+    <!-- `mvn -Plint validate` checks the format of the sources and the libraries; `mvn -Pformat validate` formats -->
+    <format.phase>none</format.phase>
     <format.action>check</format.action>
+    <sbom.phase>none</sbom.phase>
 
     <errorprone.args>-XepDisableWarningsInGeneratedCode -XepOpt:NullAway:AnnotatedPackages=io.replog -XepOpt:NullAway:JSpecifyMode=true</errorprone.args>
   </properties>
@@ -96,7 +100,19 @@
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
-        <version>${jackson-core.version}</version>
+        <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-bom</artifactId>
+        <version>${micrometer.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>ch.qos.logback</groupId>
@@ -581,7 +597,6 @@
           </annotationProcessorPaths>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-            <arg>-Werror</arg>
             <arg>-Amicronaut.processing.group=io.replog</arg>
             <arg>-Amicronaut.processing.module=replog</arg>
             <!-- a compilation is too short for the JVM's optimizing compiler, and for a heap that grows step by step -->
@@ -625,14 +640,27 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <groups>(${it.tags}) &amp; !load</groups>
+              <groups>(${it.tags}) &amp; !detection &amp; !load</groups>
               <!-- these JVMs mostly wait for nodes, from which an optimizing compiler would take the processors -->
+              <argLine>-XX:TieredStopAtLevel=1 ${test.jvm}</argLine>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- these nodes have the product's short timeouts, so no browser and no load runs beside them -->
+            <id>detection</id>
+            <phase>${slow.phase}</phase>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <groups>(${it.tags}) &amp; detection</groups>
               <argLine>-XX:TieredStopAtLevel=1 ${test.jvm}</argLine>
             </configuration>
           </execution>
           <execution>
             <!-- these tests use all processors, so no other test runs beside them -->
             <id>load</id>
+            <phase>${slow.phase}</phase>
             <goals>
               <goal>integration-test</goal>
             </goals>
@@ -823,7 +851,7 @@
         <version>2.9.1</version>
         <executions>
           <execution>
-            <phase>verify</phase>
+            <phase>${sbom.phase}</phase>
             <goals>
               <goal>makeBom</goal>
             </goals>
@@ -844,7 +872,7 @@
         <executions>
           <execution>
             <id>known-vulnerabilities</id>
-            <phase>verify</phase>
+            <phase>${sbom.phase}</phase>
             <goals>
               <goal>exec</goal>
             </goals>
@@ -887,6 +915,13 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>lint</id>
+      <properties>
+        <format.phase>validate</format.phase>
+        <sbom.phase>validate</sbom.phase>
+      </properties>
+    </profile>
     <profile>
       <id>format</id>
       <properties>
@@ -967,16 +1002,6 @@
       </build>
     </profile>
     <profile>
-      <!-- With several test JVMs, Surefire also loads the test classes in Maven's own JVM. An older JVM rejects them. -->
-      <id>maven-on-an-older-jdk</id>
-      <activation>
-        <jdk>(,25)</jdk>
-      </activation>
-      <properties>
-        <forkCount>1</forkCount>
-      </properties>
-    </profile>
-    <profile>
       <!-- -Dtest=... runs the named tests, whatever their tags -->
       <id>named-test</id>
       <activation>
@@ -998,6 +1023,7 @@
       </activation>
       <properties>
         <it.tags>any() | none()</it.tags>
+        <slow.phase>integration-test</slow.phase>
       </properties>
     </profile>
     <profile>
@@ -1006,6 +1032,7 @@
       <properties>
         <unit.tags>any() | none()</unit.tags>
         <it.tags>any() | none()</it.tags>
+        <slow.phase>integration-test</slow.phase>
         <test.jit>-XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6</test.jit>
       </properties>
       <build>
@@ -1029,7 +1056,8 @@
               </compilerArgs>
             </configuration>
             <executions>
-              <!-- Passes of their own: the usual ones skip sources that a build without this profile has compiled. -->
+              <!-- Passes of their own: the usual ones skip sources that a build without this profile has compiled.
+                   Only these treat warnings as errors, so a new warning of a later JDK breaks no user's build. -->
               <execution>
                 <id>error-prone-main</id>
                 <phase>process-test-classes</phase>
@@ -1056,6 +1084,7 @@
                   </annotationProcessorPaths>
                   <compilerArgs combine.children="append">
                     <arg>-Xplugin:ErrorProne ${errorprone.args} -Xep:NullAway:ERROR</arg>
+                    <arg>-Werror</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -1085,6 +1114,7 @@
                   </annotationProcessorPaths>
                   <compilerArgs combine.children="append">
                     <arg>-Xplugin:ErrorProne ${errorprone.args} -Xep:NullAway:OFF</arg>
+                    <arg>-Werror</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

@@ -10,17 +10,20 @@ import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.ThrowingConsumer;
 
 @Timeout(60)
 class HostileServerTest {
+  @Tag("slow")
   @Test
   void aBodyThatNeverEndsTimesOut() throws IOException {
     assertTimesOut(ReplogClient::cluster);
   }
 
+  @Tag("slow")
   @Test
   void aListThatStallsTimesOut() throws IOException {
     assertTimesOut(client -> client.read(new Read(1, null, null), entry -> {}));

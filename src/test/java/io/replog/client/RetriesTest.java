@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.ThrowingConsumer;
@@ -106,6 +107,7 @@ class RetriesTest {
         .isInstanceOf(LostAnswerException.class);
   }
 
+  @Tag("slow")
   @Test
   void aRateLimitOutlastsTheAttemptsAndRetryAfterIsObserved() throws ClientException {
     first.answers(503, PROBLEM, "{}", Map.of("Retry-After", "0"));

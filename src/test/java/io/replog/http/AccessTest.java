@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,6 +127,7 @@ class AccessTest {
         .isEqualTo(api.routes());
   }
 
+  @Tag("slow")
   @Test
   void everyRouteFollowsTheAccessTableAndTheDocumentShowsIt() throws IOException {
     Map<String, Caller> callers = callers();

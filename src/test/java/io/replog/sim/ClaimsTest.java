@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Claims in simulated time. {@code -Dclaims.seeds=1000} gives more random runs. */
@@ -30,6 +31,8 @@ class ClaimsTest {
   private int scans;
   private String lease;
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void theInvariantsHoldWithTakeoversAndDyingWorkers() {
     Set<String> met = new TreeSet<>();

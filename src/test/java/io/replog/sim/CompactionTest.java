@@ -27,6 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Directed runs of compaction. {@link KeptInvariants} checks every turn of them too. */
+@Tag("slow")
+@Tag("simulated")
 class CompactionTest {
   private final Scenario run = new Scenario(2, 2);
   private final SimNode master = run.node("master-0");
@@ -371,8 +373,6 @@ class CompactionTest {
   }
 
   @Test
-  @Tag("slow")
-  @Tag("simulated")
   void aStandbyThatHasMissedARebuildSetsAsideTheFileThatOnlyItHas() {
     compacted();
     Catalog intact = master.node().kept().published();

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Masters learn of each other from the secondaries. */
@@ -28,6 +29,8 @@ class OtherMastersTest {
     scenario.pass(LONG);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void mastersKnowEachOther() {
     assertThat(masters(first)).containsExactly(entry("master-1", NodeStatus.HEALTHY));

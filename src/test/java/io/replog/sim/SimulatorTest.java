@@ -20,9 +20,6 @@ import org.junit.jupiter.params.provider.FieldSource;
 class SimulatorTest {
   private static final int TRACE_LINES = 200;
 
-  /** Every build runs the seeds up to this one, and the slow tests run later ones. */
-  private static final int FIRST_SEEDS = 2;
-
   @BeforeAll
   static void quiet() {
     SimulatorMain.quiet(Level.OFF);
@@ -35,12 +32,20 @@ class SimulatorTest {
 
   @ParameterizedTest
   @FieldSource("io.replog.sim.Profile#ALL")
-  void keepsEveryPropertyUnderTheFirstSeeds(Profile profile) {
-    for (long seed = 1; seed <= FIRST_SEEDS; seed++) {
-      runWithoutViolation(seed, profile);
-    }
+  void keepsEveryPropertyUnderTheFirstSeed(Profile profile) {
+    runWithoutViolation(1, profile);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
+  @ParameterizedTest
+  @FieldSource("io.replog.sim.Profile#ALL")
+  void keepsEveryPropertyUnderTheSecondSeed(Profile profile) {
+    runWithoutViolation(2, profile);
+  }
+
+  @Tag("slow")
+  @Tag("simulated")
   @ParameterizedTest
   @FieldSource("io.replog.sim.Profile#WITH_COMPACTION")
   void keepsEveryPropertyDuringCompactionUnderTheFirstSeed(Profile profile) {
@@ -126,7 +131,7 @@ class SimulatorTest {
   @Tag("simulated")
   @Test
   void hasOneHistoryForOneSeed() {
-    for (long seed = FIRST_SEEDS + 1; seed <= FIRST_SEEDS + 2; seed++) {
+    for (long seed = 3; seed <= 4; seed++) {
       for (Profile profile : Profile.ALL) {
         Simulation.Outcome once = runWithoutViolation(seed, profile);
         Simulation.Outcome again = runWithoutViolation(seed, profile);

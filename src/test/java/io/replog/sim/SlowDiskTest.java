@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One secondary whose fsyncs take 2 s each, in virtual time. */
@@ -23,6 +24,8 @@ class SlowDiskTest {
   private final SimClock clock = new SimClock(Trace.off());
   private final SimCluster cluster = SimCluster.ofThree(clock, 7, PlantedPortBug.NONE);
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void aSlowDiskDoesNotDelayAppendsThatDoNotNeedIt() {
     cluster.nodes().forEach(node -> node.slowSyncs(SECOND / 1000));

@@ -90,6 +90,7 @@ class NodeIdentityTest {
         .isInstanceOf(CertificateException.class);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "EC, SHA384withECDSA",

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -24,6 +25,7 @@ class AppendProgressTest {
   @AutoClose private final StubNode node = new StubNode();
   private final StringWriter err = new StringWriter();
 
+  @Tag("slow")
   @Test
   void aLongAppendPrintsWhatItWaitsFor() throws Exception {
     CompletableFuture<Void> copied = new CompletableFuture<>();
@@ -74,6 +76,7 @@ class AppendProgressTest {
     assertThat(node.requests().get(1).header("Idempotency-key")).isEqualTo("k");
   }
 
+  @Tag("slow")
   @Test
   void theReportAppendsNothingWhileARefusedAppendPauses() throws ClientException {
     node.answers(503, "application/problem+json", "{}", Map.of("Retry-After", "4"))

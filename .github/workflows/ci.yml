@@ -17,7 +17,7 @@ concurrency:
 jobs:
   verify:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
@@ -32,7 +32,21 @@ jobs:
         run: |
           "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
           sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
-      - run: .ci/run --all-steps
+      - run: .ci/run --all-steps # on kind
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: "25"
+          cache: maven
+      - run: mvn -B -ntp verify
 
   vulnerabilities:
     runs-on: ubuntu-24.04
@@ -46,39 +60,18 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
-      - run: mvn -B -ntp verify -DskipTests
+      - run: mvn -B -ntp -Plint validate
       - uses: google/osv-scanner-action/osv-scanner-action@06b2ab4348248b456ee06c9e953637f55e03504f # v2.5.0
         with:
           scan-args: |-
             scan
             source
+            --config=src/build/osv-scanner.toml
             --lockfile=target/bom.json
-
-  kubernetes:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
-        with:
-          persist-credentials: false
-          fetch-depth: 0 # k8s/e2e upgrades from the chart of the released commit
-      - run: kind create cluster --config kind-config.yaml
-      - run: docker build -t replog:0.6.0 .
-      - run: kind load docker-image replog:0.6.0 --name replog
-      - name: Install micromamba, with which the tests get their S3 servers
-        run: |
-          "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
-          sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
-      - run: |
-          # the pods reach this machine at the gateway of kind's network
-          gateway=$(docker exec replog-control-plane ip -4 route show default | cut -d' ' -f3)
-          variables=$(src/build/s3-server start target/e2e-s3 "$gateway")
-          eval "$variables"
-          E2E_S3_ENDPOINT=$TEST_S3_ENDPOINT k8s/e2e --without api_down,rescue,cut_link,lost_node # these need hooks
 
   deployments:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
@@ -94,9 +87,9 @@ jobs:
           mkdir bin helm4
           curl -fsSL https://get.helm.sh/helm-v3.19.0-linux-amd64.tar.gz | tar -xzC bin --strip-components 1
           curl -fsSL https://get.helm.sh/helm-v4.1.3-linux-amd64.tar.gz | tar -xzC helm4 --strip-components 1
-          curl -fsSLo bin/skaffold https://storage.googleapis.com/skaffold/releases/v2.16.1/skaffold-linux-amd64
+          curl -fsSLo bin/skaffold https://storage.googleapis.com/skaffold/releases/v2.19.0/skaffold-linux-amd64
           chmod +x bin/skaffold
           echo "$PWD/bin" >>"$GITHUB_PATH"
       - run: kind create cluster --config kind-config.yaml
       - run: .ci/deployments
-      - run: PATH=$RUNNER_TEMP/helm4:$PATH .ci/deployments helm
+      - run: PATH=$RUNNER_TEMP/helm4:$PATH .ci/deployments helm skaffold

@@ -19,7 +19,7 @@ env:
 jobs:
   verify:
     runs-on: ubuntu-24.04
-    timeout-minutes: 100 # the 90 of ci.yml, and the packages
+    timeout-minutes: 190 # the 180 of ci.yml, and the packages
     outputs:
       version: ${{ steps.names.outputs.version }}
       image: ${{ steps.names.outputs.image }}

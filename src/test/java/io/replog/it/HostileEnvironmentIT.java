@@ -168,7 +168,7 @@ class HostileEnvironmentIT {
     Path log = pipe.resolve("log");
     assertThat(new ProcessBuilder("mkfifo", log.toString()).start().waitFor()).isZero();
     // the JVM reports JAVA_TOOL_OPTIONS on standard error, and would block there
-    TestNode master = master("unset JAVA_TOOL_OPTIONS; exec 2>" + log + "; exec");
+    TestNode master = master("unset JAVA_TOOL_OPTIONS; exec 2>'" + log + "'; exec");
     try (RandomAccessFile reader = new RandomAccessFile(log.toFile(), "rw")) {
       reader.write(new byte[PIPE_BYTES]);
       master.start();
@@ -250,7 +250,7 @@ class HostileEnvironmentIT {
           shared.resolve("config").resolve(name + ".yml"),
           "micronaut.server.context-path: /planted");
     }
-    TestNode master = master("cd " + shared + "; exec");
+    TestNode master = master("cd '" + shared + "'; exec");
     master.start();
     master.awaitReady();
     append(master, "a");

@@ -1,6 +1,7 @@
 package io.replog.it;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
@@ -60,7 +61,7 @@ class HostileInputIT {
   private static NodeMemory atTheStart;
 
   @BeforeAll
-  static void start() {
+  static void start() throws IOException {
     int port = Ports.free();
     var data = processes.newDirectory("master-0");
     ReplogProcess process =
@@ -73,6 +74,12 @@ class HostileInputIT {
     node.start();
     node.awaitReady();
     node.api().append(Append.of("the only one").w(1)).expect(201);
+    for (int i = 0; i < 8; i++) { // each HTTP thread takes its first buffers for any request
+      try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        socket.getOutputStream().write("GET /messages HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+        assertThat(socket.getInputStream().readAllBytes()).asString().contains("the only one");
+      }
+    }
     atTheStart = NodeMemory.of(node);
   }
 

@@ -246,7 +246,7 @@ class ReadsIT {
     cutOff.api().put("/faults", "{\"partitionedFrom\":[\"master-0\"]}").expect(200);
     Wait.until(
         "it is UNHEALTHY",
-        Duration.ofSeconds(8),
+        TestNode.TO_START,
         () -> cluster.api().status(cutOff.id()).equals("UNHEALTHY"));
     long sequence = append("without the node that is cut off", 2);
     assertThat(cutOff.api().lastSequence()).isLessThan(sequence);
@@ -254,9 +254,7 @@ class ReadsIT {
     cutOff.api().delete("/faults").expect(204);
 
     Wait.until(
-        "the node has caught up",
-        Duration.ofSeconds(10),
-        () -> cutOff.api().lastSequence() == sequence);
+        "the node has caught up", TestNode.TO_START, () -> cutOff.api().lastSequence() == sequence);
     Wait.until(
         "the node is HEALTHY", SOON, () -> cluster.api().status(cutOff.id()).equals("HEALTHY"));
   }

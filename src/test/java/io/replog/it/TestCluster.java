@@ -78,9 +78,7 @@ final class TestCluster {
       return this;
     }
 
-    /**
-     * Lets the nodes detect failures as quickly as in production. For the tag {@code detection}.
-     */
+    /** Lets the nodes detect failures as quickly as in production. */
     Plan defaultTimeouts() {
       environment.keySet().removeAll(LONG_TIMEOUTS.keySet());
       return this;

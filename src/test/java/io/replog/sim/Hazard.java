@@ -42,6 +42,15 @@ enum Hazard {
   /** Secondaries stay away for so long that retention and compaction go on without them. */
   ABSENCES,
 
+  /** A {@link LivenessPhase}: the nodes outside its core stay dead, paused or cut off. */
+  LASTING_FAULTS,
+  /** Most secondaries outside the core stay sick instead: they answer, but cannot do their work. */
+  SICK_SECONDARIES,
+  /** Most masters outside the core keep a full or hanging disk instead. */
+  SICK_MASTERS,
+  /** The fsyncs of the core take up to a second; beside sick masters only in half of the runs. */
+  SLOW_CORE,
+
   /** As many lying nodes as the ring of keys tolerates, in a {@link ByzantineRun}. */
   LYING_NODES
 }

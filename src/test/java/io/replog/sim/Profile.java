@@ -81,6 +81,17 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .flatMap(plain -> Stream.of(plain.withStreams(), plain.withCompaction()))
           .toList();
 
+  /** Only a core is healed after the random faults, and it must serve ({@link LivenessPhase}). */
+  static final List<Profile> LIVENESS =
+      Stream.of(
+              liveness("silent-nodes"),
+              liveness("sick-secondaries", Hazard.SICK_SECONDARIES),
+              liveness("sick-masters", Hazard.SICK_MASTERS),
+              liveness("slow-core", Hazard.SLOW_CORE),
+              liveness("sick-nodes", Hazard.SICK_SECONDARIES, Hazard.SICK_MASTERS, Hazard.SLOW_CORE))
+          .flatMap(plain -> Stream.of(plain.withStreams(), plain.withCompaction()))
+          .toList();
+
   static final List<Profile> ALL =
       Stream.concat(
               WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())),
@@ -88,7 +99,7 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .toList();
 
   static Profile named(String name) {
-    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES)
+    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES, LIVENESS)
         .flatMap(List::stream)
         .filter(profile -> profile.name().equals(name))
         .findFirst()
@@ -99,6 +110,12 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
                         + name
                         + "; there are "
                         + ALL.stream().map(Profile::name).toList()));
+  }
+
+  private static Profile liveness(String name, Hazard... lasting) {
+    Set<Hazard> hazards = EnumSet.of(Hazard.LASTING_FAULTS, FAULTS, MEMBERS, STOPS, TRIMS);
+    hazards.addAll(List.of(lasting));
+    return new Profile(name, 3, 4, hazards, Duration.ofSeconds(10));
   }
 
   /** Returns this profile with clients of named streams. */

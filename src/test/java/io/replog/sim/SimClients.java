@@ -187,7 +187,7 @@ final class SimClients {
   }
 
   /** Creates an append with a majority's disks. */
-  private Operation.Append majorityAppend(String name) {
+  Operation.Append majorityAppend(String name) {
     int id = history.appends().size();
     Operation.Append append =
         new Operation.Append(

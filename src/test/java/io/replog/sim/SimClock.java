@@ -2,6 +2,7 @@ package io.replog.sim;
 
 import java.time.Duration;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +94,11 @@ final class SimClock {
    */
   void in(long delayNanos, String node, String what, @Nullable Object detail, Runnable task) {
     queue.add(new Event(nowNanos + Math.max(0, delayNanos), planned++, node, what, detail, task));
+  }
+
+  /** Drops the planned events that one of these words names. */
+  void cancel(Set<String> whats) {
+    queue.removeIf(event -> whats.contains(event.what));
   }
 
   /** Runs the next event, unless it is later than the given time. Returns whether there was one. */

@@ -37,6 +37,7 @@ final class SimLoop implements NodeLoop {
   private final String node;
   private final RandomGenerator random;
   private final LongSupplier skewMillis;
+  private final DiskWaits diskWaits;
   private final Runnable inTheMiddle;
   private final Runnable afterTurn;
   private final Consumer<Throwable> fatal;
@@ -66,6 +67,7 @@ final class SimLoop implements NodeLoop {
       String node,
       RandomGenerator random,
       LongSupplier skewMillis,
+      DiskWaits diskWaits,
       Runnable inTheMiddle,
       Runnable afterTurn,
       Consumer<Throwable> fatal) {
@@ -73,6 +75,7 @@ final class SimLoop implements NodeLoop {
     this.node = node;
     this.random = random;
     this.skewMillis = skewMillis;
+    this.diskWaits = diskWaits;
     this.inTheMiddle = inTheMiddle;
     this.afterTurn = afterTurn;
     this.fatal = fatal;
@@ -80,12 +83,12 @@ final class SimLoop implements NodeLoop {
 
   @Override
   public long nanoTime() {
-    return clock.nowNanos();
+    return clock.nowNanos() + diskWaits.aheadNanos();
   }
 
   @Override
   public long currentTimeMillis() {
-    return clock.millis() + skewMillis.getAsLong();
+    return clock.millis() + diskWaits.aheadNanos() / 1_000_000 + skewMillis.getAsLong();
   }
 
   @Override
@@ -112,7 +115,7 @@ final class SimLoop implements NodeLoop {
   public Timer schedule(Duration delay, Runnable task) {
     boolean[] cancelled = {false};
     clock.in(
-        delay.toNanos(),
+        diskWaits.aheadNanos() + delay.toNanos(),
         node,
         "timer",
         null,
@@ -142,7 +145,7 @@ final class SimLoop implements NodeLoop {
 
   @Override
   public void executeInBackground(Runnable task) {
-    if (delaysBackground) {
+    if (delaysBackground || diskWaits.jobNanos() > 0) {
       onOtherThread(
           random.nextLong(random.nextInt(20) == 0 ? 300_000_000 : 3_000_000), "background", task);
     } else {
@@ -152,14 +155,14 @@ final class SimLoop implements NodeLoop {
 
   /** Runs a task on another thread of this process, after a delay. */
   void onOtherThread(long delayNanos, String what, Runnable task) {
-    clock.in(delayNanos, node, what, null, () -> onOtherThreadNow(what, task));
+    clock.in(diskWaits.jobNanos() + delayNanos, node, what, null, () -> onOtherThreadNow(what, task));
   }
 
   private void onOtherThreadNow(String what, Runnable task) {
     if (ended) {
       return;
     }
-    if (paused || inSync || locked) {
+    if (paused || inSync || locked || diskWaits.hangs()) {
       onOtherThread(paused || delaysBackground ? PAUSE_LOOK_NANOS : LONGEST_WAKE_NANOS, what, task);
       return;
     }
@@ -229,7 +232,8 @@ final class SimLoop implements NodeLoop {
   private void planTurn() {
     if (!turnPlanned && !paused && !ended && !inTurn && !locked && !mailbox.isEmpty()) {
       turnPlanned = true;
-      clock.in(random.nextLong(LONGEST_WAKE_NANOS), node, "turn", null, this::turn);
+      long wakeNanos = diskWaits.aheadNanos() + random.nextLong(LONGEST_WAKE_NANOS);
+      clock.in(wakeNanos, node, "turn", null, this::turn);
     }
   }
 

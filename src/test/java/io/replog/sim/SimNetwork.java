@@ -73,6 +73,7 @@ final class SimNetwork {
   private final Map<String, SimNode> byUrl = new HashMap<>();
   private final Set<Direction> cut = new HashSet<>();
   private final Map<Direction, Long> nanosPerByte = new HashMap<>();
+  private final Map<Direction, Double> lostShares = new HashMap<>();
   private final List<Link> links = new ArrayList<>();
   private final NetworkConditions normal;
   private NetworkConditions conditions;
@@ -126,10 +127,16 @@ final class SimNetwork {
     nanosPerByte.put(new Direction(from, to), nanos);
   }
 
+  /** Loses this share of the messages on the links in one direction. */
+  void lose(String from, String to, double share) {
+    lostShares.put(new Direction(from, to), share);
+  }
+
   /** Repairs all directions, and their speed. */
   void mend() {
     cut.clear();
     nanosPerByte.clear();
+    lostShares.clear();
   }
 
   /** Repairs all directions, and restores the normal conditions. */
@@ -394,7 +401,7 @@ final class SimNetwork {
       if (message.feature() != null && !to.adapter.features().contains(message.feature())) {
         throw new AssertionError(to.node.id() + " would not understand " + message);
       }
-      if (link.broken || from.ended) {
+      if (link.broken || from.ended || from.node.diskWaits().isStuck()) {
         return;
       }
       if (queuedBytes() > queueLimitBytes) {
@@ -402,7 +409,7 @@ final class SimNetwork {
         return;
       }
       for (PeerMessage passing : tap.intercept(from.node.id(), to.node.id(), message)) {
-        if (random.nextDouble() >= conditions.lost()) {
+        if (random.nextDouble() >= lostShare()) {
           plan(passing);
           if (random.nextDouble() < conditions.doubled()) {
             plan(passing);
@@ -425,7 +432,8 @@ final class SimNetwork {
           clock.in(waitNanos, to.node.id(), "part", from.node.id(), this::partArrived);
         }
       }
-      long arrival = Math.max(busyUntilNanos, clock.nowNanos()) + delay();
+      long sentNanos = clock.nowNanos() + from.node.diskWaits().aheadNanos();
+      long arrival = Math.max(busyUntilNanos, sentNanos) + delay();
       if (random.nextDouble() < conditions.late()) {
         arrival += random.nextLong(conditions.lateNanos());
       } else {
@@ -470,6 +478,10 @@ final class SimNetwork {
       } else if (to.node.up()) {
         link.breakUp("reset: the other end is another process now");
       }
+    }
+
+    private double lostShare() {
+      return lostShares.getOrDefault(new Direction(from.node.id(), to.node.id()), conditions.lost());
     }
 
     private long nanosPerByte() {

@@ -75,6 +75,7 @@ final class SimNode {
   private final PlantedPortBug portBug;
   private final ClusterEnvironment outside;
   private final EvidenceKeys keys;
+  private final DiskWaits diskWaits;
   private Set<PeerFeature> features = PeerFeature.ALL;
   private @Nullable Boolean compacts;
   private boolean disablesStreams;
@@ -119,6 +120,7 @@ final class SimNode {
     this.slowestSyncNanos = slowestSyncNanos;
     this.watcher = watcher;
     this.portBug = portBug;
+    this.diskWaits = new DiskWaits(clock);
     this.skewMillis = random.nextLong(4000) - 2000;
     this.disk = newDisk();
   }
@@ -193,6 +195,10 @@ final class SimNode {
     return disk;
   }
 
+  DiskWaits diskWaits() {
+    return diskWaits;
+  }
+
   RandomGenerator random() {
     return random;
   }
@@ -260,6 +266,7 @@ final class SimNode {
             id(),
             random.split(),
             () -> skewMillis,
+            diskWaits,
             () -> watcher.inTheMiddle(this),
             () -> watcher.afterTurn(this),
             this::died);
@@ -376,6 +383,9 @@ final class SimNode {
   /** Takes the time of one fsync call. A sync of the log has at least two of them. */
   private void forcing(String path, boolean underLock) {
     SimLoop mine = loop;
+    if (mine != null && mine.busy() && !mine.syncing()) {
+      diskWaits.onFsync(mine);
+    }
     if (mine == null || !interleaved) {
       return;
     }

@@ -62,8 +62,10 @@ final class Simulation {
   private final SimClients clients;
   private final StreamClients streams;
   private final Nemesis nemesis;
+  private final @Nullable LivenessPhase liveness;
   private final int clientCount;
   private final boolean steady;
+  private long eventLimit = EVENT_LIMIT;
 
   private Simulation(long seed, Profile profile, PlantedPortBug portBug, Trace trace) {
     this.seed = seed;
@@ -97,6 +99,10 @@ final class Simulation {
     if (profile.has(Hazard.ABSENCES)) {
       shape = shape.withAbsentAfter(seconds(shapes, 2));
     }
+    boolean checksLiveness = profile.has(Hazard.LASTING_FAULTS);
+    if (checksLiveness) {
+      shape = LivenessPhase.reshape(shape, profile, shapes);
+    }
     this.invariants = new Watcher(shape);
     this.cluster = new SimCluster(shape, clock, trace, random.split(), invariants, portBug);
     invariants.watch(cluster);
@@ -117,7 +123,7 @@ final class Simulation {
             60 + shapes.nextInt(200),
             Duration.ofMillis(1 + shapes.nextInt(profile.has(Hazard.CLOCKS) ? 1500 : 300)),
             repeats);
-    boolean interleaved = shapes.nextInt(3) > 0;
+    boolean interleaved = shapes.nextInt(3) > 0 && !checksLiveness;
     // a turn that takes a second has the same effect as a pause
     this.steady = profile.isCalm() && !interleaved;
     if (interleaved) {
@@ -125,6 +131,7 @@ final class Simulation {
     }
     this.nemesis = new Nemesis(profile, clock, cluster, trace, random.split());
     this.streams = new StreamClients(clock, cluster, invariants, trace, random.split());
+    this.liveness = checksLiveness ? new LivenessPhase(profile, clock, cluster, invariants, trace, random.split()) : null;
     trace.note("seed " + seed + " profile " + profile.name() + " " + shape);
   }
 
@@ -242,6 +249,11 @@ final class Simulation {
     nemesis.start();
     until(profile.length().toNanos());
     nemesis.heal();
+    if (liveness != null) {
+      liveness.run(clients, streams);
+      eventLimit += clock.events();
+      nemesis.heal();
+    }
     clients.stop();
     streams.stop();
     if (profile.has(Hazard.CHURN)) {
@@ -334,7 +346,7 @@ final class Simulation {
 
   private void until(long nanos) {
     while (clock.step(nanos)) {
-      if (clock.events() > EVENT_LIMIT) {
+      if (clock.events() > eventLimit) {
         throw new Violation("10", "no end after " + clock.events() + " events");
       }
     }

@@ -33,6 +33,7 @@ final class SimulatorMain {
           case "all" -> Profile.ALL;
           case "compaction" -> Profile.WITH_COMPACTION;
           case "absences" -> Profile.WITH_ABSENCES;
+          case "liveness" -> Profile.LIVENESS;
           default -> List.of(Profile.named(name));
         };
     boolean failed = false;

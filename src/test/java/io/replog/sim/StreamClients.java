@@ -207,7 +207,7 @@ final class StreamClients {
   }
 
   /** Returns an outcome in the words of the model. */
-  private static String describe(StreamOutcome outcome) {
+  static String describe(StreamOutcome outcome) {
     return switch (outcome) {
       case StreamOutcome.Created c ->
           "Created %s %s %s".formatted(c.isNew() ? "new" : "old", c.next(), c.closed());

@@ -86,7 +86,8 @@ record Core(SimNode master, List<SimNode> secondaries) {
     int seats = configuration.seats().size();
     long held =
         configuration.seats().stream()
-            .filter(seat -> secondaries.stream().anyMatch(s -> s.state().store().equals(seat.store())))
+            .filter(
+                seat -> secondaries.stream().anyMatch(s -> s.state().store().equals(seat.store())))
             .count();
     return held >= QuorumOracle.besideMaster(seats)
         && (isIncumbent || held >= QuorumOracle.withoutMaster(seats));

@@ -32,8 +32,7 @@ final class LastingFaults {
       List.of(Kind.FULL, Kind.OVER_QUOTA, Kind.AT_RESERVE, Kind.HANGING_FSYNC);
 
   private static final List<Kind> OF_SECONDARIES =
-      List.of(
-          Kind.SLOW_FSYNC, Kind.SLOW_LINK, Kind.LOSSY_LINK, Kind.ONE_WAY_LINK, Kind.CRASH_LOOP);
+      List.of(Kind.SLOW_FSYNC, Kind.SLOW_LINK, Kind.LOSSY_LINK, Kind.ONE_WAY_LINK, Kind.CRASH_LOOP);
 
   private static final long MILLISECOND = 1_000_000L;
 

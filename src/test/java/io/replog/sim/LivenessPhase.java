@@ -22,7 +22,7 @@ final class LivenessPhase {
   private static final long MILLISECOND = 1_000_000L;
   private static final long SECOND = 1000 * MILLISECOND;
   private static final Duration STEP = Duration.ofMillis(100);
-  private static final int RESTARTS = 3;
+  private static final int RESTARTS = 6;
   private static final long LONGEST_WAIT_FOR_CORE_NANOS = 90 * SECOND;
 
   /** Far more than any run needs: it ends a storm of events that takes no virtual time. */
@@ -59,7 +59,8 @@ final class LivenessPhase {
     this.random = random;
     this.faults = new LastingFaults(clock, cluster, random);
     boolean isSlow =
-        profile.has(Hazard.SLOW_CORE) && !(profile.has(Hazard.SICK_MASTERS) && random.nextBoolean());
+        profile.has(Hazard.SLOW_CORE)
+            && !(profile.has(Hazard.SICK_MASTERS) && random.nextBoolean());
     this.fsyncNanos = isSlow ? random.nextLong(1, 11) * 100 * MILLISECOND : 0;
   }
 
@@ -68,7 +69,8 @@ final class LivenessPhase {
     boolean isSingle = !profile.has(Hazard.SICK_MASTERS) && random.nextInt(5) == 0;
     int fewest = profile.has(Hazard.SICK_SECONDARIES) && !isSingle ? 3 : 2;
     int secondaries = random.nextInt(fewest, profile.secondaries() + 1);
-    return Records.with(shape, "masters", isSingle ? 1 : shape.masters(), "secondaries", secondaries)
+    return Records.with(
+            shape, "masters", isSingle ? 1 : shape.masters(), "secondaries", secondaries)
         .withAbsentAfter(Duration.ofMillis(random.nextInt(1000, 2000)));
   }
 
@@ -184,7 +186,8 @@ final class LivenessPhase {
       throw new Violation(
           PROPERTY,
           "no steady service within %d s\n  %s\n  %s\n  %s"
-              .formatted(boundNanos / SECOND, String.join("\n  ", story), clients, describeNodes()));
+              .formatted(
+                  boundNanos / SECOND, String.join("\n  ", story), clients, describeNodes()));
     }
   }
 

@@ -88,7 +88,8 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
               liveness("sick-secondaries", Hazard.SICK_SECONDARIES),
               liveness("sick-masters", Hazard.SICK_MASTERS),
               liveness("slow-core", Hazard.SLOW_CORE),
-              liveness("sick-nodes", Hazard.SICK_SECONDARIES, Hazard.SICK_MASTERS, Hazard.SLOW_CORE))
+              liveness(
+                  "sick-nodes", Hazard.SICK_SECONDARIES, Hazard.SICK_MASTERS, Hazard.SLOW_CORE))
           .flatMap(plain -> Stream.of(plain.withStreams(), plain.withCompaction()))
           .toList();
 

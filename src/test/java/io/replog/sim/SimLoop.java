@@ -155,7 +155,8 @@ final class SimLoop implements NodeLoop {
 
   /** Runs a task on another thread of this process, after a delay. */
   void onOtherThread(long delayNanos, String what, Runnable task) {
-    clock.in(diskWaits.jobNanos() + delayNanos, node, what, null, () -> onOtherThreadNow(what, task));
+    clock.in(
+        diskWaits.jobNanos() + delayNanos, node, what, null, () -> onOtherThreadNow(what, task));
   }
 
   private void onOtherThreadNow(String what, Runnable task) {

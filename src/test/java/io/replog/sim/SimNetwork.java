@@ -481,7 +481,8 @@ final class SimNetwork {
     }
 
     private double lostShare() {
-      return lostShares.getOrDefault(new Direction(from.node.id(), to.node.id()), conditions.lost());
+      return lostShares.getOrDefault(
+          new Direction(from.node.id(), to.node.id()), conditions.lost());
     }
 
     private long nanosPerByte() {

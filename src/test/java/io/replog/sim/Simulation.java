@@ -131,7 +131,10 @@ final class Simulation {
     }
     this.nemesis = new Nemesis(profile, clock, cluster, trace, random.split());
     this.streams = new StreamClients(clock, cluster, invariants, trace, random.split());
-    this.liveness = checksLiveness ? new LivenessPhase(profile, clock, cluster, invariants, trace, random.split()) : null;
+    this.liveness =
+        checksLiveness
+            ? new LivenessPhase(profile, clock, cluster, invariants, trace, random.split())
+            : null;
     trace.note("seed " + seed + " profile " + profile.name() + " " + shape);
   }
 

@@ -1,0 +1,45 @@
+package io.replog.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import ch.qos.logback.classic.Level;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A healthy core serves, although the faults of all other nodes never end. */
+@Tag("slow")
+@Tag("simulated")
+class LivenessTest {
+  private static final int SEEDS = 3;
+
+  @BeforeAll
+  static void quiet() {
+    SimulatorMain.quiet(Level.OFF);
+  }
+
+  @AfterAll
+  static void loud() {
+    SimulatorMain.quiet(Level.INFO);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"silent-nodes+streams", "silent-nodes+compaction"})
+  void theCoreServesBesideNodesThatStaySilent(String profile) {
+    Set<String> met = new TreeSet<>();
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      Simulation.Outcome outcome =
+          Simulation.run(seed, Profile.named(profile), PlantedPortBug.NONE);
+      if (outcome.violation() != null) {
+        fail("seed=%d profile=%s".formatted(seed, profile), outcome.violation());
+      }
+      met.addAll(outcome.streams().keySet());
+    }
+    assertThat(met).contains("DEAD", "PAUSED", "CUT_OFF");
+  }
+}

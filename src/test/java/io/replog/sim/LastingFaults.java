@@ -3,10 +3,10 @@ package io.replog.sim;
 import io.replog.node.api.Faults;
 import io.replog.storage.SimDisk;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** The faults of the nodes outside a {@link Core}. None of them ends before {@link #stop}. */
 final class LastingFaults {
@@ -28,11 +28,11 @@ final class LastingFaults {
 
   private static final List<Kind> SILENT = List.of(Kind.DEAD, Kind.PAUSED, Kind.CUT_OFF);
 
-  private static final List<Kind> OF_DISKS =
-      List.of(Kind.FULL, Kind.OVER_QUOTA, Kind.AT_RESERVE, Kind.HANGING_FSYNC);
+  private static final List<Kind> OF_MASTERS =
+      List.of(Kind.FULL, Kind.HANGING_FSYNC, Kind.AT_RESERVE, Kind.OVER_QUOTA);
 
   private static final List<Kind> OF_SECONDARIES =
-      List.of(Kind.SLOW_FSYNC, Kind.SLOW_LINK, Kind.LOSSY_LINK, Kind.ONE_WAY_LINK, Kind.CRASH_LOOP);
+      Stream.of(Kind.values()).filter(kind -> !SILENT.contains(kind)).toList();
 
   private static final long MILLISECOND = 1_000_000L;
 
@@ -53,11 +53,7 @@ final class LastingFaults {
     if (!isSick || random.nextInt(5) == 0) {
       return any(SILENT);
     }
-    List<Kind> kinds = new ArrayList<>(OF_DISKS);
-    if (!node.master()) {
-      kinds.addAll(OF_SECONDARIES);
-    }
-    return any(kinds);
+    return any(node.master() ? OF_MASTERS : OF_SECONDARIES);
   }
 
   void begin(Kind kind, SimNode node) {

@@ -8,6 +8,7 @@ import io.netty.channel.Channel;
 import io.replog.core.stream.Caps;
 import io.replog.core.stream.StreamSettings;
 import io.replog.http.Api.Answer;
+import io.replog.http.connection.ConnectionDrain;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
@@ -72,6 +73,39 @@ class ProxiedReadTest {
     String poll = "{\"streams\":{\"long\":\"-1\"}}";
 
     assertHasLength("POST /v1/poll", poll, api.post("/v1/poll", poll).body());
+  }
+
+  /** After {@code Connection: close}, Node.js takes chunks that break off for a whole body. */
+  @Test
+  void aStoppingNodeSendsALengthAndDoesNotCompress() {
+    try (Api stopping = Api.start()) {
+      String data = "a".repeat(500_000);
+      var streams = new ScriptedStreams(stopping.node);
+      streams.create("long", "text/plain");
+      streams.append("long", data);
+      stopping.bean(ConnectionDrain.class).begin();
+
+      Answer answer = stopping.get(STREAMS + "long", ENCODING, "gzip");
+
+      assertThat(answer.header("Connection")).isEqualTo("close");
+      assertThat(answer.header("Content-Length")).isEqualTo("500000");
+      assertThat(answer.response().headers().map())
+          .doesNotContainKeys("transfer-encoding", "content-encoding");
+      assertThat(answer.body().equals(data)).isTrue();
+    }
+  }
+
+  /** nginx asks for {@code Connection: close} by default. */
+  @Test
+  void aClientThatClosesGetsALengthOrCompression() throws IOException {
+    String request =
+        "GET /v1/stream/long HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n%s\r\n";
+
+    assertThat(api.raw(request.formatted("").getBytes(UTF_8)).split("\r\n\r\n", 2)[0])
+        .containsIgnoringCase("content-length: 3000000")
+        .doesNotContainIgnoringCase("chunked");
+    assertThat(api.raw(request.formatted(ENCODING + ": gzip\r\n").getBytes(UTF_8)))
+        .containsIgnoringCase("content-encoding: gzip");
   }
 
   /** A node that stops or dies closes its sockets without the help of a handler. */

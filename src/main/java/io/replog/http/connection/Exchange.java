@@ -44,8 +44,9 @@ public abstract class Exchange {
   public static final String NO_LENGTH = "-1";
 
   /**
-   * A header with the length of a {@link StreamBody}. A client of HTTP/1.0 gets it as {@code
-   * Content-Length}, and other clients get chunks.
+   * A header with the length of a {@link StreamBody}. The last response of a connection has it as
+   * {@code Content-Length}, and others have chunks. HTTP/1.0 has no chunks, and after {@code
+   * Connection: close}, the {@code fetch} of Node.js takes chunks that break off for a whole body.
    */
   public static final String STREAMED_LENGTH = "Replog-Streamed-Length";
 
@@ -227,11 +228,13 @@ public abstract class Exchange {
     if (length != null) {
       head.headers().remove(STREAMED_LENGTH);
     }
+    if (length != null && !staysOpen) {
+      head.headers()
+          .remove(HttpHeaderNames.TRANSFER_ENCODING)
+          .set(HttpHeaderNames.CONTENT_LENGTH, length);
+    }
     if (version.equals(HttpVersion.HTTP_1_0)) { // has no chunks
       head.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
-      if (length != null) {
-        head.headers().set(HttpHeaderNames.CONTENT_LENGTH, length);
-      }
     } else if (!staysOpen && HttpUtil.isKeepAlive(head)) {
       HttpUtil.setKeepAlive(head, false);
     }

@@ -95,7 +95,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private boolean isClosing;
 
   /** True if a client's next request is its last one. */
-  private boolean isDraining;
+  private volatile boolean isDraining;
 
   /** True if the last response has a body that only the end of the connection delimits. */
   private boolean resetsAtClose;
@@ -118,6 +118,11 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** Returns whether a response that may show the log is not complete. */
   public boolean mayBeReading() {
     return unanswered.stream().anyMatch(Exchange::mayRead);
+  }
+
+  /** Returns whether the node ends this connection, because it stops. Any thread may ask. */
+  public boolean isDraining() {
+    return isDraining;
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.replog.core.stream.Offset;
 import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.connection.Exchange;
+import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
@@ -100,7 +101,7 @@ final class PageBody implements ChunkSource {
   /** Returns the response with this body. */
   MutableHttpResponse<?> sendWith(MutableHttpResponse<?> head, boolean mayCompress) {
     long length = queuedBytes + restBytes;
-    if (mayCompress && length >= MIN_GZIP_BYTES) {
+    if (mayCompress && length >= MIN_GZIP_BYTES && !isLastOfConnection()) {
       gzip = new GzipChunks();
       head.header("Content-Encoding", "gzip");
     } else if (rest == null && queuedBytes <= MemoryBudget.MIN_CHUNK_BYTES) {
@@ -140,6 +141,12 @@ final class PageBody implements ChunkSource {
   public void closed() {
     loader.close();
     chunkMemory.close();
+  }
+
+  /** Such a response needs a length, which a compressed body lacks. */
+  private boolean isLastOfConnection() {
+    PipeliningHandler requests = client.channel().pipeline().get(PipeliningHandler.class);
+    return requests != null && requests.isDraining();
   }
 
   /** Returns whether the next page is among the pieces now. */

@@ -241,6 +241,15 @@ spec:
             summary: Work in a pool of {{ include "replog.fullname" $ }} waits too long
             description: The oldest work of the reader {{ "{{ $labels.reader }}" }} has been unfinished for over 15 minutes. Its workers are dead, hang, fail or are too few.
             runbook: docs/operations.md#work-waits-or-keeps-failing
+        - alert: ReplogPoolVanished
+          expr: last_over_time((max by (reader, prefix) (replog_pool_backlog_streams{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}))[1d:1m]) > 0 unless max by (reader, prefix) (replog_pool_backlog_streams{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"})
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: A pool of {{ include "replog.fullname" $ }} with a backlog has no workers
+            description: The reader {{ "{{ $labels.reader }}" }} had unfinished work, and no worker has claimed at the present master. Its workers are probably dead.
+            runbook: docs/operations.md#work-waits-or-keeps-failing
         - alert: ReplogWorkKeepsFailing
           expr: max by (reader, prefix) (replog_pool_failing_streams{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 0
           for: 10m

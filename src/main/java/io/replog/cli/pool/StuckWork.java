@@ -27,7 +27,7 @@ public final class StuckWork {
 
   private StuckWork() {}
 
-  /** Prints nothing if no work is stuck. A failure costs one line, and not the whole status. */
+  /** Prints nothing if no work waits. A failure costs one line, and not the whole status. */
   public static void print(ReplogClient client, ClusterView view, PrintWriter to) {
     if (StreamsStatus.of(view) == null || view.role().equals("SECONDARY")) {
       return;
@@ -36,8 +36,9 @@ public final class StuckWork {
     to.flush(); // the master may be slow to answer
     Pools pools = client.pools(new Failover(Duration.ZERO, List.of(client.currentUrl())));
     try {
+      List<Pool> known = pools.list().value();
       List<Pool> stuck =
-          pools.list().value().stream()
+          known.stream()
               .filter(StuckWork::isStuck)
               .sorted(Comparator.comparing(Pool::oldestWait).reversed())
               .toList();
@@ -49,6 +50,7 @@ public final class StuckWork {
             "Work is stuck in %s; see: replog pool list%n",
             PoolText.count(stuck.size() - MAX_POOLS, "more pool"));
       }
+      UnclaimedWork.print(client, known, out);
     } catch (ClientException e) {
       if (!(e instanceof ProblemException refused
           && NOT_AVAILABLE.contains(refused.problem().status()))) {

@@ -38,6 +38,12 @@ public record Append(
     if (messages.isEmpty()) {
       throw new IllegalArgumentException("an append has at least one message");
     }
+    for (String message : messages) {
+      Json.encodable(message, "a message");
+    }
+    if (key != null) {
+      Json.encodable(key, "the key");
+    }
   }
 
   /** Creates an append of one message with the defaults of the node. */

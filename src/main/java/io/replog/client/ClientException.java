@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 public abstract sealed class ClientException extends Exception
     permits ProblemException, UnreachableException, LostAnswerException, BadAnswerException {
   private @Nullable Duration retryAfter;
+  private boolean isOutcomeUnknown;
 
   ClientException(String message) {
     super(message);
@@ -14,6 +15,18 @@ public abstract sealed class ClientException extends Exception
 
   ClientException(String message, @Nullable Throwable cause) {
     super(message, cause);
+  }
+
+  /**
+   * Returns whether the cluster may have the write although its call has failed. After false, no
+   * attempt of the call has stored anything, and none will. A read always gets false.
+   */
+  public final boolean isOutcomeUnknown() {
+    return isOutcomeUnknown;
+  }
+
+  final void setOutcomeUnknown(boolean isUnknown) {
+    isOutcomeUnknown = isUnknown;
   }
 
   /** Returns the status of an error response; 0 for any other failure. */

@@ -29,11 +29,12 @@ public final class HoleCheck {
    */
   public void check(Appended next) throws LostAnswerException {
     if (committed != null && isLost(committed, next)) {
-      throw new LostAnswerException(
+      throw failure(
           ("the log has lost confirmed messages, up to the one that had the sequence %d, as after a"
                   + " restore; the entries %d to %d were appended after this hole")
               .formatted(committed.lastSequence(), next.firstSequence(), next.lastSequence()),
-          new Hole());
+          new Hole(),
+          true);
     }
     if (next.committed()) {
       committed = next;
@@ -67,7 +68,7 @@ public final class HoleCheck {
     } catch (ProblemException | BadAnswerException | LostAnswerException unknown) {
       return null;
     }
-    return new LostAnswerException(
+    return failure(
         ("the log has lost confirmed messages, up to the one that had the sequence %d, as after a"
                 + " restore; %s")
             .formatted(
@@ -75,7 +76,8 @@ public final class HoleCheck {
                 isInDoubt
                     ? "the next batch got no answer, and was not repeated"
                     : "the next batch was not appended"),
-        new Hole());
+        new Hole(),
+        isInDoubt);
   }
 
   /** Returns whether a failure, also a producer's, reports a hole. No repetition can fill it. */
@@ -106,10 +108,17 @@ public final class HoleCheck {
       if (e.status() == 410) {
         return false; // retention has passed that place, so no reader meets a hole there
       }
-      throw new LostAnswerException(
+      throw failure(
           "entry %d is appended, but the new master has not confirmed the earlier ones: %s"
               .formatted(next.lastSequence(), e.getMessage()),
-          e);
+          e,
+          true);
     }
+  }
+
+  private static LostAnswerException failure(String text, Exception cause, boolean mayBeStored) {
+    LostAnswerException failure = new LostAnswerException(text, cause);
+    failure.setOutcomeUnknown(mayBeStored);
+    return failure;
   }
 }

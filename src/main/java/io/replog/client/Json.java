@@ -59,6 +59,18 @@ record Json(Map<?, ?> members) {
     return parts;
   }
 
+  /** Returns a text, unless UTF-8 would turn half a surrogate pair in it into a question mark. */
+  static String encodable(String text, String what) {
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))
+          && Character.isBmpCodePoint(text.codePointAt(i++))) {
+        throw new IllegalArgumentException(
+            what + " has half a surrogate pair, which UTF-8 cannot encode");
+      }
+    }
+    return text;
+  }
+
   /** Returns an object with these members. */
   static String write(JsonValues.Content members) {
     return JsonValues.write(

@@ -40,7 +40,7 @@ final class MessageBatches implements Producer.Target<String, Appended> {
         && message.getBytes(UTF_8).length > MAX_MESSAGE_BYTES) {
       throw new IllegalArgumentException("a message has at most 1 MiB");
     }
-    return message;
+    return Json.encodable(message, "a message");
   }
 
   @Override

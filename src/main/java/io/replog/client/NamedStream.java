@@ -171,6 +171,7 @@ public final class NamedStream {
    * Appends a body as it is, and returns the offset after it.
    *
    * @throws LostAnswerException if the outcome is unknown; a {@link #producer} goes on instead
+   * @throws StreamClosedException if the stream is closed
    */
   public String append(String contentType, byte[] data) throws ClientException {
     return send(Kind.SINGLE_WRITE, "POST", path, data, TYPE, contentType).page.nextOffset();
@@ -396,6 +397,7 @@ public final class NamedStream {
                 // only an attempt whose answer was lost can have moved the reader for this worker
                 boolean isOwn =
                     e.status() == 412 && call.isInDoubt() && position(node, reader).equals(to);
+                e.setOutcomeUnknown(call.isInDoubt());
                 return isOwn ? Optional.empty() : Optional.of(e);
               }
             });
@@ -432,10 +434,14 @@ public final class NamedStream {
     return node.send(request, TIMEOUT);
   }
 
-  private static Answer answer(Transport node, HttpResponse<InputStream> head)
-      throws ClientException {
+  private Answer answer(Transport node, HttpResponse<InputStream> head) throws ClientException {
     if (head.statusCode() / 100 != 2) {
-      throw node.errorFrom(head);
+      ClientException error = node.errorFrom(head);
+      throw error instanceof ProblemException refused
+              && refused.status() == 409
+              && header(head, CLOSED).equals("true")
+          ? new StreamClosedException(name, refused.problem())
+          : error;
     }
     StreamPage page =
         new StreamPage(
@@ -444,11 +450,14 @@ public final class NamedStream {
             header(head, NEXT_OFFSET),
             header(head, "Stream-Up-To-Date").equals("true"),
             header(head, CLOSED).equals("true"));
-    if (page.nextOffset().isEmpty()
-        && head.uri().getRawPath().contains("/v1/stream/")
-        && !head.uri().getRawPath().contains("/v1/starts/")
-        && !head.request().method().equals("DELETE")) {
-      throw node.badAnswer(head, "the response has no " + NEXT_OFFSET);
+    String method = head.request().method();
+    if (head.uri().getRawPath().equals(node.url().getRawPath() + path)
+        && !method.equals("DELETE")) {
+      if (page.nextOffset().isEmpty()) {
+        throw node.badAnswer(head, "the response has no " + NEXT_OFFSET);
+      }
+    } else if (!method.equals("GET") && head.statusCode() != 204) {
+      throw node.badAnswer(head, "a node confirms this request with 204");
     }
     return new Answer(page, header(head, "Stream-Cursor"));
   }
@@ -467,6 +476,7 @@ public final class NamedStream {
   }
 
   static String encode(String text) {
-    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+    return URLEncoder.encode(Json.encodable(text, "a name or an offset"), UTF_8)
+        .replace("+", "%20");
   }
 }

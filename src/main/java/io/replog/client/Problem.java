@@ -13,6 +13,12 @@ public record Problem(
     int status, String name, String title, @Nullable String detail, Map<String, String> facts) {
   private static final String TYPES = "urn:replog:problem:";
 
+  /** Returns whether a node has written a problem document. Some gateways write their own. */
+  static boolean isOfNode(Json answer) {
+    String type = answer.text("type");
+    return type != null && type.startsWith(TYPES);
+  }
+
   static Problem of(Json answer, int status) {
     String type = answer.text("type");
     String title = answer.text("title");

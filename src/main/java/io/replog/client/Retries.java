@@ -138,14 +138,18 @@ final class Retries {
             cause = e;
             causeIndex = index;
           }
+          boolean wasInDoubt = isInDoubt;
           index = pauseAfter(e, index);
           if (index < 0) {
-            throw isInDoubt && !isUnknown(cause)
-                ? new LostAnswerException(
-                    urls.get(causeIndex),
-                    "the outcome is unknown; a repetition failed: " + cause.getMessage(),
-                    cause)
-                : cause;
+            ClientException failure =
+                wasInDoubt && !isLost(cause)
+                    ? new LostAnswerException(
+                        urls.get(causeIndex),
+                        "the outcome is unknown; a repetition failed: " + cause.getMessage(),
+                        cause)
+                    : cause;
+            failure.setOutcomeUnknown(isInDoubt);
+            throw failure;
           }
           current = index;
         }
@@ -173,7 +177,7 @@ final class Retries {
         firstFailureNanos = System.nanoTime();
         readyNanos = new long[urls.size()];
       }
-      isInDoubt |= isWrite() && isUnknown(failure);
+      isInDoubt |= isWrite() && mayHaveSucceeded(failure);
       if (!wasNotSent(failure)) {
         hasReachedNode = true;
       }
@@ -215,7 +219,7 @@ final class Retries {
                 || (waitsForFirstNode && failure instanceof UnreachableException)
             : failure instanceof LostAnswerException && kind != Kind.SINGLE_WRITE; // a handshake
       }
-      if (isUnknown(failure)) {
+      if (isLost(failure)) {
         return kind != Kind.SINGLE_WRITE;
       }
       if (!(failure instanceof ProblemException refused)
@@ -226,6 +230,7 @@ final class Retries {
         case 429 -> true;
         case 421 -> urls.size() > 1;
         case 503 -> isPatient || failure.retryAfter() != null;
+        case 500 -> kind == Kind.ENDLESS_READ || (kind == Kind.READ && outages != null);
         default -> failure.status() >= 500 && kind == Kind.ENDLESS_READ;
       };
     }
@@ -255,7 +260,14 @@ final class Retries {
         || failure.getCause() instanceof SSLHandshakeException;
   }
 
-  private static boolean isUnknown(ClientException failure) {
+  private static boolean mayHaveSucceeded(ClientException failure) {
+    return isLost(failure)
+        || failure.status() == 500
+        || (failure instanceof BadAnswerException answer && !answer.isRefusal());
+  }
+
+  /** Returns whether the request has left, and its result has not come back. */
+  private static boolean isLost(ClientException failure) {
     return (failure instanceof LostAnswerException && !wasNotSent(failure))
         || failure.status() == 504;
   }

@@ -81,7 +81,7 @@ final class StreamBatches implements Producer.Target<byte[], String> {
 
   private static void checkJson(byte[] data) {
     try (JsonParser json =
-        JsonFactories.REMOTE.createParser(
+        JsonFactories.STREAM_VALUES.createParser(
             StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(data)).toString())) {
       if (json.nextToken() == null || json.skipChildren().nextToken() != null) {
         throw new IllegalArgumentException("not exactly one JSON value");

@@ -6,6 +6,9 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
@@ -35,8 +38,8 @@ final class Transport implements AutoCloseable {
   /** Longest response that is read at once, in bytes. A command starts with 48 MiB of heap. */
   private static final int MAX_BODY = 4 << 20;
 
-  /** With these, a proxy answers for a node that is away or has not answered in time. */
-  private static final Set<Integer> PROXY_ERRORS = Set.of(502, 503, 504);
+  /** Callers take these for facts about a stream or the log, which only a node knows. */
+  private static final Set<Integer> VERDICTS = Set.of(404, 409, 410, 412);
 
   /** With these, a proxy refuses a request without passing it on. */
   private static final Map<Integer, String> PROXY_REFUSALS =
@@ -53,6 +56,9 @@ final class Transport implements AutoCloseable {
   private final Duration bodyTimeout;
   private final Credentials credentials;
   private final HttpClient http;
+
+  /** The JDK's client uses the selector that was the default when it was built. */
+  private final @Nullable ProxySelector proxies = ProxySelector.getDefault();
 
   Transport(URI url, Limits limits, Credentials credentials) {
     this.url = url;
@@ -86,21 +92,32 @@ final class Transport implements AutoCloseable {
     if (timeout != null) {
       request.timeout(timeout);
     }
+    var body = HttpResponse.BodySubscribers.ofInputStream();
     try {
-      return http.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+      return http.send(request.build(), head -> body);
     } catch (HttpConnectTimeoutException e) {
       throw new UnreachableException(
-          url, "no connection within " + connectTimeout.toSeconds() + " s", e);
+          url, "no connection within " + connectTimeout.toSeconds() + " s" + atProxy(), e);
     } catch (ConnectException e) {
-      throw new UnreachableException(url, reason(e), e);
+      throw new UnreachableException(url, reason(e) + atProxy(), e);
     } catch (HttpTimeoutException e) {
       throw new LostAnswerException(url, "no response before the timeout", e);
     } catch (IOException e) {
       throw lostAnswer(e);
     } catch (InterruptedException e) {
+      // the JDK no longer cancels a request whose head has just arrived
+      body.getBody().thenAccept(Transport::close);
       Thread.currentThread().interrupt();
       throw new LostAnswerException(url, "interrupted", e);
     }
+  }
+
+  /** Names the proxy, if the client connects to one instead of the node. */
+  private String atProxy() {
+    Proxy proxy = proxies == null ? Proxy.NO_PROXY : proxies.select(url).getFirst();
+    return proxy.type() == Proxy.Type.HTTP && proxy.address() instanceof InetSocketAddress address
+        ? " at the proxy " + address.getHostString() + ":" + address.getPort()
+        : "";
   }
 
   /** Sends a {@code GET}, and fails unless its status is 200. The caller must close the body. */
@@ -200,8 +217,12 @@ final class Transport implements AutoCloseable {
 
   /** Closes the body of a response, which ends a read of another thread. */
   static void close(HttpResponse<InputStream> response) {
+    close(response.body());
+  }
+
+  private static void close(InputStream body) {
     try {
-      response.body().close();
+      body.close();
     } catch (IOException e) {
       // nobody reads the response any more
     }
@@ -236,23 +257,33 @@ final class Transport implements AutoCloseable {
       throws LostAnswerException {
     String text = new String(read(response, MAX_PROBLEM), StandardCharsets.UTF_8);
     String type = response.headers().firstValue("Content-Type").orElse("");
-    if (type.startsWith("application/problem+json")) {
+    int status = response.statusCode();
+    String why = type.isEmpty() ? "the response is empty" : "the response has the type " + type;
+    if (type.startsWith("application/problem+json") && status >= 300) {
       try {
-        return new ProblemException(Problem.of(Json.read(text), response.statusCode()));
+        Json document = Json.read(text);
+        Problem problem = Problem.of(document, status);
+        if (Problem.isOfNode(document)
+            || !(mayFollowForwarding(status) || VERDICTS.contains(status))) {
+          return new ProblemException(problem);
+        }
+        why = "another server says: " + problem.title();
       } catch (IOException e) {
-        return badAnswer(response, "the error response is not JSON");
+        why = "the error response is not JSON";
       }
     }
-    String refusal = PROXY_REFUSALS.get(response.statusCode());
+    String refusal = PROXY_REFUSALS.get(status);
     if (refusal != null) {
-      return new ProblemException(new Problem(response.statusCode(), "", refusal, null, Map.of()));
+      return new ProblemException(new Problem(status, "", refusal, null, Map.of()));
     }
-    if (PROXY_ERRORS.contains(response.statusCode())) {
-      return new LostAnswerException(
-          url, "a proxy answered instead (HTTP " + response.statusCode() + ")", null);
-    }
-    return badAnswer(
-        response, type.isEmpty() ? "the response is empty" : "the response has the type " + type);
+    return mayFollowForwarding(status)
+        ? new LostAnswerException(url, "a proxy answered instead (HTTP " + status + ")", null)
+        : badAnswer(response, why);
+  }
+
+  /** Returns whether a proxy may send this status although it has passed the request on. */
+  private static boolean mayFollowForwarding(int status) {
+    return status == 408 || status == 499 || (status >= 500 && status != 501 && status != 505);
   }
 
   /**

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -44,7 +45,7 @@ public final class Worker {
    * @param timeLimit after which a handler is told to stop, and its page has failed; null for none
    * @param growingPauses whether a failed page waits 1 s to 5 min, rather than one lease
    * @param goesOn whether the worker goes on with other streams if the handler throws, a stream
-   *     cannot be read, or the master has no room for a position
+   *     cannot be read, or one position cannot be stored
    * @param waitsForCluster whether the worker waits without limit, also before its first response
    */
   public record Options(
@@ -294,13 +295,20 @@ public final class Worker {
         handler.onConflict(claim, refused);
       } else if (thread.isCutShort()) {
         handler.onWarning(claim.stream(), text, null);
-      } else if (options.goesOn() && (e.status() == 409 || e.status() == 507)) {
+      } else if (options.goesOn() && concernsOneRequest(e)) {
         handler.onWarning(claim.stream(), text, null);
         fail(lease, text);
       } else {
         throw e;
       }
     }
+  }
+
+  /** Returns whether other streams may go on. The next claim fails if the cause is a wider one. */
+  private static boolean concernsOneRequest(ClientException failure) {
+    ClientException last =
+        failure.getCause() instanceof ClientException repetition ? repetition : failure;
+    return last instanceof BadAnswerException || Set.of(409, 500, 507).contains(last.status());
   }
 
   private void fail(Lease lease, String error) {

@@ -2,15 +2,16 @@
  * A Java client for the public HTTP API. The client commands of {@code replog} use it. {@code
  * docs/java-client.md} has a complete example.
  *
- * <p><b>Errors.</b> All methods throw a subclass of {@link io.replog.client.ClientException}:
+ * <p><b>Errors.</b> All methods throw a subclass of {@link io.replog.client.ClientException}. After
+ * a write, {@link io.replog.client.ClientException#isOutcomeUnknown} tells whether the cluster may
+ * have it.
  *
  * <ul>
- *   <li>{@link io.replog.client.ProblemException}: the node returned an error. An append is not in
- *       the log, unless the status is 500 or 504.
+ *   <li>{@link io.replog.client.ProblemException}: the node returned an error.
  *   <li>{@link io.replog.client.UnreachableException}: the client could not connect and sent no
  *       request.
- *   <li>{@link io.replog.client.LostAnswerException}: the client received no complete response. The
- *       outcome is unknown.
+ *   <li>{@link io.replog.client.LostAnswerException}: the client received no complete response, or
+ *       a proxy reported that it got none.
  *   <li>{@link io.replog.client.BadAnswerException}: the server is not a replog node.
  * </ul>
  *

@@ -17,6 +17,18 @@ public final class JsonFactories {
   public static final JsonFactory REMOTE =
       JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
+  /** For the values of streams, in which a node limits only the total length. */
+  public static final JsonFactory STREAM_VALUES =
+      REMOTE
+          .rebuild()
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(Integer.MAX_VALUE)
+                  .maxNumberLength(Integer.MAX_VALUE)
+                  .maxNameLength(Integer.MAX_VALUE)
+                  .build())
+          .build();
+
   private JsonFactories() {}
 
   /** For the HTTP server. Its generators neither close nor flush their target. */

@@ -73,8 +73,9 @@ final class FlakyCluster implements AutoCloseable {
         for (int i = 0; i < reply.headers.length; i += 2) {
           exchange.getResponseHeaders().add(reply.headers[i], reply.headers[i + 1]);
         }
-        exchange.sendResponseHeaders(reply.status, reply.body.isEmpty() ? -1 : reply.body.length());
-        exchange.getResponseBody().write(reply.body.getBytes(UTF_8));
+        String text = StubNode.typed(type, reply.body);
+        exchange.sendResponseHeaders(reply.status, text.isEmpty() ? -1 : text.length());
+        exchange.getResponseBody().write(text.getBytes(UTF_8));
       }
     }
   }

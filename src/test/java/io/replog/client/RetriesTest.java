@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.replog.client.ReplogClientTest.RecordingListener;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,6 +110,40 @@ class RetriesTest {
   }
 
   @Tag("slow")
+  @Test
+  void everyWriteReportsAnUnknownOutcome() {
+    var writes = new ArrayList<>(SINGLE_WRITES);
+    writes.add(client -> client.append(Append.of("a").withKey("k")));
+    writes.add(client -> client.trim(1));
+    writes.add(client -> client.erase(false));
+    writes.add(client -> client.pools().skip("r", "s", "-1"));
+    writes.add(client -> client.stream("s").create("a/b"));
+    writes.add(client -> client.stream("s").close());
+    writes.add(client -> client.stream("s").cut("1"));
+    writes.add(client -> client.stream("s").move("r", "1", "2"));
+    for (var write : writes) {
+      first.answers(500, PROBLEM, "{}").answers(200, HTML, "log in").answers(403, PROBLEM, "{}");
+      for (boolean isUnknown : List.of(true, true, false)) {
+        assertThatThrownBy(() -> write.accept(plain))
+            .isInstanceOfSatisfying(
+                ClientException.class, e -> assertThat(e.isOutcomeUnknown()).isEqualTo(isUnknown));
+      }
+    }
+  }
+
+  @Test
+  void aProxyThatIsAwayGetsTheBlame() {
+    second.close();
+    var away = InetSocketAddress.createUnresolved("127.0.0.1", second.url().getPort());
+    ProxySelector before = ProxySelector.getDefault();
+    ProxySelector.setDefault(ProxySelector.of(away));
+    try (ReplogClient client = new ReplogClient(first.url())) {
+      assertThatThrownBy(client::cluster).hasMessageEndingWith("proxy 127.0.0.1:" + away.getPort());
+    } finally {
+      ProxySelector.setDefault(before);
+    }
+  }
+
   @Test
   void aRateLimitOutlastsTheAttemptsAndRetryAfterIsObserved() throws ClientException {
     first.answers(503, PROBLEM, "{}", Map.of("Retry-After", "0"));

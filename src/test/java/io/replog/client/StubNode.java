@@ -106,13 +106,21 @@ public final class StubNode implements AutoCloseable {
       return;
     }
     answer.due().join();
-    byte[] body = answer.body().getBytes(UTF_8);
+    byte[] body = typed(answer.type(), answer.body()).getBytes(UTF_8);
     exchange.getResponseHeaders().add("Content-Type", answer.type());
     answer.headers().forEach((name, value) -> exchange.getResponseHeaders().add(name, value));
     exchange.sendResponseHeaders(answer.status(), body.length + (answer.cut() ? 1000 : 0));
     exchange.getResponseBody().write(body);
     exchange.getResponseBody().flush();
     exchange.close();
+  }
+
+  /** Gives a problem without a type one of replog, so that a client takes it for a node's. */
+  static String typed(String type, String body) {
+    return type.equals("application/problem+json") && !body.contains("\"type\"")
+        ? body.replaceFirst(
+            "\\{", "{\"type\":\"urn:replog:problem:\"" + (body.equals("{}") ? "" : ","))
+        : body;
   }
 
   @Override

@@ -127,6 +127,33 @@ class WorkerTest {
   }
 
   @Test
+  void theErrorOfOneRequestEndsNoWorker() throws ClientException {
+    node.answers(500, PROBLEM, "{}").answers(524, "text/html", "a proxy");
+    leases(200, "\"messages\":[1]").answers(500, PROBLEM, "{}");
+    leases(200, "\"messages\":[2]").answers(404, "text/html", "a proxy");
+    leases(200, "\"messages\":[3]").answers(504, PROBLEM, "{}").answers(507, PROBLEM, "{}");
+    leases(200, "\"messages\":[4]").answers(204, JSON, "");
+    var handler =
+        new Claim.Handler() {
+          @Override
+          public Result handle(Claim claim) {
+            return claim.page().text().equals("[4]") ? Result.DONE_AND_STOP : Result.DONE;
+          }
+
+          @Override
+          public void onWarning(String stream, String text, Throwable cause) {
+            warnings.add(stream + ": " + text);
+          }
+        };
+
+    client.worker("r", "o/", Worker.Options.DEFAULT, handler).run();
+
+    assertThat(warnings)
+        .hasSize(3)
+        .allMatch(text -> text.startsWith("o/a b: the position was not stored"));
+  }
+
+  @Test
   void aSlowHandlerKeepsItsLease() throws ClientException {
     leases(200, LEASED).answersTo(LEASES, 204, JSON, "").answersTo(POSITION, 204, JSON, "");
 

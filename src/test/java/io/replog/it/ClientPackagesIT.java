@@ -239,8 +239,9 @@ class ClientPackagesIT {
           api.send("PUT", "/v1/stream/" + name, JSON, new byte[0]).expect(201);
           client.call("append", name, "for a stream that does not know the producer").result();
           client.call("closeStream", name).result();
-          assertThat(client.call("append", name, "x").error("ReplogError").text("text"))
-              .contains("closed");
+          assertThat(client.call("append", name, "x").error("StreamClosedError").text("text"))
+              .contains(name, "closed");
+          client.with(Map.of("key", "ключ 1"), "append", name, "c").error("StreamClosedError");
           assertThat(values(client, name)).hasSize(1);
 
           client
@@ -301,6 +302,14 @@ class ClientPackagesIT {
             impatient.call("appendMessage", "in doubt").error("OutcomeUnknownError");
           }
         });
+  }
+
+  @Test
+  void outcomesAndReadsAreTrueBehindAFaultyRelay() throws Exception {
+    TestNode master = cluster.active();
+    sideBySide(
+        driver ->
+            RelayTrial.run(master, driver + "/relayed", url -> new PackageCaller(driver, url)));
   }
 
   @Test

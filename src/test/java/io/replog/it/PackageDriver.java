@@ -63,7 +63,8 @@ final class PackageDriver implements AutoCloseable {
           .toList();
     }
 
-    private Json await() {
+    /** Returns an object with the member {@code result} or {@code error}. */
+    Json await() {
       return end.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
     }
   }

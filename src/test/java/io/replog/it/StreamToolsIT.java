@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.cli.client.AppendCommand;
 import io.replog.cli.client.ReadCommand;
+import io.replog.cli.client.StatusCommand;
 import io.replog.cli.stream.StreamCommand;
 import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.TerminalWriter;
@@ -15,6 +16,7 @@ import io.replog.client.NamedStream;
 import io.replog.client.ProblemException;
 import io.replog.client.Producer;
 import io.replog.client.ReplogClient;
+import io.replog.client.StreamClosedException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -36,6 +38,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -64,10 +68,17 @@ class StreamToolsIT {
   private static TestCluster cluster;
   private static TestNode master;
 
+  private final List<ReplogClient> clients = new ArrayList<>();
+
   @BeforeAll
   static void start() {
     cluster = TestCluster.with(PROCESSES).masters(2).secondaries(1).make().start();
     master = cluster.awaitActive();
+  }
+
+  @AfterEach
+  void closeClients() {
+    clients.forEach(ReplogClient::close);
   }
 
   @Test
@@ -247,6 +258,74 @@ class StreamToolsIT {
   }
 
   @Test
+  void outcomesAndReadsAreTrueBehindAFaultyRelay() throws IOException {
+    RelayTrial.run(master, "relayed", url -> new JavaCaller(client(url)));
+  }
+
+  @Test
+  void aClosedStreamHasAnErrorOfItsOwn() throws Exception {
+    NamedStream stream = client(cluster.otherMaster(master).url()).stream("ended");
+    stream.create("a/b");
+    assertThatThrownBy(() -> stream.append("c/d", new byte[1]))
+        .isExactlyInstanceOf(ProblemException.class);
+    stream.close();
+
+    assertThatThrownBy(() -> stream.append("a/b", new byte[1]))
+        .isInstanceOfSatisfying(
+            StreamClosedException.class, closed -> assertThat(closed.isOutcomeUnknown()).isFalse())
+        .hasMessage("The stream ended is closed");
+  }
+
+  @Test
+  void valuesThatExceedTheLimitsOfParsersStayWhole() {
+    stream(0, "create odd --type application/json");
+    String values =
+        "%s\n%s\n{\"%s\":1}\n"
+            .formatted("7".repeat(4400), "[".repeat(2000) + "]".repeat(2000), "n".repeat(60_000));
+    run(0, values.getBytes(UTF_8), false, "stream append odd -");
+
+    assertThat(stream(0, "read odd")).isEqualTo(values);
+  }
+
+  @Test
+  void textThatWouldLoseItsMeaningIsRefused() throws Exception {
+    ReplogClient client = client(master.url());
+    String half = "👋".substring(0, 1);
+    try (var producer = client.producer()) {
+      assertThat(
+              List.<ThrowingCallable>of(
+                  () -> client.append(io.replog.client.Append.of(half)),
+                  () -> client.append(io.replog.client.Append.of("a").withKey("k" + half)),
+                  () -> client.stream(half + "a").delete(),
+                  () -> producer.send("👋".substring(1)).get()))
+          .allSatisfy(call -> assertThatThrownBy(call).hasMessageContaining("half a surrogate"));
+      long sequence = producer.send("👋").get().lastSequence();
+      assertThat(master.api().get("/messages/" + sequence).json().text("message")).isEqualTo("👋");
+    }
+  }
+
+  /** This master has seen no claim, like one that has restarted since the workers died. */
+  @Test
+  void statusNamesABacklogWhosePoolTheMasterDoesNotKnow() {
+    for (String name : List.of("backlog/eu/1", "backlog/us/2")) {
+      stream(0, "create " + name);
+      stream(0, "append " + name + " done");
+      stream(0, "reset " + name + " --reader a-shipper --offset now");
+    }
+    assertThat(run(0, new byte[0], false, "status")).doesNotContain("a-shipper");
+
+    stream(0, "append backlog/eu/1 new");
+    stream(0, "append backlog/us/2 new");
+    assertThat(run(0, new byte[0], false, "status"))
+        .contains(
+            "Work may wait: a-shipper has at least 2 streams behind",
+            "see: replog pool show --reader=a-shipper backlog/\n");
+
+    master.api().post("/v1/claims/a-shipper?wait=0&prefix=backlog/", "").expect(200);
+    assertThat(run(0, new byte[0], false, "status")).doesNotContain("may wait: a-shipper");
+  }
+
+  @Test
   void ofTwoWorkersWithTheSamePageOneFails() throws Exception {
     stream(0, "create twice");
     stream(0, "append twice job");
@@ -320,6 +399,11 @@ class StreamToolsIT {
     }
   }
 
+  private ReplogClient client(URI url) {
+    clients.add(new ReplogClient(url));
+    return clients.getLast();
+  }
+
   private static int conditional(String method, String header, String value) throws Exception {
     return viaStandby(method, "conditional", new byte[] {'a'}, TYPE, "a/b", header, value)
         .statusCode();
@@ -354,6 +438,7 @@ class StreamToolsIT {
             .addSubcommand(new StreamCommand(in, bytes))
             .addSubcommand(new AppendCommand(in))
             .addSubcommand(new ReadCommand())
+            .addSubcommand(new StatusCommand())
             .setOut(out)
             .setErr(out)
             .setExecutionExceptionHandler((failure, _, _) -> Failure.report(failure, out))

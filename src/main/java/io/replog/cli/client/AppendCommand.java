@@ -13,7 +13,6 @@ import io.replog.client.Append;
 import io.replog.client.Appended;
 import io.replog.client.ClientException;
 import io.replog.client.HoleCheck;
-import io.replog.client.LostAnswerException;
 import io.replog.client.ProblemException;
 import io.replog.client.Producer;
 import io.replog.client.ReplogClient;
@@ -111,7 +110,7 @@ public final class AppendCommand extends ReplogCommand {
       }
       return exitCode;
     } catch (ClientException e) {
-      if (text.equals("-") || isUnknown(e)) {
+      if (text.equals("-") || e.isOutcomeUnknown()) {
         err().println("replog: to repeat the command without a duplicate, add --key " + repeatKey);
       }
       throw e;
@@ -119,12 +118,6 @@ public final class AppendCommand extends ReplogCommand {
       Thread.currentThread().interrupt();
       throw new CommandFailedException("interrupted; some lines may be in the log");
     }
-  }
-
-  /** Returns whether the message may be in the log although the append failed. */
-  private static boolean isUnknown(ClientException failure) {
-    return failure instanceof LostAnswerException
-        || (failure instanceof ProblemException answer && answer.problem().status() == 504);
   }
 
   private void check() {

@@ -23,6 +23,7 @@ final class AppendProgress {
   private final Progress counter;
   private final long beganNanos = System.nanoTime();
   private boolean answered;
+  private boolean hasAsked;
 
   private AppendProgress(PrintWriter err) {
     this.err = err;
@@ -64,6 +65,9 @@ final class AppendProgress {
     try {
       // after a refusal, the reporter's request could append a message that counts as refused
       return client.append(append, _ -> reporter.interrupt());
+    } catch (ClientException e) {
+      progress.endAfter(e, append);
+      throw e;
     } finally {
       progress.end();
       reporter.interrupt();
@@ -74,6 +78,9 @@ final class AppendProgress {
   private void report(ReplogClient client, Append append, Duration silence) {
     try {
       Thread.sleep(silence);
+      if (!beginAsking()) {
+        return;
+      }
       // the same key: the node appends nothing, and answers at once where the entry is
       Appended entry = client.append(append.withTimeout(Duration.ZERO));
       if (!entry.satisfied()) {
@@ -120,6 +127,22 @@ final class AppendProgress {
       counter.clear();
       TerminalWriter.escaping(err).println(text);
     }
+  }
+
+  private synchronized boolean beginAsking() {
+    hasAsked = !answered;
+    return hasAsked;
+  }
+
+  /** The report's request is an attempt too, and may have succeeded where the first one has not. */
+  private synchronized void endAfter(ClientException failure, Append append) {
+    if (hasAsked && !failure.isOutcomeUnknown()) {
+      print(
+          "replog: a second request has asked for the progress, so the message may be in the log,"
+              + " with the key "
+              + append.key());
+    }
+    end();
   }
 
   private synchronized void end() {

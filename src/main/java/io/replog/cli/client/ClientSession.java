@@ -9,7 +9,6 @@ import io.replog.client.Append;
 import io.replog.client.Appended;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
-import io.replog.client.LostAnswerException;
 import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
@@ -141,7 +140,7 @@ final class ClientSession implements AutoCloseable {
                 : "interrupted");
       }
       return fail(
-          e instanceof LostAnswerException
+          e.isOutcomeUnknown()
               ? Failure.message(e) + "; the message may be in the log: check with list"
               : Failure.text(e));
     }

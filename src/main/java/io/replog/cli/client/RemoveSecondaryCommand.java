@@ -9,7 +9,6 @@ import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.CompactionStatus;
-import io.replog.client.LostAnswerException;
 import io.replog.client.ReplogClient;
 import io.replog.config.SettingType;
 import java.time.Duration;
@@ -58,7 +57,10 @@ public final class RemoveSecondaryCommand extends ReplogCommand {
         }
         Thread.sleep(POLL_INTERVAL);
       }
-    } catch (LostAnswerException e) {
+    } catch (ClientException e) {
+      if (!e.isOutcomeUnknown()) {
+        throw e;
+      }
       throw new CommandFailedException(
           Failure.text(e)
               + "\n  The removal may go on nevertheless. 'replog status' then shows LEAVING");

@@ -9,7 +9,6 @@ import io.replog.cli.terminal.Progress;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
-import io.replog.client.LostAnswerException;
 import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
 import io.replog.client.Trimmed;
@@ -103,7 +102,7 @@ public final class TrimCommand extends ReplogCommand {
       }
     } catch (ClientException e) {
       boolean mayHaveBegun =
-          e instanceof LostAnswerException
+          e.isOutcomeUnknown()
               || (e instanceof ProblemException refused && refused.problem().status() >= 500);
       if (!hasBegun && !mayHaveBegun) {
         throw e;

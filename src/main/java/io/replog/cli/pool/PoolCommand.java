@@ -7,7 +7,6 @@ import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.ClientException;
-import io.replog.client.LostAnswerException;
 import io.replog.client.Pool;
 import io.replog.client.Pools;
 import io.replog.client.Pools.Answer;
@@ -122,7 +121,10 @@ public final class PoolCommand extends ReplogCommand {
       Answer<Pools.Skipped> skipped;
       try {
         skipped = needingPools(() -> client.pools().skip(reader, name, position));
-      } catch (LostAnswerException e) {
+      } catch (ClientException e) {
+        if (!e.isOutcomeUnknown()) {
+          throw e;
+        }
         throw new CommandFailedException(
             "%s\n  the append may be skipped; this skips nothing more: %s"
                 .formatted(

@@ -315,8 +315,14 @@ public final class ScenarioReader {
     if (messages.isEmpty()) {
       throw map.wrong("'append' must contain a message");
     }
-    Append append =
-        new Append(messages, concern(map), map.bool("j"), map.duration("timeout"), map.text("key"));
+    Append append;
+    try {
+      append =
+          new Append(
+              messages, concern(map), map.bool("j"), map.duration("timeout"), map.text("key"));
+    } catch (IllegalArgumentException e) {
+      throw map.wrong(String.valueOf(e.getMessage()));
+    }
     String to = map.has("to") ? node(map, "to") : "master";
     String as = map.text("as");
     YamlObject expect = map.map("expect");

@@ -36,7 +36,12 @@ public final class Failure {
         err.println("replog: " + bad.getMessage());
         return ExitCodes.USAGE;
       }
-      case ClientException call -> err.println("replog: " + text(call));
+      case ClientException call -> {
+        err.println("replog: " + text(call));
+        if (call.isOutcomeUnknown()) {
+          err.println("  the cluster may have the write nevertheless");
+        }
+      }
       case CheckedOutput.OutputFailedException reported -> {
         return ExitCodes.DONE; // Commands decides whether the failed output is a failure
       }

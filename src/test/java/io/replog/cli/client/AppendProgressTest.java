@@ -1,6 +1,7 @@
 package io.replog.cli.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.client.Append;
 import io.replog.client.Appended;
@@ -77,6 +78,26 @@ class AppendProgressTest {
   }
 
   @Tag("slow")
+  @Test
+  void aRefusalAfterTheReportsRequestLeavesTheOutcomeUnknown() {
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    node.answersOnce(asked, 507, "application/problem+json", "{}")
+        .answers(507, "application/problem+json", "{}");
+    Thread.startVirtualThread(
+        () -> {
+          Awaitility.await().forever().until(() -> node.requests().size() == 2);
+          asked.complete(null);
+        });
+    try (ReplogClient client = new ReplogClient(node.url())) {
+      assertThatThrownBy(
+              () ->
+                  AppendProgress.append(
+                      client, Append.of("m").withKey("k"), new PrintWriter(err), Duration.ZERO))
+          .isInstanceOf(ClientException.class);
+    }
+    assertThat(err.toString()).contains("may be in the log, with the key k");
+  }
+
   @Test
   void theReportAppendsNothingWhileARefusedAppendPauses() throws ClientException {
     node.answers(503, "application/problem+json", "{}", Map.of("Retry-After", "4"))

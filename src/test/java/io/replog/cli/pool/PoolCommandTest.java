@@ -101,6 +101,20 @@ class PoolCommandTest {
   }
 
   @Test
+  void everyCommandSaysIfTheClusterMayHaveItsWrite() {
+    node.answers(524, "text/html", "a proxy");
+    assertThat(replog(1, "stream delete o/7")).contains("524", "may have the write");
+    node.answers(404, "text/html", "a proxy");
+    assertThat(replog(1, "stream delete o/7")).contains("not respond like").doesNotContain("may");
+    node.answers(500, PROBLEM, "{}");
+    assertThat(replog(1, "append m")).contains("add --key", "may have the write");
+    node.answers(500, PROBLEM, "{}");
+    assertThat(replog(1, "remove-secondary s")).contains("may go on");
+    node.answers(500, PROBLEM, "{}");
+    assertThat(replog(1, "stream read o/7")).doesNotContain("may");
+  }
+
+  @Test
   void aSkipWarnsUnlessTheFailedPageHadOneAppendAndNamesTheWayBack() {
     assertThat(skip(9, "no item", false))
         .contains("  42", "replog stream reset --reader=r --offset=-1 o/7", "may be a good one");

@@ -1,9 +1,13 @@
 // Appends to streams exactly once, and in the order of the calls.
-import type { Answer, Cluster } from "./cluster.js";
-import { OutcomeUnknownError, hasStatus } from "./errors.js";
-import { JSON_TYPE, isJson, offsetOf, pathOf, poll, randomId } from "./pages.js";
+import type { Call, Cluster } from "./cluster.js";
+import { OutcomeUnknownError, ReplogError, StreamClosedError, hasStatus, isRefusal, named } from "./errors.js";
+import type { CallOptions } from "./options.js";
+import type { Answer } from "./outcomes.js";
+import { offsetOf, pathOf, poll, randomId } from "./pages.js";
+import { Queue } from "./queue.js";
+import { type Content, idOfKey } from "./values.js";
 
-export interface AppendOptions {
+export interface AppendOptions extends CallOptions {
   /** Throws an OffsetMismatchError unless the stream ends at this offset. */
   at?: string;
   /** A later call with the same key stores nothing, while the stream remembers the key. */
@@ -14,11 +18,6 @@ export interface AppendOptions {
   contentType?: string;
 }
 
-interface Content {
-  body: string | Uint8Array<ArrayBuffer>;
-  type: string;
-}
-
 interface Producer {
   id: string;
   epoch: number;
@@ -26,77 +25,79 @@ interface Producer {
   number: number;
 }
 
+interface Stored {
+  offset: string;
+  isDuplicate: boolean;
+}
+
 const MAX_IDLE_PRODUCERS = 1000;
-
-export function encode(value: unknown, type?: string): Content {
-  if (value instanceof ArrayBuffer) return encode(new Uint8Array(value), type);
-  if (ArrayBuffer.isView(value)) {
-    return { body: new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice(), type: type ?? "application/octet-stream" };
-  }
-  if (type === undefined || isJson(type)) return encodeAll([value]);
-  if (typeof value === "string") return { body: value, type };
-  throw new TypeError(`a stream of ${type} takes bytes or a string`);
-}
-
-export function encodeAll(values: Iterable<unknown>): Content {
-  const texts = Array.from(values, (value) => {
-    const text = value instanceof Blob || value instanceof Promise ? undefined : (JSON.stringify(value) as string | undefined);
-    if (text === undefined) throw new TypeError(`${Object.prototype.toString.call(value)} is not a JSON value`);
-    return text;
-  });
-  return { body: `[${texts.join()}]`, type: JSON_TYPE };
-}
+const MAX_ID_BYTES = 200;
 
 export class Appends {
   readonly #cluster: Cluster;
   /** A failure begins a new epoch. So no number ever has two bodies, and the stream refuses a failed append that arrives after the next one. */
   readonly #producers = new Map<string, Producer>();
-  readonly #lastInLine = new Map<string, Promise<unknown>>();
+  readonly #queues = new Map<string, Queue>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
-  /** Runs a write after the earlier ones of its stream have ended. */
-  async inTurn<T>(name: string, write: () => Promise<T>): Promise<T> {
-    const result = (this.#lastInLine.get(name) ?? Promise.resolve()).then(write, write);
-    this.#lastInLine.set(name, result);
+  /** Runs a write after the earlier ones of its stream have ended. The write gets the rules for its requests. */
+  async inTurn<T>(name: string, signal: AbortSignal | undefined, write: (call: Call) => Promise<T>): Promise<T> {
+    signal?.throwIfAborted();
+    const queue = this.#queues.get(name) ?? new Queue(1);
+    this.#queues.set(name, queue);
+    const outage = await queue.enter(signal);
     try {
-      return await result;
+      return await write({ stream: name, lane: "writes", turn: { queue, outage }, isWrite: true, signal });
     } finally {
-      if (this.#lastInLine.get(name) === result) this.#lastInLine.delete(name);
+      queue.leave();
+      if (queue.isIdle) this.#queues.delete(name);
     }
   }
 
-  async append(name: string, { body, type }: Content, { at, key, create }: AppendOptions): Promise<string> {
-    if (at === "" || key === "") throw new TypeError("neither at nor key may be empty");
+  async append(name: string, content: Content, { at, key, create, signal }: AppendOptions): Promise<string> {
+    if (at === "") throw new TypeError(named(name, "at must not be empty"));
+    const keyId = idOfKey(name, key);
+    return this.inTurn(name, signal, async (call) => {
+      const { offset, isDuplicate } = await this.#send(name, content, { at, keyId, create }, call).catch((error: unknown) => {
+        if (!keyId || keyId.length <= MAX_ID_BYTES || !hasStatus(error, 400, 431) || error instanceof OutcomeUnknownError) throw error;
+        const text = `the key has ${keyId.length} bytes in percent-encoding, but at most ${MAX_ID_BYTES} are allowed; use a hash of it`;
+        throw new ReplogError(named(name, text), error.problem, name);
+      });
+      // A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
+      if (at && isDuplicate) return keyId ? at : this.#offsetAfterAppend(name, at, signal);
+      return offset;
+    });
+  }
+
+  async #send(name: string, { body, type }: Content, { at, keyId, create }: { at?: string; keyId?: string; create?: boolean }, call: Call): Promise<Stored> {
     const path = `/v1/stream/${pathOf(name)}`;
-    const known = key ? undefined : this.#producers.get(name);
-    const id = known?.id ?? (key ? encodeURIComponent(key) : randomId());
+    const known = keyId ? undefined : this.#producers.get(name);
+    const id = known?.id ?? keyId ?? randomId();
     let { epoch, number } = known ?? { epoch: 0, number: 0 };
-    let answer: Answer | undefined;
+    let stored: Stored | undefined;
     try {
-      for (let isInDoubt = false; !answer; ) {
+      for (let isInDoubt = false; !stored; call = { ...call, turn: call.turn && { ...call.turn, outage: undefined } }) {
         const headers = { "Content-Type": type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}` };
         try {
-          answer = await this.#cluster.send("POST", path, { headers, body, isWrite: true, isInDoubt });
+          stored = await this.#cluster.send("POST", path, { ...call, headers, body, isInDoubt }, storedOf);
         } catch (error) {
           isInDoubt = error instanceof OutcomeUnknownError;
-          if (create && hasStatus(error, 404)) {
+          if (create && isRefusal(error, 404)) {
             create = false;
-            await this.#createIfAbsent(path, type, isInDoubt);
-          } else if (isInDoubt || number === 0 || !hasStatus(error, 400, 409)) {
+            await this.#createIfAbsent(path, { ...call, headers: { "Content-Type": type }, turn: undefined, isWrite: false, isInDoubt });
+          } else if (isInDoubt || number === 0 || error instanceof StreamClosedError || !isRefusal(error, 400, 409)) {
             throw error;
           }
           if (number > 0) [epoch, number] = [epoch + 1, 0]; // the stream is new, or may have forgotten the number; any other refusal comes again
         }
       }
+      return stored;
     } finally {
-      if (!key) this.#remember(name, answer ? { id, epoch, number: number + 1 } : { id, epoch: epoch + 1, number: 0 });
+      if (!keyId) this.#remember(name, stored ? { id, epoch, number: number + 1 } : { id, epoch: epoch + 1, number: 0 });
     }
-    // A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
-    if (at && answer.status === 204) return key ? at : this.#offsetAfterAppend(name, at);
-    return offsetOf(answer);
   }
 
   #remember(name: string, producer: Producer): void {
@@ -105,17 +106,21 @@ export class Appends {
     if (this.#producers.size > MAX_IDLE_PRODUCERS) this.#producers.delete(this.#producers.keys().next().value ?? "");
   }
 
-  async #createIfAbsent(path: string, type: string, isInDoubt: boolean): Promise<void> {
+  async #createIfAbsent(path: string, call: Call): Promise<void> {
     try {
-      await this.#cluster.send("PUT", path, { headers: { "Content-Type": type }, isInDoubt });
+      await this.#cluster.send("PUT", path, call, offsetOf);
     } catch (error) {
-      if (!hasStatus(error, 409)) throw error; // 409: somebody else was first, with other settings
+      if (!isRefusal(error, 409)) throw error; // 409: somebody else was first, with other settings
     }
   }
 
   /** Falls back to `at`, with which the caller's next conditional append fails and reads again. */
-  async #offsetAfterAppend(name: string, at: string): Promise<string> {
-    const [page] = await poll(this.#cluster, new Map([[name, at]]), { query: { wait: 0, limit: 1 } }).catch(() => []);
+  async #offsetAfterAppend(name: string, at: string, signal?: AbortSignal): Promise<string> {
+    const [page] = await poll(this.#cluster, new Map([[name, at]]), { query: { wait: 0, limit: 1 }, lane: "reads", signal }).catch(() => []);
     return page?.status === 200 && !page.skipped ? page.next : at;
   }
+}
+
+function storedOf(answer: Answer): Stored {
+  return { offset: offsetOf(answer), isDuplicate: answer.status === 204 };
 }

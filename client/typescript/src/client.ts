@@ -1,11 +1,15 @@
-import { type AppendOptions, Appends, encode, encodeAll } from "./appends.js";
-import { type Answer, type Call, type ClientOptions, Cluster, fromJson } from "./cluster.js";
-import { OutcomeUnknownError, ReplogError, hasStatus } from "./errors.js";
+import { type AppendOptions, Appends } from "./appends.js";
+import { type Call, Cluster } from "./cluster.js";
+import { OutcomeUnknownError, ReplogError, isRefusal } from "./errors.js";
 import { type FollowOptions, Follower } from "./follow.js";
-import { BEGINNING, JSON_TYPE, NOW, type Page, isJson, offsetOf, pathOf, randomId } from "./pages.js";
+import type { CallOptions, ClientOptions } from "./options.js";
+import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
+import { BEGINNING, JSON_TYPE, NOW, type Page, offsetOf, pathOf, randomId } from "./pages.js";
+import { type Message, read, readMessages } from "./reads.js";
+import { encode, encodeAll, kindOf, toJson } from "./values.js";
 import { type Job, type WorkOptions, work } from "./work.js";
 
-export interface CreateOptions {
+export interface CreateOptions extends CallOptions {
   /** application/json by default. */
   contentType?: string;
   /** The stream expires after this time without a use. */
@@ -25,18 +29,13 @@ export interface StreamInfo {
   closed: boolean;
 }
 
-export interface MessageOptions {
+export interface MessageOptions extends CallOptions {
   /** The copies to wait for; "all" by default. */
   w?: number | "majority" | "all" | "certified";
   /** If these copies do not exist after this time, the call throws an OutcomeUnknownError; 30 s by default. */
   timeoutMs?: number;
   /** With the same key, a call is safe to repeat. */
   key?: string;
-}
-
-export interface Message {
-  sequence: number;
-  text: string;
 }
 
 /** The client of one cluster. The writes to one stream run in the order of their calls, also without await. */
@@ -46,7 +45,7 @@ export class Client {
   #endOfGrace = Infinity;
 
   constructor(options: ClientOptions = {}) {
-    if (typeof options !== "object" || Array.isArray(options)) throw new TypeError("the client takes options, such as { urls }");
+    if (typeof options !== "object" || ["Array", "URL"].includes(kindOf(options))) throw new TypeError("the client takes options, such as { urls }");
     this.#cluster = new Cluster(options);
     this.#appends = new Appends(this.#cluster);
   }
@@ -57,77 +56,69 @@ export class Client {
   }
 
   /** Creates a stream, unless it exists with the same settings. */
-  async create(name: string, { contentType = JSON_TYPE, ttlMs, maxAppends, maxBytes, maxAgeMs }: CreateOptions = {}): Promise<void> {
+  async create(name: string, { contentType = JSON_TYPE, ttlMs, maxAppends, maxBytes, maxAgeMs, signal }: CreateOptions = {}): Promise<void> {
     const seconds = (ms?: number) => (ms === undefined ? undefined : `${Math.ceil(ms / 1000)}`);
     const caps = { "Replog-Max-Appends": maxAppends?.toString(), "Replog-Max-Bytes": maxBytes?.toString(), "Replog-Max-Age": seconds(maxAgeMs) };
-    const { headers } = await this.#write("PUT", "stream", name, { headers: { "Content-Type": contentType, "Stream-TTL": seconds(ttlMs), ...caps } });
+    const call = { headers: { "Content-Type": contentType, "Stream-TTL": seconds(ttlMs), ...caps }, signal };
+    const { headers } = await this.#write("PUT", "stream", name, call, (answer) => ({ ...answer, offset: offsetOf(answer) }));
     if (Object.entries(caps).some(([cap, value]) => value && !headers.has(cap))) {
-      throw new ReplogError(`${name} exists without its caps: a node before 0.4.0 or a proxy has ignored them`);
+      throw new ReplogError(`${name} exists without its caps: a node before 0.4.0 or a proxy has ignored them`, undefined, name);
     }
   }
 
   /** Appends bytes or one JSON value exactly once, and returns an offset at or after its end. */
   async append(name: string, value: unknown, options: AppendOptions = {}): Promise<string> {
-    const content = encode(value, options.contentType);
-    return this.#appends.inTurn(name, () => this.#appends.append(name, content, options));
+    return this.#appends.append(name, encode(name, value, options.contentType), options);
   }
 
   /** Like {@link append}, for several JSON values. The stream gets all of them or none. */
   async appendAll(name: string, values: Iterable<unknown>, options: Omit<AppendOptions, "contentType"> = {}): Promise<string> {
-    const content = encodeAll(values);
-    return this.#appends.inTurn(name, () => this.#appends.append(name, content, options));
+    return this.#appends.append(name, encodeAll(name, values), options);
   }
 
   /** Returns all that the stream has after an offset, however long it is. */
-  async read<T = unknown>(name: string, offset: string = BEGINNING): Promise<Page<T>> {
-    const values: T[][] = [];
-    const parts: BlobPart[] = [];
-    for (let skipped = 0; ; ) {
-      const answer = await this.#cluster.send("GET", `/v1/stream/${pathOf(name)}`, { query: { offset } });
-      const { headers, body } = answer;
-      offset = offsetOf(answer);
-      skipped += Number(headers.get("Replog-Skipped"));
-      if (isJson(headers.get("Content-Type"))) values.push(fromJson<T[]>(body));
-      else parts.push(body as BlobPart);
-      const closed = headers.has("Stream-Closed");
-      if (closed || headers.has("Stream-Up-To-Date")) {
-        return { stream: name, values: values.flat(), data: new Uint8Array(await new Blob(parts).arrayBuffer()), offset, closed, skipped };
-      }
-    }
+  read<T = unknown>(name: string, options: CallOptions): Promise<Page<T>>;
+  read<T = unknown>(name: string, offset?: string, options?: CallOptions): Promise<Page<T>>;
+  async read<T>(name: string, offset: string | CallOptions = BEGINNING, options: CallOptions = {}): Promise<Page<T>> {
+    if (kindOf(offset) !== "Object") return read<T>(this.#cluster, name, offset as string, options.signal);
+    const { signal, ...others } = offset as CallOptions;
+    if (Object.keys(others).length > 0) throw new TypeError(`read has no option ${Object.keys(others).join(" or ")}; its second argument is the offset`);
+    return read<T>(this.#cluster, name, BEGINNING, signal);
   }
 
   /** Yields all streams whose names begin with the prefix, sorted by name. */
-  async *listStreams(prefix = ""): AsyncGenerator<StreamInfo, void> {
+  async *listStreams(prefix = "", { signal }: CallOptions = {}): AsyncGenerator<StreamInfo, void> {
+    const parse = (answer: Answer) => documentOf<{ streams: StreamInfo[]; next: string | null }>(answer, "streams");
     let after: string | undefined;
     do {
-      const { body } = await this.#cluster.send("GET", "/v1/streams", { query: { prefix, after } });
-      const { streams, next } = fromJson<{ streams: StreamInfo[]; next: string | null }>(body);
+      const { streams, next } = await this.#cluster.send("GET", "/v1/streams", { query: { prefix, after }, lane: "reads", signal }, parse);
       yield* streams;
       after = next ?? undefined;
     } while (after !== undefined);
   }
 
   /** Makes the stream forget everything before an offset. The cluster needs compaction. */
-  async cut(name: string, offset: string): Promise<void> {
-    await this.#write("PUT", "starts", name, { headers: { "Content-Type": "text/plain" }, body: offset });
+  async cut(name: string, offset: string, { signal }: CallOptions = {}): Promise<void> {
+    await this.#write("PUT", "starts", name, { headers: { "Content-Type": "text/plain" }, body: offset, signal }, requireNoContent);
   }
 
   /** Ends the stream for good, and returns its last offset. Its data stays readable. */
-  async closeStream(name: string): Promise<string> {
-    return offsetOf(await this.#write("POST", "stream", name, { headers: { "Stream-Closed": "true" } }));
+  async closeStream(name: string, { signal }: CallOptions = {}): Promise<string> {
+    return this.#write("POST", "stream", name, { headers: { "Stream-Closed": "true" }, signal }, offsetOf);
   }
 
   /**
    * Deletes the stream, if it exists.
    * Throws an OutcomeUnknownError if the response is lost and the stream exists, because it may be a new one.
+   * A browser repeats such a request by itself, and can so delete the new one.
    */
-  async delete(name: string): Promise<void> {
+  async delete(name: string, { signal }: CallOptions = {}): Promise<void> {
     const path = `/v1/stream/${pathOf(name)}`;
-    const provesAbsence = (error: unknown) => hasStatus(error, 404, 410) && error.problem?.type !== undefined; // a proxy's 404 proves nothing
-    const isAbsent = () => this.#cluster.send("GET", path, { query: { offset: NOW } }).then(() => false, provesAbsence);
-    await this.#appends.inTurn(name, async () => {
+    const provesAbsence = (error: unknown) => isRefusal(error, 404, 410);
+    const isAbsent = () => this.#cluster.send("GET", path, { query: { offset: NOW }, lane: "reads", signal }, () => false).catch(provesAbsence);
+    await this.#appends.inTurn(name, signal, async (call) => {
       try {
-        await this.#cluster.send("DELETE", path, { isWrite: true, isRepeatable: false });
+        await this.#cluster.send("DELETE", path, { ...call, isRepeatable: false }, requireNoContent);
       } catch (error) {
         if (!(error instanceof OutcomeUnknownError ? await isAbsent() : provesAbsence(error))) throw error;
       }
@@ -159,29 +150,24 @@ export class Client {
   }
 
   /** Appends a message to the log once, and returns its sequence when `w` copies exist. */
-  async appendMessage(text: string, { w = "all", timeoutMs = 30_000, key = randomId() }: MessageOptions = {}): Promise<number> {
-    const call = { headers: { "Content-Type": JSON_TYPE }, body: JSON.stringify({ message: text, w, timeoutMs, key }) };
-    const { status, body } = await this.#cluster.send("POST", "/messages", { ...call, isWrite: true, timeoutMs: timeoutMs + 20_000 });
-    const { sequence } = fromJson<{ sequence: number }>(body);
+  async appendMessage(text: string, { w = "all", timeoutMs = 30_000, key = randomId(), signal }: MessageOptions = {}): Promise<number> {
+    const body = JSON.stringify({ message: JSON.parse(toJson(text)) as unknown, w, timeoutMs, key: JSON.parse(toJson(key)) as unknown });
+    const call: Call = { headers: { "Content-Type": JSON_TYPE }, body, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000, signal };
+    const parse = (answer: Answer) => ({ status: answer.status, sequence: documentOf<{ sequence: number }>(answer, "sequence").sequence });
+    const { status, sequence } = await this.#cluster.send("POST", "/messages", call, parse);
     if (status === 202) throw new OutcomeUnknownError(`the master has message ${sequence}, but w=${w} was not met within ${timeoutMs} ms`);
     return sequence;
   }
 
   /** Yields the log's entries from the sequence `start` to the end. The entries of streams are among them. */
-  async *readMessages(start?: number, { concern = "linearizable" }: { concern?: "local" | "majority" | "linearizable" } = {}): AsyncGenerator<Message, void> {
-    for (;;) {
-      const query = { from: start, concern, limit: 256, sparse: "true" };
-      const { body } = await this.#cluster.send("GET", "/messages", { query, headers: { Accept: "application/x-ndjson" } });
-      if (body.length === 0) return;
-      for (const line of new TextDecoder().decode(body).trimEnd().split("\n")) {
-        const { sequence, message } = fromJson<{ sequence: number; message: string }>(line);
-        yield { sequence, text: message };
-        start = sequence + 1;
-      }
-    }
+  async *readMessages(
+    start?: number,
+    { concern = "linearizable", signal }: CallOptions & { concern?: "local" | "majority" | "linearizable" } = {},
+  ): AsyncGenerator<Message, void> {
+    yield* readMessages(this.#cluster, start, concern, signal);
   }
 
-  #write(method: string, route: string, name: string, call: Call): Promise<Answer> {
-    return this.#appends.inTurn(name, () => this.#cluster.send(method, `/v1/${route}/${pathOf(name)}`, { ...call, isWrite: true }));
+  #write<T>(method: string, route: string, name: string, call: Call, parse: (answer: Answer) => T): Promise<T> {
+    return this.#appends.inTurn(name, call.signal, (rules) => this.#cluster.send(method, `/v1/${route}/${pathOf(name)}`, { ...call, ...rules }, parse));
   }
 }

@@ -1,24 +1,23 @@
 // Sends a request to the nodes: which failure is repeated, at which node, and after which pause.
-import { OutcomeUnknownError, type Problem, ReplogError, UnavailableError, errorOf } from "./errors.js";
-
-export interface ClientOptions {
-  /** The master and its standbys, or one address that reaches them. By default REPLOG_URL, or localhost:8080. */
-  urls?: string | readonly string[];
-  /** A token, or a function that returns a new one. By default REPLOG_TOKEN or REPLOG_TOKEN_FILE. */
-  token?: string | (() => string | Promise<string>);
-  /** How long a call is repeated after its first failure; two minutes by default. */
-  patienceMs?: number;
-  /** Replaces the global fetch, for example to trust a private authority. */
-  fetch?: (url: string, init: RequestInit) => Promise<Response>;
-  /** Learns of outages, failed jobs and lost leases; console.warn by default. */
-  onWarning?: (text: string, cause?: unknown) => void;
-}
+import { LoggedOutError, OutcomeUnknownError, ReplogError, UnavailableError, named, textOf } from "./errors.js";
+import { type ClientOptions, tokenOf, urlsOf, warnOf } from "./options.js";
+import { type Answer, type Failure, absence, malformed, refusal } from "./outcomes.js";
+import { type Outage, Queue } from "./queue.js";
+import { Tokens } from "./tokens.js";
+import type { Bytes } from "./values.js";
+import { onAbort, sleep } from "./waits.js";
 
 /** A request, and the rules for repeating it. */
 export interface Call {
   query?: Record<string, string | number | undefined>;
   headers?: Record<string, string | undefined>;
-  body?: string | Uint8Array<ArrayBuffer>;
+  body?: string | Bytes;
+  /** The stream that an error names. */
+  stream?: string;
+  /** Each lane has its own bound on open requests, because its kind may stall alone. Followers and workers have none, and never wait. */
+  lane?: "reads" | "writes" | "messages";
+  /** The queue of the stream's writes, and the outage that the call has seen there. */
+  turn?: { queue: Queue; outage: Outage | undefined };
   isWrite?: boolean;
   /** With false, no attempt follows one that may have succeeded. */
   isRepeatable?: boolean;
@@ -32,100 +31,104 @@ export interface Call {
   takesTurns?: boolean;
   /** Ends the repetitions, but not the attempt in progress. */
   givesUp?: () => boolean;
+  /** Learns of a failure of the token function or of a proxy, which would otherwise end the call. The call goes on after a pause. */
+  onMishap?: (error: ReplogError) => void | Promise<void>;
   signal?: AbortSignal;
 }
 
-export interface Answer {
-  status: number;
-  headers: Headers;
-  body: Uint8Array;
-}
-
-interface Failure {
-  error: ReplogError;
-  wasSent: boolean;
-  isUnknown: boolean;
-  retryAfterMs: number;
+/** One call on its way. */
+interface Request<T> extends Call {
+  method: string;
+  path: string;
+  /** Throws if the response is not a node's, or not whole. */
+  parse: (answer: Answer) => T;
+  patienceMs: number;
+  /** When the patience has begun. */
+  began: number;
+  mishaps: number;
 }
 
 /** Longer than a node waits for a majority or its archive. */
 const TIMEOUT_MS = 50_000;
-/** The codes of Node.js for a request that has not left. A browser does not tell. */
-const NOT_SENT = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR_SSL_WRONG_VERSION_NUMBER)$/;
-const NOT_TRUSTED = /CERT|UNABLE_TO_VERIFY/;
-
-const environment = (globalThis as { process?: { env?: Record<string, string | undefined> } }).process?.env ?? {};
+const REQUESTS_IN_A_LANE = 64;
+const SLOW_MS = 1000;
+const LONGEST_PAUSE_AFTER_MISHAP_MS = 10_000;
 
 /** Stays with the node that has answered last. */
 export class Cluster {
   readonly warn: (text: string, cause?: unknown) => void;
+  readonly tokens: Tokens;
   readonly #urls: string[];
   readonly #patienceMs: number;
   readonly #fetch: NonNullable<ClientOptions["fetch"]>;
-  readonly #tokenSource: ClientOptions["token"];
-  #token: Promise<string> | undefined;
+  readonly #lanes = { reads: new Queue(REQUESTS_IN_A_LANE), writes: new Queue(REQUESTS_IN_A_LANE), messages: new Queue(REQUESTS_IN_A_LANE) };
+  /** A browser sends a request again if its response is lost, and shows only the last response. */
+  readonly #isInBrowser = "document" in globalThis || "WorkerGlobalScope" in globalThis;
   #current = 0;
   #hasReachedNode = false;
+  #hasBeenServed = false;
   #isInOutage = false;
 
   constructor(options: ClientOptions) {
-    this.#urls = parseUrls(options.urls ?? (environment.REPLOG_URL || "localhost:8080"));
-    this.#tokenSource = options.token ?? tokenOfEnvironment();
+    this.warn = warnOf(options);
+    this.#urls = urlsOf(options, this.warn);
+    this.tokens = new Tokens(tokenOf(options));
     this.#patienceMs = options.patienceMs ?? 120_000;
     const { fetch: send = (url, init) => fetch(url, init) } = options;
     this.#fetch = (url, init) => send(url, init); // a browser's fetch refuses to be called as a method
-    this.warn = options.onWarning ?? ((text, cause) => console.warn(`replog: ${text}`.replaceAll("%", "%%"), cause ?? ""));
   }
 
   get url(): string {
     return this.#urls[this.#current] ?? "";
   }
 
-  /** Returns whether the next request asks for a new token. */
-  forgetToken(): boolean {
-    this.#token = undefined;
-    return typeof this.#tokenSource === "function";
+  /** Returns what `parse` makes of the first response with a status of 2xx. */
+  async send<T>(method: string, path: string, call: Call, parse: (answer: Answer) => T): Promise<T> {
+    const request = { ...call, method, path, parse, patienceMs: call.patienceMs ?? this.#patienceMs, began: Infinity, mishaps: 0 };
+    try {
+      inherit(request, call.turn?.outage);
+      return await this.#repeat(request);
+    } catch (cause) {
+      if (!request.isInDoubt) throw cause;
+      const isOwn = cause instanceof ReplogError && cause.stream === call.stream;
+      const text = isOwn ? cause.message : named(call.stream, textOf(cause));
+      throw new OutcomeUnknownError(`the outcome is unknown: ${text}`, isOwn ? cause.problem : undefined, call.stream, { cause });
+    }
   }
 
-  /** Returns the first response with a status of 2xx. */
-  async send(method: string, path: string, call: Call = {}): Promise<Answer> {
-    const { patienceMs = this.#patienceMs, givesUp = () => false } = call;
+  async #repeat<T>(request: Request<T>): Promise<T> {
     const ready = this.#urls.map(() => 0); // when each node's Retry-After ends
-    let [node, failures, began, isInDoubt, hasRenewed] = [this.#current, 0, 0, call.isInDoubt === true, false];
+    let [node, failures, hasRenewed] = [this.#current, 0, false];
     let cause: ReplogError | undefined;
     for (;;) {
-      const result = await this.#attempt(this.#urls[node] ?? "", method, path, call).catch((error: unknown) => {
-        // such as the error of the user's token function
-        throw isInDoubt ? new OutcomeUnknownError(`the outcome is unknown: ${String(error)}`) : error;
-      });
-      if (!("error" in result)) {
-        [this.#current, this.#hasReachedNode] = [node, true];
+      const token = await this.#token(request);
+      const result = await this.#attemptInLane(this.#urls[node] ?? "", request, token);
+      if ("value" in result) {
+        [this.#current, this.#hasReachedNode, this.#hasBeenServed] = [node, true, true];
         if (this.#isInOutage) this.warn("the cluster is back");
         this.#isInOutage = false;
-        return result;
+        return result.value;
       }
-      hasRenewed = result.error.status === 401 && !hasRenewed && this.forgetToken();
+      hasRenewed = result.error.status === 401 && !hasRenewed && this.tokens.forget(token);
       if (hasRenewed) continue;
       const now = performance.now();
-      if (failures++ === 0) began = now;
+      const began = (request.began = Math.min(request.began, now));
       this.#hasReachedNode ||= result.wasSent;
-      isInDoubt ||= call.isWrite === true && result.isUnknown;
       if (result.wasSent || !cause?.status) cause = result.error; // a refusal says more than another node's absence
-      ready[node] = now + result.retryAfterMs;
+      ready[node] = now + (result.retryAfterMs ?? 0);
       node = nextNode(node, ready, now);
-      const resume = Math.max(ready[node] ?? 0, now + Math.min(10 * 2 ** (failures - 1), 500));
-      if (this.#isTransient(result, call, failures) && resume - began < patienceMs) {
-        if (now - began >= 1000 && !this.#isInOutage) {
-          this.#isInOutage = true;
-          this.warn(`waiting for the cluster: ${cause.message}`);
-        }
-        if (now - began >= 1000 && call.takesTurns && cause.status === 503) throw cause;
-        while (performance.now() < resume && !givesUp() && !call.signal?.aborted) {
-          await new Promise((wake) => setTimeout(wake, Math.min(resume - performance.now(), 500)));
-        }
-        if (!givesUp()) continue;
+      const resume = Math.max(ready[node] ?? 0, now + Math.min(10 * 2 ** failures++, 500));
+      if (!this.#isTransient(result, request, failures)) {
+        if (this.#isMishap(result) && (await outlast(request, result.error))) continue;
+        throw cause;
       }
-      throw isInDoubt ? new OutcomeUnknownError(`the outcome is unknown: ${cause.message}`, cause.problem) : cause;
+      if (resume - began >= request.patienceMs) throw cause;
+      if (now - began >= 1000 && !this.#isInOutage) {
+        this.#isInOutage = true;
+        this.warn(`waiting for the cluster: ${cause.message}`);
+      }
+      if (now - began >= 1000 && request.takesTurns && cause.status === 503) throw cause;
+      if (!(await pause(request, resume))) throw cause;
     }
   }
 
@@ -137,49 +140,94 @@ export class Cluster {
     return error instanceof UnavailableError || (error.status === 500 && call.patienceMs === Infinity);
   }
 
-  async #attempt(url: string, method: string, path: string, call: Call): Promise<Answer | Failure> {
-    const headers = new Headers(defined({ ...call.headers, Authorization: await this.#authorization() }));
-    const query = new URLSearchParams(defined(call.query ?? {})).toString();
-    call.signal?.throwIfAborted();
-    const attempt = new AbortController();
-    const abort = () => attempt.abort();
-    const timer = setTimeout(() => attempt.abort(new Error("timeout")), call.timeoutMs ?? TIMEOUT_MS);
-    call.signal?.addEventListener("abort", abort);
-    let answer: Answer;
-    try {
-      const init: RequestInit = { method, headers, body: call.body, signal: attempt.signal, redirect: "manual" };
-      const response = await this.#fetch(url + path + (query && `?${query}`), init);
-      answer = { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) };
-    } catch (error) {
-      call.signal?.throwIfAborted();
-      return absence(url, error);
-    } finally {
-      clearTimeout(timer);
-      call.signal?.removeEventListener("abort", abort);
-    }
-    return answer.status >= 200 && answer.status < 300 ? answer : refusal(url, answer);
+  /** The next token may be valid, and a proxy that has once led to a node may do so again. A 403 is somebody's decision. */
+  #isMishap({ error, isForeign }: Failure): boolean {
+    if (error.status === 401) return this.tokens.isRenewable;
+    return isForeign === true && this.#hasBeenServed && error.status !== 403;
   }
 
-  async #authorization(): Promise<string | undefined> {
-    const source = this.#tokenSource;
-    if (source === undefined) return undefined;
+  async #token(request: Request<unknown>): Promise<string | undefined> {
+    for (;;) {
+      try {
+        return await this.tokens.get(request.signal);
+      } catch (cause) {
+        if (request.signal?.aborted || cause instanceof LoggedOutError || !this.tokens.isRenewable) throw cause;
+        const error = new ReplogError(named(request.stream, `the client has got no token: ${textOf(cause)}`), undefined, request.stream, { cause });
+        // another client's NotFoundError, for example, says nothing about this call
+        if (!(await outlast(request, error))) throw cause instanceof ReplogError || request.onMishap ? error : cause;
+      }
+    }
+  }
+
+  async #attemptInLane<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure> {
+    const lane = request.lane && this.#lanes[request.lane];
+    const outage = await lane?.enter(request.signal);
     try {
-      const token = await (this.#token ??= Promise.resolve(typeof source === "function" ? source() : source));
-      if (typeof token !== "string" || !/^[\w.~+/=-]+$/.test(token.trim())) throw new TypeError("a token must consist of letters, digits and -._~+/=");
-      return `Bearer ${token.trim()}`;
+      inherit(request, outage);
+      const start = performance.now();
+      const result = await this.#attempt(url, request, token);
+      if ("error" in result) {
+        const mayHideAttempt = this.#isInBrowser && [421, 429, 503].includes(result.error.status ?? 0);
+        request.isInDoubt ||= request.isWrite && (result.isUnknown || mayHideAttempt);
+        request.signal?.throwIfAborted();
+      }
+      for (const queue of [lane, request.turn?.queue]) {
+        if ("error" in result && result.error instanceof UnavailableError) queue?.noteFailure(result.error.message, performance.now() - start >= SLOW_MS);
+        else queue?.noteAnswer();
+      }
+      return result;
+    } finally {
+      lane?.leave();
+    }
+  }
+
+  async #attempt<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure> {
+    const { method, path, body, stream, signal } = request;
+    const headers = new Headers(defined({ ...request.headers, Authorization: token && `Bearer ${token}` }));
+    const query = new URLSearchParams(defined(request.query ?? {})).toString();
+    signal?.throwIfAborted();
+    const attempt = new AbortController();
+    const forget = onAbort(signal, () => attempt.abort());
+    const timer = setTimeout(() => attempt.abort(new Error("timeout")), request.timeoutMs ?? TIMEOUT_MS);
+    let answer: Answer;
+    try {
+      const response = await this.#fetch(url + path + (query && `?${query}`), { method, headers, body, signal: attempt.signal, redirect: "manual" });
+      answer = { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) };
     } catch (error) {
-      this.forgetToken();
-      throw error;
+      return absence(url, error, stream);
+    } finally {
+      clearTimeout(timer);
+      forget();
+    }
+    if (answer.status < 200 || answer.status >= 300) return refusal(url, answer, stream);
+    try {
+      return { value: request.parse(answer) };
+    } catch (error) {
+      return malformed(url, answer, error, stream);
     }
   }
 }
 
-export function fromJson<T>(data: Uint8Array | string): T {
-  try {
-    return JSON.parse(typeof data === "string" ? data : new TextDecoder().decode(data)) as T;
-  } catch {
-    throw new ReplogError("the response is not JSON; does the URL lead to replog?");
+/** The failures ahead of a call count against its patience. It still gets one attempt, unless that would hold up the others. */
+function inherit(request: Request<unknown>, outage: Outage | undefined): void {
+  if (!outage) return;
+  request.began = Math.min(request.began, outage.first);
+  if (outage.isSlow && performance.now() - request.began >= request.patienceMs) {
+    throw new UnavailableError(named(request.stream, `the patience has ended behind a call that has failed: ${outage.cause}`), undefined, request.stream);
   }
+}
+
+/** Reports a mishap and pauses. Returns whether the call goes on. */
+async function outlast(request: Request<unknown>, error: ReplogError): Promise<boolean> {
+  if (!request.onMishap) return false;
+  await request.onMishap(error);
+  return pause(request, performance.now() + Math.min(250 * 2 ** request.mishaps++, LONGEST_PAUSE_AFTER_MISHAP_MS));
+}
+
+/** Returns whether the call goes on. */
+async function pause({ givesUp, signal }: Call, end: number): Promise<boolean> {
+  while (performance.now() < end && !givesUp?.()) await sleep(Math.min(end - performance.now(), 500), signal);
+  return !givesUp?.();
 }
 
 function defined(members: Record<string, string | number | undefined>): [string, string][] {
@@ -190,42 +238,4 @@ function defined(members: Record<string, string | number | undefined>): [string,
 function nextNode(node: number, ready: number[], now: number): number {
   const start = (other: number) => Math.max(now, ready[other] ?? 0);
   return ready.map((_, step) => (node + 1 + step) % ready.length).reduce((best, other) => (start(other) < start(best) ? other : best));
-}
-
-function absence(url: string, error: unknown): Failure {
-  const { code = "", message, syscall } = ((error as Error | undefined)?.cause ?? error ?? {}) as { code?: string; message?: string; syscall?: string };
-  const hint = NOT_TRUSTED.test(code) ? "; name a private authority in NODE_EXTRA_CA_CERTS" : "";
-  const wasSent = !hint && !NOT_SENT.test(code) && syscall !== "connect";
-  return { error: new UnavailableError(`no response from ${url}: ${message || code}${hint}`), wasSent, isUnknown: wasSent, retryAfterMs: 0 };
-}
-
-function refusal(url: string, { status, headers, body }: Answer): Failure {
-  const isFromNode = headers.get("Content-Type")?.startsWith("application/problem+json");
-  const problem = isFromNode ? fromJson<Problem>(body) : { title: `${url} has answered, but not as replog` };
-  const pause = headers.get("Retry-After") ?? "";
-  return {
-    error: errorOf({ ...problem, status }),
-    wasSent: true,
-    isUnknown: [500, 502, 504].includes(status) || (status === 503 && !isFromNode),
-    retryAfterMs: /^\d+(\.\d+)?$/.test(pause) ? 1000 * Number(pause) : Date.parse(pause) - Date.now() || 0,
-  };
-}
-
-function parseUrls(urls: string | readonly string[]): string[] {
-  const texts = typeof urls === "string" ? (urls.match(/[^\s,]+/g) ?? []) : urls;
-  const nodes = texts.map((text) => new URL(text.includes("://") ? text : `http://${text}`));
-  if (nodes.length === 0 || nodes.some((url) => !/^https?:$/.test(url.protocol) || url.username || url.password || url.search)) {
-    throw new TypeError("the client needs URLs such as https://host:8080, without a user or a query");
-  }
-  return nodes.map((url) => url.origin + url.pathname.replace(/\/+$/, ""));
-}
-
-function tokenOfEnvironment(): ClientOptions["token"] {
-  const { REPLOG_TOKEN: token, REPLOG_TOKEN_FILE: file } = environment;
-  if (token || !file) return token || undefined;
-  return async () => {
-    const module = "node:fs/promises"; // a variable, so that bundlers for browsers leave it alone
-    const files = (await import(/* webpackIgnore: true */ /* @vite-ignore */ module)) as { readFile(path: string, encoding: string): Promise<string> };
-    return files.readFile(file, "utf8");
-  };
 }

@@ -17,10 +17,10 @@ export class ReplogError extends Error {
 
   /**
    * @param problem is absent if no node has answered
-   * @param stream the stream that a follower cannot read
+   * @param stream is absent if the failure concerns no single stream
    */
-  constructor(message: string, readonly problem?: Problem, readonly stream?: string) {
-    super(message);
+  constructor(message: string, readonly problem?: Problem, readonly stream?: string, options?: { cause?: unknown }) {
+    super(message, options);
   }
 
   get status(): number | undefined {
@@ -43,6 +43,20 @@ export class OffsetMismatchError extends ReplogError {
   override name = "OffsetMismatchError";
 }
 
+/** 409: the stream is closed. It has forgotten its keys, so an earlier call with the same key may have stored the value. */
+export class StreamClosedError extends ReplogError {
+  override name = "StreamClosedError";
+}
+
+/** A token function throws this when no token will come any more. It also ends followers and workers. */
+export class LoggedOutError extends ReplogError {
+  override name = "LoggedOutError";
+
+  constructor(message = "the user is logged out") {
+    super(message);
+  }
+}
+
 /** No node has served the request in time. */
 export class UnavailableError extends ReplogError {
   override name = "UnavailableError";
@@ -53,13 +67,37 @@ export class OutcomeUnknownError extends ReplogError {
   override name = "OutcomeUnknownError";
 }
 
-export function errorOf(problem: Problem, stream?: string): ReplogError {
+export function errorOf(problem: Problem, stream?: string, Kind = classOf(problem.status)): ReplogError {
+  return new Kind(named(stream, `${problem.detail ?? problem.title} (HTTP ${problem.status})`), problem, stream);
+}
+
+function classOf(status: number): typeof ReplogError {
   const kinds: Record<number, typeof ReplogError> = { 404: NotFoundError, 410: GoneError, 412: OffsetMismatchError };
-  const Kind = [421, 429, 502, 503, 504].includes(problem.status) ? UnavailableError : (kinds[problem.status] ?? ReplogError);
-  const text = `${problem.detail ?? problem.title} (HTTP ${problem.status})`;
-  return new Kind(stream ? `${stream}: ${text}` : text, problem, stream);
+  return [421, 429, 502, 503, 504].includes(status) ? UnavailableError : (kinds[status] ?? ReplogError);
 }
 
 export function hasStatus(error: unknown, ...statuses: number[]): error is ReplogError {
   return error instanceof ReplogError && statuses.includes(error.status ?? 0);
+}
+
+/** Returns whether a node has answered with one of these statuses. A proxy's 404, for example, proves nothing. */
+export function isRefusal(error: unknown, ...statuses: number[]): error is ReplogError & { problem: Problem } {
+  return hasStatus(error, ...statuses) && isOfNode(error.problem);
+}
+
+export function isOfNode(problem: Problem | undefined): boolean {
+  return typeof problem?.type === "string" && problem.type.startsWith("urn:replog:problem:");
+}
+
+export function named(stream: string | undefined, text: string): string {
+  return stream ? `${stream}: ${text}` : text;
+}
+
+/** Describes whatever the user's code has thrown. */
+export function textOf(thrown: unknown): string {
+  try {
+    return thrown instanceof ReplogError ? thrown.message : String(thrown);
+  } catch {
+    return "a value without a text";
+  }
 }

@@ -1,10 +1,14 @@
 // Follows any number of streams over one connection.
-import type { Cluster } from "./cluster.js";
-import { type ReplogError, errorOf, hasStatus } from "./errors.js";
+import type { Call, Cluster } from "./cluster.js";
+import { type ReplogError, errorOf, hasStatus, isRefusal } from "./errors.js";
 import { BEGINNING, type Page, type WirePage, pageOf, poll } from "./pages.js";
+import { onAbort } from "./waits.js";
 
 export interface FollowOptions {
-  /** Gets the error of a stream that cannot be read, while the others go on. Without it, the loop throws the error. */
+  /**
+   * Gets the error of a stream that cannot be read, while the others go on. Without it, the loop throws the error.
+   * An error without a `stream` comes from the token function or a proxy, and the follower tries again after a pause.
+   */
   onError?: (error: ReplogError) => void | Promise<void>;
   /** Ends the loop, without an error. */
   signal?: AbortSignal;
@@ -45,20 +49,32 @@ export class Follower<T = unknown> implements AsyncIterable<Page<T>> {
     if (this.#offsets.delete(name)) this.#poll?.abort();
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Page<T>, void> {
+  [Symbol.asyncIterator](): AsyncGenerator<Page<T>, void> {
+    const left = new AbortController();
+    const pages = this.#pages(left.signal);
+    const finish = pages.return.bind(pages);
+    pages.return = (value) => {
+      left.abort(); // a generator would first wait for the next page
+      return finish(value);
+    };
+    return pages;
+  }
+
+  async *#pages(left: AbortSignal): AsyncGenerator<Page<T>, void> {
     const { onError, signal } = this.#options;
+    const isOver = () => left.aborted || signal?.aborted;
     const refused = new Set<string>(); // streams for which the token was renewed
-    for (let hasNews = true; this.#offsets.size > 0 && !signal?.aborted; ) {
+    for (let hasNews = true; this.#offsets.size > 0 && !isOver(); ) {
       const groups = groupsOf(this.#offsets);
       const waitMs = groups.length === 1 ? WAIT_MS : hasNews ? 0 : Math.floor(ROUND_MS / groups.length);
       hasNews = false;
       for (const group of groups) {
-        for (const wire of await this.#ask(group, waitMs, groups.length > 1)) {
+        for (const wire of await this.#ask(group, waitMs, groups.length > 1, left)) {
           const { name, status } = wire;
           hasNews = true;
-          if (signal?.aborted) return;
+          if (isOver()) return;
           if (this.#offsets.get(name) !== group.get(name)) continue; // the caller has removed it meanwhile
-          if (status === 403 && !refused.has(name) && this.#cluster.forgetToken()) {
+          if (status === 403 && !refused.has(name) && this.#cluster.tokens.forget()) {
             refused.add(name);
             continue;
           }
@@ -76,14 +92,12 @@ export class Follower<T = unknown> implements AsyncIterable<Page<T>> {
     }
   }
 
-  async #ask(group: Map<string, string>, wait: number, takesTurns: boolean): Promise<WirePage[]> {
-    const { signal } = this.#options;
-    if (signal?.aborted) return [];
+  async #ask(group: Map<string, string>, wait: number, takesTurns: boolean, left: AbortSignal): Promise<WirePage[]> {
     const current = (this.#poll = new AbortController());
-    const abort = () => current.abort();
-    signal?.addEventListener("abort", abort);
+    const forgets = [left, this.#options.signal].map((signal) => onAbort(signal, () => current.abort()));
     try {
-      return await poll(this.#cluster, group, { query: { wait }, patienceMs: Infinity, takesTurns, signal: current.signal });
+      const call = { query: { wait }, patienceMs: Infinity, takesTurns, onMishap: this.#options.onError, signal: current.signal };
+      return current.signal.aborted ? [] : await this.#pollApart(group, call);
     } catch (error) {
       if (current.signal.aborted) return [];
       // a stream that waits for the archive must not stop those of the other polls
@@ -91,7 +105,20 @@ export class Follower<T = unknown> implements AsyncIterable<Page<T>> {
       throw error;
     } finally {
       this.#poll = undefined;
-      signal?.removeEventListener("abort", abort);
+      for (const forget of forgets) forget();
+    }
+  }
+
+  /** A node refuses the whole poll for one invalid name or offset. Polls for single streams show which it is. */
+  async #pollApart(group: Map<string, string>, call: Call): Promise<WirePage[]> {
+    try {
+      return await poll(this.#cluster, group, call);
+    } catch (error) {
+      if (!isRefusal(error, 400, 413)) throw error;
+      if (group.size === 1) return Array.from(group, ([name, from]) => ({ ...error.problem, name, from, next: from, closed: false }));
+      const pages: WirePage[] = [];
+      for (const one of group) pages.push(...(await this.#pollApart(new Map([one]), { ...call, query: { wait: 0 } })));
+      return pages;
     }
   }
 }

@@ -1,10 +1,12 @@
+/// <reference lib="es2022" preserve="true" />
 export { Client } from "./client.js";
-export type { ClientOptions } from "./cluster.js";
-export { GoneError, NotFoundError, OffsetMismatchError, OutcomeUnknownError, ReplogError, UnavailableError } from "./errors.js";
+export type { CallOptions, ClientOptions } from "./options.js";
+export { GoneError, LoggedOutError, NotFoundError, OffsetMismatchError, OutcomeUnknownError, ReplogError, StreamClosedError, UnavailableError } from "./errors.js";
 export type { Problem } from "./errors.js";
 export type { FollowOptions, Follower } from "./follow.js";
 export { BEGINNING, NOW } from "./pages.js";
 export type { Page } from "./pages.js";
 export type { AppendOptions } from "./appends.js";
-export type { CreateOptions, Message, MessageOptions, StreamInfo } from "./client.js";
+export type { CreateOptions, MessageOptions, StreamInfo } from "./client.js";
+export type { Message } from "./reads.js";
 export type { Job, WorkOptions } from "./work.js";

@@ -1,5 +1,6 @@
-import { type Answer, type Call, type Cluster, fromJson } from "./cluster.js";
+import type { Call, Cluster } from "./cluster.js";
 import { type Problem, ReplogError } from "./errors.js";
+import { type Answer, documentOf } from "./outcomes.js";
 
 /** The offset before the first append. */
 export const BEGINNING = "-1";
@@ -29,6 +30,7 @@ export interface WirePage extends Problem {
   from: string;
   next: string;
   closed: boolean;
+  upToDate?: boolean;
   messages?: unknown[];
   base64?: string;
   skipped?: number;
@@ -44,8 +46,8 @@ export function pageOf<T>({ name, messages = [], base64 = "", next, closed, skip
 
 export async function poll(cluster: Cluster, offsets: Map<string, string>, call: Call): Promise<WirePage[]> {
   const body = JSON.stringify({ streams: Object.fromEntries(offsets) });
-  const answer = await cluster.send("POST", "/v1/poll", { ...call, headers: { "Content-Type": JSON_TYPE }, body });
-  return fromJson<{ pages: WirePage[] }>(answer.body).pages;
+  const parse = (answer: Answer) => documentOf<{ pages: WirePage[] }>(answer, "pages").pages;
+  return cluster.send("POST", "/v1/poll", { ...call, headers: { "Content-Type": JSON_TYPE }, body }, parse);
 }
 
 export function pathOf(name: string): string {
@@ -59,7 +61,7 @@ export function pathOf(name: string): string {
 
 export function offsetOf({ headers }: Answer): string {
   const offset = headers.get("Stream-Next-Offset");
-  if (!offset) throw new ReplogError("the response has no Stream-Next-Offset; does the URL lead to replog?");
+  if (!offset) throw new ReplogError("the response has no Stream-Next-Offset");
   return offset;
 }
 

@@ -1,15 +1,22 @@
+import { linesOf } from "./credentials.js";
+
 /**
  * Returns a token with which a user may read some streams. Keep the secret on your server.
  *
- * @param secret one line of the nodes' jwt-secret-file
+ * @param secret one line of the nodes' jwt-secret-file, or the content of such a file with one secret
  * @param read an item that ends in "/" is a prefix, and any other is one exact name
  */
-export async function signToken(secret: string, read: string | Iterable<string>, { ttlMs = 300_000 }: { ttlMs?: number } = {}): Promise<string> {
-  if (!/^.+$/.test(secret.trim())) throw new TypeError("the secret must be one line of the nodes' jwt-secret-file");
+export async function signToken(
+  secret: string | Uint8Array,
+  read: string | Iterable<string>,
+  { ttlMs = 300_000 }: { ttlMs?: number } = {},
+): Promise<string> {
+  const lines = linesOf(secret);
+  if (lines.length !== 1) throw new TypeError(`the secret must be one line of the nodes' jwt-secret-file, but it has ${lines.length} besides comments`);
   const claims = { exp: Math.ceil((Date.now() + ttlMs) / 1000), replog: { read: typeof read === "string" ? [read] : [...read] } };
   const utf8 = (text: string) => new TextEncoder().encode(text);
   const text = [{ alg: "HS256" }, claims].map((part) => base64url(utf8(JSON.stringify(part)))).join(".");
-  const key = await crypto.subtle.importKey("raw", utf8(secret.trim()), { name: "HMAC", hash: "SHA-256" }, false, ["sign"]);
+  const key = await crypto.subtle.importKey("raw", utf8(lines.join()), { name: "HMAC", hash: "SHA-256" }, false, ["sign"]);
   return `${text}.${base64url(new Uint8Array(await crypto.subtle.sign("HMAC", key, utf8(text))))}`;
 }
 

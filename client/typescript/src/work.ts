@@ -1,7 +1,9 @@
 // One worker of a pool: it claims a page, renews the lease while the handler runs, and reports the result.
-import { type Call, type Cluster, fromJson } from "./cluster.js";
-import { ReplogError, hasStatus } from "./errors.js";
+import type { Call, Cluster } from "./cluster.js";
+import { LoggedOutError, ReplogError, hasStatus, isRefusal, textOf } from "./errors.js";
+import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
 import { JSON_TYPE, type Page, type WirePage, pageOf, pathOf } from "./pages.js";
+import { onAbort } from "./waits.js";
 
 /** A page that a worker has claimed. */
 export interface Job<T = unknown> extends Page<T> {
@@ -18,6 +20,8 @@ export interface WorkOptions {
   limit?: number;
   /** After this time the handler is told to stop, and the job has failed. */
   timeLimitMs?: number;
+  /** Ends this worker, like a drain without a grace period. */
+  signal?: AbortSignal;
 }
 
 export interface Worker<T> extends WorkOptions {
@@ -34,20 +38,44 @@ export interface Worker<T> extends WorkOptions {
 const CLAIM_WAIT_MS = 2000;
 /** A lease also ends by itself. */
 const PATIENCE_TO_END_MS = 2000;
+/** After the grace period and this time, the worker ends the requests that are still open. */
+const LAST_WAIT_MS = 5000;
 const TICK_MS = 50;
 
 export async function work<T>(worker: Worker<T>): Promise<void> {
-  const { cluster, reader, prefix, leaseMs, limit = 1, timeLimitMs = Infinity } = worker;
+  const { timeLimitMs = Infinity, signal } = worker;
   if (!(timeLimitMs > 0)) throw new RangeError(`timeLimitMs must be above 0, not ${timeLimitMs}`);
+  let abortedAt = Infinity;
+  const endOfGrace = () => Math.min(worker.endOfGrace(), abortedAt);
+  const [claims, halt] = [new AbortController(), new AbortController()];
+  const forget = onAbort(signal, () => {
+    abortedAt = performance.now();
+    claims.abort();
+  });
+  const watch = setInterval(() => {
+    if (performance.now() > endOfGrace() + LAST_WAIT_MS) for (const one of [claims, halt]) one.abort();
+  }, 500);
+  try {
+    await claimAll({ ...worker, endOfGrace }, claims.signal, halt.signal);
+  } finally {
+    clearInterval(watch);
+    forget();
+  }
+}
+
+async function claimAll<T>(worker: Worker<T>, signal: AbortSignal, halt: AbortSignal): Promise<void> {
+  const { cluster, reader, prefix, leaseMs, limit = 1 } = worker;
   const isDraining = () => worker.endOfGrace() < Infinity;
   const query = { prefix, lease: leaseMs, limit, wait: CLAIM_WAIT_MS };
-  const claim = { query, timeoutMs: 20_000, patienceMs: Infinity, waitsForFirstNode: true, givesUp: isDraining };
+  const onMishap = (error: ReplogError) => cluster.warn(`the worker cannot claim: ${error.message}`, error.cause);
+  const claim = { query, timeoutMs: 20_000, patienceMs: Infinity, waitsForFirstNode: true, givesUp: isDraining, onMishap, signal };
+  const parse = (answer: Answer) => (answer.status === 204 ? undefined : documentOf<WirePage>(answer, "name"));
   while (!isDraining()) {
-    const answer = await cluster.send("POST", `/v1/claims/${pathOf(reader)}`, claim).catch((error: unknown) => {
-      if (!(error instanceof ReplogError && isDraining())) throw error;
+    const claimed = await cluster.send("POST", `/v1/claims/${pathOf(reader)}`, claim, parse).catch((error: unknown) => {
+      if (!signal.aborted && !(error instanceof ReplogError && isDraining())) throw error;
     });
-    if (!answer || answer.status === 204) continue;
-    const attempt = new Attempt(worker, fromJson<WirePage>(answer.body));
+    if (!claimed) continue;
+    const attempt = new Attempt(worker, claimed, halt);
     await (isDraining() ? attempt.endLease("release") : attempt.run());
   }
 }
@@ -58,12 +86,19 @@ class Attempt<T> {
   readonly #worker: Worker<T>;
   readonly #claimed: WirePage;
   readonly #path: string;
+  readonly #halt: AbortSignal;
   readonly #stop = new AbortController();
   readonly #over = new AbortController();
   #stoppedBy: StopReason | undefined;
   #nextRenewal: number;
+  #lastTick = performance.now();
+  /** The longest time without a tick since the last renewal. */
+  #blockedMs = 0;
+  /** A blocked event loop has cost the lease. The next attempt would block too, so this one goes on. */
+  #hasOverrun = false;
 
-  constructor(worker: Worker<T>, claimed: WirePage) {
+  constructor(worker: Worker<T>, claimed: WirePage, halt: AbortSignal) {
+    this.#halt = halt;
     this.#worker = worker;
     this.#claimed = claimed;
     this.#path = `${pathOf(worker.reader)}/${pathOf(claimed.name)}`;
@@ -80,14 +115,14 @@ class Attempt<T> {
     const failure = await this.#handle({ ...page, attempt, signal: this.#stop.signal });
     if (this.#stoppedBy === "drain") await this.endLease("release");
     else if (this.#stoppedBy === "time limit") await this.#fail("the time limit has ended the work");
-    else if (!this.#stoppedBy) await (failure ? this.#fail(String(failure.cause), failure.cause) : this.#store());
+    else if (!this.#stoppedBy) await (failure ? this.#fail(textOf(failure.cause), failure.cause) : this.#store());
   }
 
   async endLease(action: string, error?: string): Promise<void> {
     try {
-      await this.#tell({ action, error }, { patienceMs: PATIENCE_TO_END_MS, timeoutMs: 5000 });
+      await this.#tell({ action, error }, { patienceMs: PATIENCE_TO_END_MS, timeoutMs: 5000, signal: this.#halt });
     } catch (cause) {
-      if (!hasStatus(cause, 409)) this.#warn(`the master did not get the ${action}: ${String(cause)}`); // 409: the lease has ended already
+      if (!isRefusal(cause, 409)) this.#warn(`the master did not get the ${action}: ${textOf(cause)}`); // 409: the lease has ended already
     }
   }
 
@@ -95,7 +130,7 @@ class Attempt<T> {
     const { handler, endOfGrace, timeLimitMs = Infinity } = this.#worker;
     const deadline = performance.now() + timeLimitMs;
     const watch = setInterval(() => {
-      const now = performance.now();
+      const now = this.#tick();
       if (now >= deadline) this.#stopHandler("time limit", "the handler has reached the time limit");
       if (now >= endOfGrace()) this.#stopHandler("drain", "the grace period is over, so the page will run again");
       if (now >= this.#nextRenewal) void this.#renew();
@@ -108,20 +143,51 @@ class Attempt<T> {
     } finally {
       clearInterval(watch);
       this.#over.abort();
+      this.#tick();
+      if (this.#blockedMs >= this.#worker.leaseMs) this.#overrun();
     }
+  }
+
+  #tick(): number {
+    const now = performance.now();
+    [this.#blockedMs, this.#lastTick] = [Math.max(this.#blockedMs, now - this.#lastTick), now];
+    return now;
+  }
+
+  #overrun(): void {
+    if (this.#hasOverrun || this.#stoppedBy) return;
+    this.#hasOverrun = true;
+    const cause = `the event loop was blocked for ${Math.round(this.#blockedMs)} ms, and leaseMs is ${this.#worker.leaseMs}`;
+    this.#warn(`the lease is lost, because ${cause}; the worker tries to finish, but another one may get the page. Raise leaseMs, or move the work to a thread`);
   }
 
   async #renew(): Promise<void> {
     const third = this.#worker.leaseMs / 3;
     this.#nextRenewal = Infinity;
+    const call = { timeoutMs: Math.max(third, 5000), patienceMs: Infinity, signal: this.#over.signal };
     try {
-      await this.#tell({ action: "renew" }, { timeoutMs: Math.max(third, 5000), patienceMs: Infinity, signal: this.#over.signal });
+      if (this.#hasOverrun) {
+        if (await this.#hasMoved(call)) return this.#stopHandler("lease", "the position has moved, so the page is no longer needed");
+      } else {
+        const blockedMs = this.#blockedMs;
+        await this.#tell({ action: "renew" }, call);
+        if (this.#blockedMs === blockedMs) this.#blockedMs = 0;
+      }
     } catch (error) {
       if (this.#over.signal.aborted) return;
-      if (hasStatus(error, 409)) return this.#stopHandler("lease", "the lease is lost, so another worker may get the page");
-      this.#warn(`the lease was not renewed: ${String(error)}`);
+      if (isRefusal(error, 409) && this.#blockedMs >= 1.5 * third) this.#overrun();
+      else if (isRefusal(error, 404, 409, 410)) return this.#stopHandler("lease", "the lease is lost, so another worker may get the page");
+      else this.#warn(`the lease was not renewed: ${textOf(error)}`);
     }
     this.#nextRenewal = performance.now() + third;
+  }
+
+  #hasMoved(call: Call): Promise<boolean> {
+    const parse = ({ headers, body }: Answer) => {
+      if (!headers.get("Content-Type")?.startsWith("text/plain")) throw new ReplogError("the response is not a position");
+      return new TextDecoder().decode(body).trim() !== this.#claimed.from;
+    };
+    return this.#worker.cluster.send("GET", `/v1/readers/${this.#path}`, call, parse);
   }
 
   #stopHandler(reason: StopReason, warning: string): void {
@@ -135,14 +201,18 @@ class Attempt<T> {
     const { from, next } = this.#claimed;
     const givesUp = () => performance.now() > this.#worker.endOfGrace() + PATIENCE_TO_END_MS;
     const headers = { "Content-Type": "text/plain", "If-Match": from };
+    const warn = (error: unknown) => this.#warn(`the position was not stored: ${textOf(error)}`);
+    const call = { headers, body: next, patienceMs: Infinity, givesUp, onMishap: warn, signal: this.#halt };
     try {
-      await this.#worker.cluster.send("PUT", `/v1/readers/${this.#path}`, { headers, body: next, patienceMs: Infinity, givesUp });
+      await this.#worker.cluster.send("PUT", `/v1/readers/${this.#path}`, call, requireNoContent);
     } catch (error) {
-      if (!(error instanceof ReplogError)) throw error;
-      const { status = 0, message, problem } = error;
-      if ([409, 507].includes(status)) return this.#fail(`the position was not stored: ${message}`); // the master has no room for it
-      if (![400, 404, 410, 412].includes(status) && !givesUp()) throw error;
-      if (problem?.offset !== next) this.#warn(`the position was not stored: ${message}`); // or else an earlier try has stored it
+      if (givesUp() || isRefusal(error, 400, 404, 410, 412)) {
+        if (!(error instanceof ReplogError && error.problem?.offset === next)) warn(error); // or else an earlier try has stored it
+      } else if (error instanceof LoggedOutError || hasStatus(error, 401, 403)) {
+        throw error;
+      } else {
+        await this.#fail(`the position was not stored: ${textOf(error)}`); // for example, the master has no room for it
+      }
     }
   }
 
@@ -155,7 +225,7 @@ class Attempt<T> {
     const { lease } = this.#claimed;
     if (!lease) return; // a master of 0.4.0 names none
     const body = JSON.stringify({ ...members, lease });
-    await this.#worker.cluster.send("POST", `/v1/leases/${this.#path}`, { ...call, headers: { "Content-Type": JSON_TYPE }, body });
+    await this.#worker.cluster.send("POST", `/v1/leases/${this.#path}`, { ...call, headers: { "Content-Type": JSON_TYPE }, body }, requireNoContent);
   }
 
   #warn(text: string, cause?: unknown): void {

@@ -1,0 +1,62 @@
+// The options of a client, and their defaults from the environment.
+import { type TokenSource, readToken } from "./tokens.js";
+
+export interface ClientOptions {
+  /** The master and its standbys, or one address that reaches them. In a page, also a path. By default REPLOG_URL, or localhost:8080. */
+  urls?: string | readonly string[];
+  /** Another name for `urls`. */
+  url?: string | readonly string[];
+  /** A token, or a function that returns a new one or throws a LoggedOutError. By default REPLOG_TOKEN or REPLOG_TOKEN_FILE. */
+  token?: string | (() => string | Promise<string>);
+  /** How long a call is repeated after its first failure, or after that of a call for which it waits; two minutes by default. */
+  patienceMs?: number;
+  /** Replaces the global fetch, for example to trust a private authority. */
+  fetch?: (url: string, init: RequestInit) => Promise<Response>;
+  /** Learns of outages, failed jobs and lost leases; console.warn by default. */
+  onWarning?: (text: string, cause?: unknown) => void;
+}
+
+export interface CallOptions {
+  /** Ends the call, which then throws the signal's reason. A write that may have left throws an OutcomeUnknownError instead. */
+  signal?: AbortSignal;
+}
+
+type Warn = NonNullable<ClientOptions["onWarning"]>;
+
+const NAMES = ["urls", "url", "token", "patienceMs", "fetch", "onWarning"];
+
+const environment = (globalThis as { process?: { env?: Record<string, string | undefined> } }).process?.env ?? {};
+
+export function urlsOf(options: ClientOptions, warn: Warn): string[] {
+  const given = options.urls ?? options.url;
+  const urls = given ?? (environment.REPLOG_URL || "localhost:8080");
+  const nodes = (typeof urls === "string" ? (urls.match(/[^\s,]+/g) ?? []) : urls).map(parseUrl);
+  if (nodes.length === 0 || nodes.some((url) => !/^https?:$/.test(url.protocol) || url.username || url.password || url.search)) {
+    throw new TypeError("the client needs URLs such as https://host:8080, without a user or a query");
+  }
+  const all = nodes.map((url) => url.origin + url.pathname.replace(/\/+$/, ""));
+  const unknown = Object.keys(options).filter((name) => !NAMES.includes(name));
+  if (given === undefined && unknown.length > 0) warn(`the client has no option ${unknown.join(" or ")}; without the option urls, it uses ${all.join()}`);
+  return all;
+}
+
+/** A path must not become a host, because that host would get the token. */
+function parseUrl(text: string): URL {
+  if (!/^\s*([./\\]|https?:\/(?!\/))/i.test(text)) return new URL(text.includes("://") ? text : `http://${text}`);
+  const page = globalThis as { document?: { baseURI?: string }; location?: { href: string } };
+  const base = page.document?.baseURI ?? page.location?.href;
+  if (!base || /^\s*http/i.test(text)) throw new TypeError(`${JSON.stringify(text)} has no host; the client needs URLs such as https://host:8080`);
+  return new URL(text, base);
+}
+
+export function tokenOf(options: ClientOptions): TokenSource | undefined {
+  const { REPLOG_TOKEN: token, REPLOG_TOKEN_FILE: file } = environment;
+  return options.token ?? (token || (file ? () => readToken(file) : undefined));
+}
+
+/** A failure of the user's function changes no call's outcome, and ends no worker. */
+export function warnOf({ onWarning }: ClientOptions): Warn {
+  const print: Warn = (text, cause) => console.warn(`replog: ${text}`.replaceAll("%", "%%"), cause ?? "");
+  if (!onWarning) return print;
+  return (text, cause) => void new Promise((end) => end(onWarning(text, cause))).catch((error: unknown) => print(`onWarning has failed at: ${text}`, error));
+}

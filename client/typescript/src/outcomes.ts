@@ -1,0 +1,92 @@
+// What a response or its absence says about a request. The cases are in the repository's client-outcomes.json.
+import { type Problem, ReplogError, StreamClosedError, UnavailableError, errorOf, isOfNode, named, textOf } from "./errors.js";
+
+export interface Answer {
+  status: number;
+  headers: Headers;
+  body: Uint8Array;
+}
+
+/** An attempt that has failed. */
+export interface Failure {
+  /** An UnavailableError, if another attempt may succeed. */
+  error: ReplogError;
+  wasSent: boolean;
+  /** The request may have had its effect. */
+  isUnknown: boolean;
+  /** Something other than a node has answered. */
+  isForeign?: boolean;
+  retryAfterMs?: number;
+}
+
+/** The codes of Node.js for a request that has not left. A browser does not tell. */
+const NOT_SENT = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR_SSL_WRONG_VERSION_NUMBER)$/;
+const NOT_TRUSTED = /CERT|UNABLE_TO_VERIFY/;
+
+export function absence(url: string, error: unknown, stream?: string): Failure {
+  const { code = "", message, syscall } = ((error as Error | undefined)?.cause ?? error ?? {}) as { code?: string; message?: string; syscall?: string };
+  const hint = NOT_TRUSTED.test(code) ? "; name a private authority in NODE_EXTRA_CA_CERTS" : "";
+  const wasSent = !hint && !NOT_SENT.test(code) && syscall !== "connect";
+  const text = named(stream, `no response from ${url}: ${message || code}${hint}`);
+  return { error: new UnavailableError(text, undefined, stream, { cause: error }), wasSent, isUnknown: wasSent };
+}
+
+/** Takes a response with a status other than 2xx. */
+export function refusal(url: string, answer: Answer, stream?: string): Failure {
+  const { status, headers, body } = answer;
+  let document: Partial<Problem> = {};
+  if (headers.get("Content-Type")?.startsWith("application/problem+json")) {
+    try {
+      document = fromJson<Problem>(body);
+    } catch {
+      if (mayBeCut(answer)) return cut(url, stream);
+    }
+  }
+  const pause = headers.get("Retry-After") ?? "";
+  const retryAfterMs = /^\d+(\.\d+)?$/.test(pause) ? 1000 * Number(pause) : Date.parse(pause) - Date.now() || 0;
+  const problem: Problem = { title: `${url} has answered, but not as replog`, ...document, status };
+  if (isOfNode(problem)) {
+    const error = errorOf(problem, stream, status === 409 && headers.get("Stream-Closed") === "true" ? StreamClosedError : undefined);
+    return { error, wasSent: true, isUnknown: [500, 502, 504].includes(status), retryAfterMs };
+  }
+  const isUnknown = [408, 499].includes(status) || (status >= 500 && ![501, 505].includes(status)); // the proxy may have forwarded the request
+  const error = errorOf(problem, stream, isUnknown || [421, 429].includes(status) ? UnavailableError : ReplogError);
+  return { error, wasSent: true, isUnknown, isForeign: true, retryAfterMs };
+}
+
+/** Takes a response with a status of 2xx that lacks what a node sends. */
+export function malformed(url: string, { headers }: Answer, cause: unknown, stream?: string): Failure {
+  if (!headers.has("Content-Length") && headers.get("Content-Type")?.includes("json")) return cut(url, stream);
+  const error = new ReplogError(named(stream, `${textOf(cause)}; does ${url} lead to replog?`), undefined, stream);
+  return { error, wasSent: true, isUnknown: true, isForeign: true };
+}
+
+/** The fetch of Node 20 takes the end of such a connection for the end of the body, even if chunks are missing. */
+export function mayBeCut({ headers }: Answer): boolean {
+  return !headers.has("Content-Length") && /\bclose\b/i.test(headers.get("Connection") ?? "");
+}
+
+function cut(url: string, stream?: string): Failure {
+  return absence(url, new Error("the body has ended early"), stream);
+}
+
+export function fromJson<T extends object>(data: Uint8Array | string): T {
+  try {
+    const value: unknown = JSON.parse(typeof data === "string" ? data : new TextDecoder().decode(data));
+    if (typeof value === "object" && value !== null) return value as T;
+  } catch (cause) {
+    throw new ReplogError("the response is not JSON", undefined, undefined, { cause });
+  }
+  throw new ReplogError("the response is neither an object nor an array");
+}
+
+/** Returns the JSON of a response, which must have this member. */
+export function documentOf<T extends object>({ body }: Answer, member: keyof T & string): T {
+  const document = fromJson<T>(body);
+  if (!(member in document)) throw new ReplogError(`the response has no member ${member}`);
+  return document;
+}
+
+export function requireNoContent({ status }: Answer): void {
+  if (status !== 204) throw new ReplogError(`the response has the status ${status} instead of 204`);
+}

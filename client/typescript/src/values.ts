@@ -1,0 +1,65 @@
+// Turns the caller's values and keys into what a request carries, and refuses those that would lose their meaning.
+import { named } from "./errors.js";
+import { JSON_TYPE, isJson } from "./pages.js";
+
+/** Uint8Array<ArrayBuffer>, in a form that TypeScript before 5.7 also reads. */
+export type Bytes = ReturnType<Uint8Array["slice"]>;
+
+export interface Content {
+  body: string | Bytes;
+  type: string;
+}
+
+export function encode(stream: string, value: unknown, type?: string): Content {
+  if (kindOf(value) === "ArrayBuffer") return encode(stream, new Uint8Array(value as ArrayBuffer), type);
+  if (ArrayBuffer.isView(value)) {
+    return { body: new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice(), type: type ?? "application/octet-stream" };
+  }
+  if (type === undefined || isJson(type)) return encodeAll(stream, [value]);
+  if (typeof value !== "string") throw new TypeError(named(stream, `a stream of ${type} takes bytes or a string`));
+  if (/\p{Surrogate}/u.test(value)) throw new TypeError(named(stream, "the text has half a surrogate pair, which UTF-8 cannot encode"));
+  return { body: value, type };
+}
+
+export function encodeAll(stream: string, values: Iterable<unknown>): Content {
+  return { body: `[${Array.from(values, (value) => toJson(value, stream)).join()}]`, type: JSON_TYPE };
+}
+
+/** As in JSON.stringify, toJSON decides first, and a member that is undefined or a method is left out. */
+export function toJson(value: unknown, stream?: string): string {
+  const refuse = (what: string, member = "") => new TypeError(named(stream, `${what}${member && ` at ${JSON.stringify(member)}`} is not a JSON value`));
+  const text = JSON.stringify(value, function (this: Record<string, unknown>, member, converted: unknown) {
+    const loss = converted === null && kindOf(this[member]) === "Date" ? "an invalid Date" : lossOf(converted, Array.isArray(this));
+    if (loss) throw refuse(loss, member);
+    return converted;
+  }) as string | undefined;
+  if (text === undefined) throw refuse(`[object ${kindOf(value)}]`);
+  return text;
+}
+
+/** Returns the name of a value whose content JSON would not have. */
+function lossOf(value: unknown, isElement: boolean): string | undefined {
+  if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
+  if (typeof value === "symbol" || typeof value === "bigint" || (typeof value === "function" && isElement)) return `a ${typeof value}`;
+  if (typeof value !== "object" || value === null) return undefined;
+  const kind = kindOf(value);
+  if (kind === "Number") return lossOf(Number(value), isElement);
+  if (["Object", "Array", "String", "Boolean"].includes(kind)) return undefined;
+  const isLost = ["Map", "Set", "Error", "Promise", "Blob", "File"].includes(kind) || ArrayBuffer.isView(value) || Object.keys(value).length === 0;
+  return isLost ? `[object ${kind}]` : undefined;
+}
+
+/** Returns the producer's id for a key. Refuses a key whose text other keys share, because their appends would be dropped. */
+export function idOfKey(stream: string, key: unknown): string | undefined {
+  if (key === undefined || key === null || key === false) return undefined;
+  const text = `${key as string}`;
+  const isAmbiguous = Number.isNaN(key) || ["Date", "Function"].includes(kindOf(key)) || (typeof key === "object" && /\[object |\uFFFD/.test(text));
+  if (isAmbiguous || text === "") throw new TypeError(named(stream, `a key must be a string that is not empty, not ${text === "" ? '""' : text}`));
+  if (/\p{Surrogate}/u.test(text)) throw new URIError(named(stream, "the key has half a surrogate pair, which UTF-8 cannot encode"));
+  return encodeURIComponent(text);
+}
+
+/** Unlike instanceof, this also knows the values of another realm, such as a frame or a test in Jest. */
+export function kindOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice(8, -1);
+}

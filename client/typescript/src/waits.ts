@@ -1,0 +1,43 @@
+// The waits of the client. A signal ends each of them.
+
+const listeners = new WeakMap<AbortSignal, Set<() => void>>();
+
+/**
+ * Calls the listener when the signal aborts, or at once if it has. Returns a function that removes the listener.
+ * The signal itself gets only one listener, because Node warns if many calls share a signal.
+ */
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
+  if (signal?.aborted) listener();
+  if (!signal || signal.aborted) return () => {};
+  const all = listeners.get(signal) ?? new Set();
+  listeners.set(signal, all.add(listener));
+  signal.addEventListener("abort", notify);
+  return () => {
+    if (all.delete(listener) && all.size === 0) signal.removeEventListener("abort", notify);
+  };
+}
+
+function notify(this: AbortSignal): void {
+  for (const listener of listeners.get(this) ?? []) listener();
+}
+
+/** Waits for the promise, but throws the signal's reason when the signal aborts. */
+export async function until<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
+  let forget = () => {};
+  try {
+    await Promise.race([promise, new Promise<void>((end) => (forget = onAbort(signal, end)))]);
+  } finally {
+    forget();
+  }
+  signal?.throwIfAborted();
+  return promise;
+}
+
+export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  try {
+    await until(new Promise((wake) => (timer = setTimeout(wake, ms))), signal);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -6,7 +6,7 @@
 
 /** @typedef {{sequence: number, timestamp: number, message: string, cursor: string}} LogRecord */
 
-/** The node has rejected a request, and a repetition would not help. */
+/** The request was rejected, nothing of it is stored, and a repetition would not help. */
 export class Refused extends Error {}
 
 export class Replog {
@@ -43,7 +43,8 @@ export class Replog {
       const after = cursor ? `&after=${cursor}` : '';
       const lines = await this.#send(`/messages?concern=majority&limit=100&wait=10000${after}`, 'application/x-ndjson');
       if (!lines) this.#nextNode(); // this one may be cut off from the others
-      for (const line of lines.split('\n').filter(Boolean)) {
+      const whole = lines.slice(0, lines.lastIndexOf('\n') + 1); // Node.js may not notice that a response was cut
+      for (const line of whole.split('\n').filter(Boolean)) {
         const record = JSON.parse(line);
         cursor = record.cursor;
         yield record;
@@ -59,7 +60,7 @@ export class Replog {
    */
   async #send(path, accept, body) {
     const deadline = performance.now() + this.patienceMs;
-    for (;;) {
+    for (let isInDoubt = false; ; isInDoubt = Boolean(body)) {
       const url = this.urls[0];
       try {
         const response = await fetch(url + path, {
@@ -71,9 +72,10 @@ export class Replog {
         const { status } = response;
         const text = await response.text();
         if (status === 200 || status === 201) return text;
-        const mayPass = status >= 500 || [202, 408, 421, 429].includes(status); // 202: not on a majority yet
+        const mayPass = status >= 500 || [202, 408, 421, 429, 499].includes(status); // 202: not on a majority yet
         throw mayPass ? new Error(`${status} ${text}`) : new Refused(`${status} ${text}`);
       } catch (failure) {
+        if (failure instanceof Refused && isInDoubt) throw new Error(`an earlier attempt may be stored: ${failure.message}`);
         if (failure instanceof Refused || performance.now() > deadline) throw failure;
       }
       if (url === this.urls[0]) this.#nextNode(); // unless a parallel call has moved on

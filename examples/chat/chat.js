@@ -1,6 +1,6 @@
 // @ts-check
 // The page. It reads the user's inbox and all rooms from the nodes with one poll, and writes through the backend.
-import { BEGINNING, Client } from "replog";
+import { BEGINNING, Client, LoggedOutError } from "replog";
 
 /** @typedef {import("./backend.js").Invitation} Invitation */
 /** @typedef {import("./backend.js").Message} Message */
@@ -21,6 +21,7 @@ let submitted = Promise.resolve();
  */
 async function backend(path, fields = {}) {
   const response = await fetch(path, { method: "POST", body: new URLSearchParams({ ...fields, session: sessionStorage.session }) });
+  if (response.status === 400 && path === "/token") throw new LoggedOutError(await response.text());
   if (!response.ok) throw new Error(await response.text());
   return response.json();
 }

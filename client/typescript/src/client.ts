@@ -150,8 +150,8 @@ export class Client {
   }
 
   /** Appends a message to the log once, and returns its sequence when `w` copies exist. */
-  async appendMessage(text: string, { w = "all", timeoutMs = 30_000, key = randomId(), signal }: MessageOptions = {}): Promise<number> {
-    const body = JSON.stringify({ message: JSON.parse(toJson(text)) as unknown, w, timeoutMs, key: JSON.parse(toJson(key)) as unknown });
+  async appendMessage(text: string, { w = "all", timeoutMs = 30_000, key, signal }: MessageOptions = {}): Promise<number> {
+    const body = toJson({ message: text, w, timeoutMs, key: key ?? randomId() });
     const call: Call = { headers: { "Content-Type": JSON_TYPE }, body, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000, signal };
     const parse = (answer: Answer) => ({ status: answer.status, sequence: documentOf<{ sequence: number }>(answer, "sequence").sequence });
     const { status, sequence } = await this.#cluster.send("POST", "/messages", call, parse);

@@ -1,5 +1,5 @@
 // Sends a request to the nodes: which failure is repeated, at which node, and after which pause.
-import { LoggedOutError, OutcomeUnknownError, ReplogError, UnavailableError, named, textOf } from "./errors.js";
+import { LoggedOutError, OutcomeUnknownError, ReplogError, TokenError, UnavailableError, named, textOf } from "./errors.js";
 import { type ClientOptions, tokenOf, urlsOf, warnOf } from "./options.js";
 import { type Answer, type Failure, absence, malformed, refusal } from "./outcomes.js";
 import { type Outage, Queue } from "./queue.js";
@@ -152,7 +152,7 @@ export class Cluster {
         return await this.tokens.get(request.signal);
       } catch (cause) {
         if (request.signal?.aborted || cause instanceof LoggedOutError || !this.tokens.isRenewable) throw cause;
-        const error = new ReplogError(named(request.stream, `the client has got no token: ${textOf(cause)}`), undefined, request.stream, { cause });
+        const error = new TokenError(named(request.stream, `no token: ${textOf(cause)}`), undefined, request.stream, { cause });
         // another client's NotFoundError, for example, says nothing about this call
         if (!(await outlast(request, error))) throw cause instanceof ReplogError || request.onMishap ? error : cause;
       }

@@ -48,11 +48,16 @@ export class StreamClosedError extends ReplogError {
   override name = "StreamClosedError";
 }
 
+/** The token's function or file has failed. The `cause` is its error. */
+export class TokenError extends ReplogError {
+  override name = "TokenError";
+}
+
 /** A token function throws this when no token will come any more. It also ends followers and workers. */
 export class LoggedOutError extends ReplogError {
   override name = "LoggedOutError";
 
-  constructor(message = "the user is logged out") {
+  constructor(message = "the user has logged out") {
     super(message);
   }
 }

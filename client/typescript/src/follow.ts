@@ -109,12 +109,12 @@ export class Follower<T = unknown> implements AsyncIterable<Page<T>> {
     }
   }
 
-  /** A node refuses the whole poll for one invalid name or offset. Polls for single streams show which it is. */
+  /** A node refuses the whole poll for one invalid name or offset, or one gap in the archive. Polls for single streams show which it is. */
   async #pollApart(group: Map<string, string>, call: Call): Promise<WirePage[]> {
     try {
       return await poll(this.#cluster, group, call);
     } catch (error) {
-      if (!isRefusal(error, 400, 413)) throw error;
+      if (!isRefusal(error, 400, 413, 503) || (error.status === 503 && error.problem.afterGap === undefined)) throw error;
       if (group.size === 1) return Array.from(group, ([name, from]) => ({ ...error.problem, name, from, next: from, closed: false }));
       const pages: WirePage[] = [];
       for (const one of group) pages.push(...(await this.#pollApart(new Map([one]), { ...call, query: { wait: 0 } })));

@@ -1,7 +1,7 @@
 /// <reference lib="es2022" preserve="true" />
 export { Client } from "./client.js";
 export type { CallOptions, ClientOptions } from "./options.js";
-export { GoneError, LoggedOutError, NotFoundError, OffsetMismatchError, OutcomeUnknownError, ReplogError, StreamClosedError, UnavailableError } from "./errors.js";
+export { GoneError, LoggedOutError, NotFoundError, OffsetMismatchError, OutcomeUnknownError, ReplogError, StreamClosedError, TokenError, UnavailableError } from "./errors.js";
 export type { Problem } from "./errors.js";
 export type { FollowOptions, Follower } from "./follow.js";
 export { BEGINNING, NOW } from "./pages.js";

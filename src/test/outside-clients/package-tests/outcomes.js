@@ -1,0 +1,215 @@
+// A call says truly what has become of it.
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { buffer } from "node:stream/consumers";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { runInNewContext } from "node:vm";
+import { NOW, NotFoundError, ReplogError, StreamClosedError } from "replog";
+import { CHECKOUT, TOKEN, connect, direct, html, listen, problem, relay, streamOf, valuesOf } from "./support.js";
+
+const { answers, cases } = JSON.parse(readFileSync(`${CHECKOUT}/src/test/resources/client-outcomes.json`, "utf8"));
+const ERRORS = {
+  unknown: "OutcomeUnknownError",
+  unavailable: "UnavailableError",
+  "not-found": "NotFoundError",
+  gone: "GoneError",
+  "offset-mismatch": "OffsetMismatchError",
+  closed: "StreamClosedError",
+  other: "ReplogError",
+};
+
+function connectAsPage(options) {
+  globalThis.document = {};
+  const client = connect({ ...options, fetch: (url, init) => options.fetch(url, init).catch(() => Promise.reject(new TypeError("Failed to fetch"))) });
+  delete globalThis.document;
+  return client;
+}
+
+test("each case of the table has its outcome", { concurrency: 8 }, async (t) => {
+  const play = async (t, { call, attempts, requests, error, urls = 1, browser }) => {
+    let [seen, tried] = [0, 0];
+    const next = () => answers[attempts[Math.min(seen, attempts.length - 1)]];
+    const server = createServer(async (request, response) => {
+      await buffer(request);
+      const isProbe = call === "delete" && request.method === "GET";
+      const { status, headers, body, failure } = isProbe ? answers.page : next();
+      if (!isProbe) seen++;
+      if (next().failure === "refuse") server.close();
+      if (failure === "close") return request.socket.destroy();
+      response.writeHead(status, { ...headers, "Content-Length": body.length, Connection: "close" });
+      if (failure === "cut") response.write(body.slice(0, body.length / 2), () => request.socket.end());
+      else response.end(body);
+    });
+    const url = await listen(t, server);
+    if (next().failure === "refuse") server.close();
+    // Another case may get the port of a closed server, so that port is not used again.
+    const refused = Object.assign(new TypeError("fetch failed"), { cause: await refusal });
+    const counted = (...args) => (tried++, server.listening ? fetch(...args) : Promise.reject(refused));
+    const patienceMs = requests === "until-patience" ? 300 : 60_000;
+    const options = { urls: ["one", "two"].slice(0, urls).map((path) => `${url}/${path}`), patienceMs, fetch: counted };
+    const client = browser ? connectAsPage(options) : connect(options);
+
+    const thrown = await (call === "append" ? client.append("a", 1) : client[call]("a")).then(() => null, (failure) => failure);
+
+    assert.equal(thrown?.name ?? null, ERRORS[error] ?? null, thrown?.stack);
+    if (thrown) assert.match(`${thrown.stream} ${thrown.message}`, /^a .*\ba: /);
+    if (requests === "until-patience") assert.ok(tried >= 2);
+    else assert.equal(seen, requests);
+  };
+  const closed = createServer();
+  const nowhere = await listen(t, closed);
+  closed.close();
+  const refusal = fetch(nowhere).catch((error) => error.cause);
+  assert.equal((await refusal).code, "ECONNREFUSED");
+  await Promise.all(cases.map((one) => t.test(one.name, (t) => play(t, one))));
+});
+
+test("a proxy's error after it has forwarded a write counts like 504", async (t) => {
+  for (const status of [408, 520, 522, 524]) {
+    const name = await streamOf();
+    const { url } = await relay(t, async ({ forward }, count) => (count <= 2 ? (await forward(), html(status)) : undefined));
+    await assert.rejects(connect({ urls: url, patienceMs: 0 }).append(name, "in doubt"), { name: "OutcomeUnknownError", stream: name, status });
+    await connect({ urls: url }).append(name, "repeated");
+    assert.deepEqual(await valuesOf(name), ["in doubt", "repeated"]);
+  }
+});
+
+test("a proxy's 404 neither denies a stream nor creates it", async (t) => {
+  const name = await streamOf(1);
+  const { url, requests } = await relay(t, () => html(404));
+  const client = connect({ urls: url });
+  for (const call of [() => client.read(name), () => client.delete(name), () => client.append(name, 2, { create: true })]) {
+    await assert.rejects(call, { name: "ReplogError", status: 404, stream: name });
+  }
+  assert.deepEqual(requests.map(({ method }) => method), ["GET", "DELETE", "POST"]);
+});
+
+test("a page of HTML in place of a write's response leaves the outcome unknown", async (t) => {
+  const name = await streamOf();
+  const client = connect({ urls: (await relay(t, async ({ forward }) => (await forward(), html(200)))).url });
+  const calls = [["create", name], ["append", name, 1], ["cut", name, "-1"], ["closeStream", name], ["appendMessage", name]];
+  for (const [call, ...args] of calls) await assert.rejects(client[call](...args), { name: "OutcomeUnknownError" }, call);
+  assert.deepEqual(await valuesOf(name), [1]);
+});
+
+test("another client's error in the token function does not pass for a deletion", async () => {
+  const name = await streamOf(1);
+  const client = connect({ token: () => direct.read(`${name}/absent`) });
+  await assert.rejects(client.delete(name), (error) => error.name === "TokenError" && error.cause instanceof NotFoundError);
+});
+
+test("a read of bytes is whole, although chunks are cut or every connection closes", async (t) => {
+  const [name, bytes] = [`${await streamOf()}/bytes`, randomBytes(4_000_000)];
+  await direct.create(name, { contentType: "application/octet-stream" });
+  const closing = connect({ urls: (await relay(t, async ({ forward }) => ({ ...(await forward()), chunksUpTo: Infinity }))).url });
+  assert.equal((await closing.read(name)).data.length, 0);
+  await direct.append(name, bytes.subarray(0, 3_000_000));
+  const end = await direct.append(name, bytes.subarray(3_000_000));
+  for (const offset of [end, NOW]) assert.deepEqual(await closing.read(name, offset), await direct.read(name, end));
+
+  const clients = [closing];
+  for (const [cuts, chunksUpTo] of [[1, 0], [1, 70_000], [3, 70_000]]) {
+    const { url } = await relay(t, async ({ forward }, count) => (count <= cuts ? { ...(await forward()), chunksUpTo } : undefined));
+    clients.push(connect({ urls: url }));
+  }
+  for (const client of clients) {
+    const { data, offset } = await client.read(name);
+    assert.deepEqual([data.length, bytes.equals(data), offset], [bytes.length, true, end]);
+  }
+});
+
+test("each call repeats a request whose JSON is cut", async (t) => {
+  const all = async (items) => {
+    const found = [];
+    for await (const item of items) found.push(item);
+    return found;
+  };
+  const name = await streamOf("a", "b");
+  await direct.closeStream(name);
+  for (const chunksUpTo of [0, 3]) {
+    let mustCut;
+    const { url } = await relay(t, async ({ forward }) => (mustCut ? ((mustCut = false), { ...(await forward()), chunksUpTo }) : undefined));
+    const cut = () => ((mustCut = true), connect({ urls: url }));
+    assert.deepEqual((await cut().read(name)).values, ["a", "b"]);
+    assert.deepEqual((await all(cut().follow(name))).flatMap((page) => page.values), ["a", "b"]);
+    assert.deepEqual((await all(cut().listStreams(name))).map((stream) => stream.name), [name]);
+    await assert.rejects(cut().read(`${name}/absent`), NotFoundError);
+    const text = `${name} ${chunksUpTo}`;
+    const sequence = await cut().appendMessage(text);
+    assert.deepEqual((await all(cut().readMessages(sequence))).filter((message) => message.text === text), [{ sequence, text }]);
+  }
+  const closing = connect({ urls: (await relay(t, async ({ forward }) => ({ ...(await forward()), chunksUpTo: Infinity }))).url });
+  const sequence = await direct.appendMessage(name);
+  assert.deepEqual((await all(closing.readMessages(sequence)))[0], { sequence, text: name });
+});
+
+test("an append to a closed stream has an error class of its own", async () => {
+  const name = await streamOf("placed");
+  await direct.append(name, "shipped", { key: "shipped" });
+  await direct.closeStream(name);
+  for (const options of [{ key: "shipped" }, {}]) {
+    const isClosed = (error) => error instanceof StreamClosedError && error instanceof ReplogError && error.status === 409 && error.stream === name;
+    await assert.rejects(direct.append(name, "shipped", options), isClosed);
+  }
+  assert.deepEqual(await valuesOf(name), ["placed", "shipped"]);
+});
+
+test("a value that JSON would empty is refused", async () => {
+  const name = await streamOf();
+  const values = [NaN, -Infinity, Object(NaN), 1n, Symbol(), new Map([[1, 2]]), new Set([1]), new WeakMap(), new Date(NaN), /a/, new Error("a")];
+  values.push(new URLSearchParams("a=1"), new Blob(["a"]), Promise.resolve(1), [1].values(), [() => 1], runInNewContext("new Map([[1, 2]])"));
+  for (const value of values) {
+    await assert.rejects(direct.append(name, value), TypeError);
+    await assert.rejects(direct.appendAll(name, [1, { order: [{ total: value }] }]), (error) => error instanceof TypeError && error.message.startsWith(name));
+  }
+  for (const bytes of [new ArrayBuffer(1), new Uint8Array(1)]) await assert.rejects(direct.append(name, { bytes }), TypeError);
+  await assert.rejects(direct.append(name, { total: NaN }), { message: `${name}: NaN at "total" is not a JSON value` });
+  await assert.rejects(direct.append(name, "\ud83d", { contentType: "text/plain" }), /surrogate/);
+  assert.deepEqual(await valuesOf(name), []);
+});
+
+test("what release 0.5.0 has stored correctly is still stored", async () => {
+  class Order {
+    id = 7;
+    ship = () => {};
+    [Symbol.toStringTag] = "Order";
+  }
+  class Ping {}
+  const money = Object.assign(new Map(), { toJSON: () => "1.50" });
+  const values = [new Date(0), { note: undefined }, [undefined], new Order(), new Ping(), money, new URL("http://127.0.0.1/"), { data: Buffer.from("a") }];
+  values.push(Object.create(null), Object("a"), Object(1), null, -0, 2 ** 60, "", { "": [] });
+  assert.deepEqual(await valuesOf(await streamOf(...values)), JSON.parse(JSON.stringify(values)));
+});
+
+test("a key counts, or is refused with its cause", async () => {
+  const name = await streamOf();
+  for (const key of [{ id: 1 }, [{}], NaN, new Date(), Promise.resolve("a"), ""]) await assert.rejects(direct.append(name, 0, { key }), /TypeError: .*a key must/);
+  for (const length of [201, 9000]) await assert.rejects(direct.append(name, 0, { key: "k".repeat(length) }), { name: "ReplogError", message: /the key has \d+ bytes.* 200 / });
+  for (const key of [0, "0", 7, 7n, "k".repeat(200), null, undefined]) await direct.append(name, String(key).slice(0, 4), { key });
+  assert.deepEqual(await valuesOf(name), ["0", "7", "kkkk", "null", "unde"]);
+});
+
+test("a message without a key is stored once", async (t) => {
+  const { url } = await relay(t, async ({ forward }, count) => (count === 1 ? (await forward(), "drop") : undefined));
+  const before = await direct.appendMessage("before");
+  await connect({ urls: url }).appendMessage(url, { key: null });
+  await assert.rejects(direct.appendMessage(url, { key: NaN }), TypeError);
+  let copies = 0;
+  for await (const { text } of direct.readMessages(before)) if (text === url) copies++;
+  assert.equal(copies, 1);
+});
+
+test("the one-file recipe calls only a certain failure Refused, and outlasts a cut list", async (t) => {
+  const { Refused, Replog } = await import(pathToFileURL(`${CHECKOUT}/docs/recipes/replog.mjs`));
+  const text = await streamOf();
+  const failing = await relay(t, async ({ forward }, count) => (count === 1 ? (await forward(), html(524)) : problem(401, "unauthenticated")));
+  const log = new Replog([failing.url], TOKEN);
+  await assert.rejects(log.append(text, text), (error) => !(error instanceof Refused));
+  await assert.rejects(log.append(text, text), Refused);
+
+  const cutting = await relay(t, async ({ forward }, count) => (count === 1 ? { ...(await forward()), chunksUpTo: 10 } : undefined));
+  assert.equal((await new Replog([cutting.url], TOKEN).follow().next()).value.sequence, 1);
+});

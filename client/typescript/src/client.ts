@@ -6,7 +6,7 @@ import type { CallOptions, ClientOptions } from "./options.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
 import { BEGINNING, JSON_TYPE, NOW, type Page, offsetOf, pathOf, randomId } from "./pages.js";
 import { type Message, read, readMessages } from "./reads.js";
-import { encode, encodeAll, kindOf, toJson } from "./values.js";
+import { encode, encodeAll, kindOf } from "./values.js";
 import { type Job, type WorkOptions, work } from "./work.js";
 
 export interface CreateOptions extends CallOptions {
@@ -151,7 +151,8 @@ export class Client {
 
   /** Appends a message to the log once, and returns its sequence when `w` copies exist. */
   async appendMessage(text: string, { w = "all", timeoutMs = 30_000, key, signal }: MessageOptions = {}): Promise<number> {
-    const body = toJson({ message: text, w, timeoutMs, key: key ?? randomId() });
+    if (Number.isNaN(key)) throw new TypeError("a key must be a string, not NaN"); // JSON would make it null, and a repetition a new message
+    const body = JSON.stringify({ message: text, w, timeoutMs, key: key ?? randomId() });
     const call: Call = { headers: { "Content-Type": JSON_TYPE }, body, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000, signal };
     const parse = (answer: Answer) => ({ status: answer.status, sequence: documentOf<{ sequence: number }>(answer, "sequence").sequence });
     const { status, sequence } = await this.#cluster.send("POST", "/messages", call, parse);

@@ -26,7 +26,7 @@ export function encodeAll(stream: string, values: Iterable<unknown>): Content {
 }
 
 /** As in JSON.stringify, toJSON decides first, and a member that is undefined or a method is left out. */
-export function toJson(value: unknown, stream?: string): string {
+function toJson(value: unknown, stream: string): string {
   const refuse = (what: string, member = "") => new TypeError(named(stream, `${what}${member && ` at ${JSON.stringify(member)}`} is not a JSON value`));
   const text = JSON.stringify(value, function (this: Record<string, unknown>, member, converted: unknown) {
     const loss = converted === null && kindOf(this[member]) === "Date" ? "an invalid Date" : lossOf(converted, Array.isArray(this));

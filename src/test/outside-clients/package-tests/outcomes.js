@@ -30,24 +30,26 @@ function connectAsPage(options) {
 
 test("each case of the table has its outcome", { concurrency: 8 }, async (t) => {
   const play = async (t, { call, attempts, requests, error, urls = 1, browser }) => {
-    let [seen, tried] = [0, 0];
-    const next = () => answers[attempts[Math.min(seen, attempts.length - 1)]];
+    // The client's calls of fetch count, because fetch itself repeats a request after 421.
+    let [sent, tried] = [0, 0];
+    const answerTo = (index) => answers[attempts[Math.min(index, attempts.length - 1)]];
+    const isProbe = ({ method }) => call === "delete" && method === "GET";
     const server = createServer(async (request, response) => {
       await buffer(request);
-      const isProbe = call === "delete" && request.method === "GET";
-      const { status, headers, body, failure } = isProbe ? answers.page : next();
-      if (!isProbe) seen++;
-      if (next().failure === "refuse") server.close();
+      const { status, headers, body, failure } = isProbe(request) ? answers.page : answerTo(sent - 1);
       if (failure === "close") return request.socket.destroy();
       response.writeHead(status, { ...headers, "Content-Length": body.length, Connection: "close" });
       if (failure === "cut") response.write(body.slice(0, body.length / 2), () => request.socket.end());
       else response.end(body);
     });
     const url = await listen(t, server);
-    if (next().failure === "refuse") server.close();
-    // Another case may get the port of a closed server, so that port is not used again.
-    const refused = Object.assign(new TypeError("fetch failed"), { cause: await refusal });
-    const counted = (...args) => (tried++, server.listening ? fetch(...args) : Promise.reject(refused));
+    const counted = (target, init) => {
+      if (isProbe(init)) return fetch(target, init);
+      tried++;
+      if (answerTo(sent).failure === "refuse") return Promise.reject(refusal);
+      sent++;
+      return fetch(target, init);
+    };
     const patienceMs = requests === "until-patience" ? 300 : 60_000;
     const options = { urls: ["one", "two"].slice(0, urls).map((path) => `${url}/${path}`), patienceMs, fetch: counted };
     const client = browser ? connectAsPage(options) : connect(options);
@@ -57,13 +59,14 @@ test("each case of the table has its outcome", { concurrency: 8 }, async (t) => 
     assert.equal(thrown?.name ?? null, ERRORS[error] ?? null, thrown?.stack);
     if (thrown) assert.match(`${thrown.stream} ${thrown.message}`, /^a .*\ba: /);
     if (requests === "until-patience") assert.ok(tried >= 2);
-    else assert.equal(seen, requests);
+    else assert.equal(sent, requests);
   };
+  // All cases share one real refusal, because another case may get the port of a closed server.
   const closed = createServer();
   const nowhere = await listen(t, closed);
   closed.close();
-  const refusal = fetch(nowhere).catch((error) => error.cause);
-  assert.equal((await refusal).code, "ECONNREFUSED");
+  const refusal = await fetch(nowhere).catch((error) => error);
+  assert.equal(refusal.cause.code, "ECONNREFUSED");
   await Promise.all(cases.map((one) => t.test(one.name, (t) => play(t, one))));
 });
 

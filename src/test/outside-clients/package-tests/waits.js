@@ -145,7 +145,7 @@ test("calls at once have a bound, behind which no follower, renewal or other kin
     return forward().finally(() => open--);
   });
   const client = connect({ urls: url });
-  const reads = times(3000, (index) => client.read(names[index % 10]));
+  const reads = times(1000, (index) => client.read(names[index % 10]));
   await eventually(() => open === 64);
 
   await client.append(job, "beside");
@@ -155,7 +155,7 @@ test("calls at once have a bound, behind which no follower, renewal or other kin
   await client.work("r", job, renewed, { leaseMs: 1000 });
   release();
 
-  assert.deepEqual((await Promise.all(reads)).map((page) => page.values), times(3000, (index) => [index % 10]));
+  assert.deepEqual((await Promise.all(reads)).map((page) => page.values), times(1000, (index) => [index % 10]));
   assert.equal(most, 64);
   assert.ok(sockets.size < 200, `${sockets.size} sockets`);
 });

@@ -13,6 +13,7 @@ import os
 import sys
 import time
 import urllib.error
+import urllib.parse
 import urllib.request
 import uuid
 from collections.abc import Iterator
@@ -20,7 +21,11 @@ from typing import Any
 
 
 class Refused(Exception):
-    """The node has rejected a request, and a repetition would not help."""
+    """The request was rejected, and a repetition would not help. The call has stored nothing."""
+
+
+class Unknown(Refused):
+    """The request was rejected, but an earlier attempt may have stored the message."""
 
 
 class Replog:
@@ -33,7 +38,7 @@ class Replog:
             self.headers["Authorization"] = f"Bearer {token}"
 
     def append(self, message: str, key: str) -> int:
-        """Returns the sequence of the committed message. After a TimeoutError, repeat with the same key."""
+        """Returns the sequence of the committed message. After TimeoutError or Unknown, repeat with the same key."""
         body = {"message": message, "key": key, "w": "majority", "j": True, "timeoutMs": 10_000}
         answer = self._send("/messages", "application/json", json.dumps(body).encode())
         return int(json.loads(answer)["sequence"])
@@ -52,20 +57,24 @@ class Replog:
 
     def _send(self, path: str, accept: str, body: bytes | None = None) -> bytes:
         deadline = time.monotonic() + self.patience
+        refusal = Refused
         while True:
             request = urllib.request.Request(self.urls[0] + path, body, {**self.headers, "Accept": accept})
+            is_local = urllib.parse.urlsplit(self.urls[0]).hostname in ("localhost", "127.0.0.1", "::1")
+            opener = urllib.request.build_opener(urllib.request.ProxyHandler({} if is_local else None))
             try:
-                with urllib.request.urlopen(request, timeout=15) as response:
+                with opener.open(request, timeout=15) as response:
                     if response.status != 202:
                         return bytes(response.read())
                     failure = "the message is not on a majority yet"
             except urllib.error.HTTPError as error:
                 with error:
-                    if error.code < 500 and error.code not in (408, 421, 429):
-                        raise Refused(f"{error.code} {error.read().decode()}") from None
+                    if error.code < 500 and error.code not in (408, 421, 429, 499):
+                        raise refusal(f"{error.code} {error.read().decode(errors='replace')}") from None
                 failure = str(error)
             except (OSError, http.client.HTTPException) as error:
                 failure = str(error)
+            refusal = Unknown if body else Refused
             if time.monotonic() > deadline:
                 raise TimeoutError(f"{self.urls[0]}: {failure}")
             self._next_node()

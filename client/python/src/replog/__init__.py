@@ -2,11 +2,16 @@
 
 from ._clients import AsyncClient, Client
 from ._errors import (
+    ClientClosedError,
+    DecodeError,
     GoneError,
+    LoggedOutError,
     NotFoundError,
     OffsetMismatchError,
     OutcomeUnknownError,
     ReplogError,
+    StreamClosedError,
+    TokenError,
     UnavailableError,
 )
 from ._follow import AsyncFollower, Follower
@@ -22,16 +27,21 @@ __all__ = [
     "AsyncClient",
     "AsyncFollower",
     "Client",
+    "ClientClosedError",
+    "DecodeError",
     "Follower",
     "GoneError",
     "Job",
+    "LoggedOutError",
     "Message",
     "NotFoundError",
     "OffsetMismatchError",
     "OutcomeUnknownError",
     "Page",
     "ReplogError",
+    "StreamClosedError",
     "StreamInfo",
+    "TokenError",
     "UnavailableError",
     "sign_token",
 ]

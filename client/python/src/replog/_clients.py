@@ -2,30 +2,37 @@
 
 import asyncio
 import inspect
+import json
 import math
 import os
-import ssl
+import re
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Iterator
-from functools import wraps
-from pathlib import Path
-from typing import Any, Concatenate, ParamSpec, TypeVar
-from weakref import WeakValueDictionary
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable, Iterator, Mapping
+from functools import cached_property, partial, wraps
+from typing import Any, ClassVar, Concatenate, ParamSpec, TypeVar, cast
 
 import httpx
 
 from . import _messages, _streams
 from ._cluster import Cluster, Token
+from ._credentials import read_authority, read_token
 from ._errors import ReplogError
 from ._follow import AsyncFollower, Follower, Streams
+from ._json import Encoder
+from ._producers import Key
 from ._runtime import Asyncio, Blocking, Runtime, finish, iterate
-from ._work import Job, Worker
+from ._transport import Transport
+from ._work import TICK, Job, Worker, is_in_handler
 
 P = ParamSpec("P")
 T = TypeVar("T")
 
+_LONGEST_GRACE = 1e9  # an infinite end would mean that no drain has begun
+
 
 class _Client:
+    _new_runtime: ClassVar[type[Runtime]]
+
     def __init__(
         self,
         urls: str | Iterable[str] | None = None,
@@ -33,6 +40,7 @@ class _Client:
         token: Token | None = None,
         ca_file: str | os.PathLike[str] | None = None,
         patience: float = 120,
+        encoder: Encoder | type[json.JSONEncoder] | None = None,
     ) -> None:
         """Opens no connection yet.
 
@@ -40,26 +48,48 @@ class _Client:
         token: a token, or a function that returns a new one. By default REPLOG_TOKEN or REPLOG_TOKEN_FILE.
         ca_file: the only authority to trust, as PEM. By default REPLOG_TLS_CA_FILE, or the public authorities.
         patience: how long a call is repeated after its first failure.
+        encoder: converts a value that JSON lacks, such as a datetime, like `default` of json.dumps.
+
+        Each call takes a `deadline`: the seconds that it may take in all.
         """
         nodes = _parse((os.environ.get("REPLOG_URL") or "localhost:8080") if urls is None else urls)
         token = _token_of_environment() if token is None else token
         ca_file = ca_file or os.environ.get("REPLOG_TLS_CA_FILE")
         if token and ca_file and any(node.startswith("http:") for node in nodes):
             raise ValueError("an http URL would reveal the token although an authority is set; use https")
-        runtime = self._open(ssl.create_default_context(cafile=ca_file) if ca_file else True)
-        self._cluster = Cluster(runtime, nodes, token, patience)
-        self._producers = _streams.Producers()
+        authority = read_authority(ca_file) if ca_file else None
+        transport = Transport(self._new_runtime(), nodes, lambda: authority or httpx.create_ssl_context())
+        self._cluster = Cluster(transport, nodes, token, patience)
+        if isinstance(encoder, type) and issubclass(encoder, json.JSONEncoder):
+            encoder = encoder().default
+        self._encoder = cast(Encoder | None, encoder)
         self._end_of_grace = math.inf
+        self._workers: set[tuple[int, int]] = set()
 
-    def drain(self, grace: float = 25) -> None:
-        """Makes every `work` of this client claim no more, and return. Does not wait, so a signal handler may call it.
+    def _drain(self, grace: float) -> None:
+        if math.isnan(grace):
+            raise ValueError("grace must be a number of seconds")
+        self._end_of_grace = min(self._end_of_grace, time.monotonic() + min(grace, _LONGEST_GRACE))
 
-        A handler that ends within the grace period counts as usual. After that it is told to stop.
-        """
-        self._end_of_grace = min(self._end_of_grace, time.monotonic() + grace)
+    def _close(self) -> None:
+        self._drain(0)
+        self._cluster.transport.close()
 
-    def _open(self, trust: ssl.SSLContext | bool) -> Runtime:
-        raise NotImplementedError
+    async def _work(
+        self,
+        reader: str,
+        prefix: str,
+        handler: Callable[[Job], object],
+        lease: float,
+        limit: int,
+        time_limit: float | None,
+    ) -> None:
+        worker = Worker(self._cluster, reader, prefix, handler, lease, limit, time_limit, lambda: self._end_of_grace)
+        self._workers.add(key := (os.getpid(), id(worker)))
+        try:
+            await worker.run()
+        finally:
+            self._workers.discard(key)
 
 
 def _method(function: Callable[Concatenate[Cluster, P], T]) -> Callable[Concatenate[_Client, P], T]:
@@ -91,7 +121,9 @@ def _iterating(
 
 
 class Client(_Client):
-    """The blocking client. Threads may share it."""
+    """The blocking client. Threads may share it, and a forked child may go on using it."""
+
+    _new_runtime = Blocking
 
     append_message = _blocking(_messages.append_message)
     read_messages = _iterating(_messages.read_messages)
@@ -108,9 +140,10 @@ class Client(_Client):
         value: object,
         *,
         at: str | None = None,
-        key: str | None = None,
+        key: Key | None = None,
         create: bool = False,
         content_type: str | None = None,
+        deadline: float | None = None,
     ) -> str:
         """Appends bytes or one JSON value exactly once, and returns an offset at or after its end.
 
@@ -119,8 +152,8 @@ class Client(_Client):
         create: creates the stream if it does not exist.
         content_type: the stream's type, if it is neither JSON nor application/octet-stream.
         """
-        content = _streams.encode(value, content_type)
-        return finish(_streams.append(self._cluster, self._producers, name, content, at, key, create))
+        content = _streams.encode(value, content_type, self._encoder)
+        return finish(_streams.append(self._cluster, name, content, at, key, create, deadline))
 
     def append_all(
         self,
@@ -128,19 +161,28 @@ class Client(_Client):
         values: Iterable[object],
         *,
         at: str | None = None,
-        key: str | None = None,
+        key: Key | None = None,
         create: bool = False,
+        deadline: float | None = None,
     ) -> str:
         """Like append, for several JSON values. The stream gets all of them or none."""
-        content = _streams.encode_all(values)
-        return finish(_streams.append(self._cluster, self._producers, name, content, at, key, create))
+        content = _streams.encode_all(values, self._encoder)
+        return finish(_streams.append(self._cluster, name, content, at, key, create, deadline))
 
-    def follow(self, streams: Streams, *, on_error: Callable[[ReplogError], object] | None = None) -> Follower:
+    def follow(
+        self,
+        streams: Streams,
+        *,
+        on_error: Callable[[ReplogError], object] | None = None,
+        deadline: float | None = None,
+    ) -> Follower:
         """Follows a stream or several from their beginning, or from the offsets in a mapping by name.
 
         A stream that cannot be read leaves the follower. Its error goes to `on_error`, or else is raised.
+        `on_error` also learns when the token function or a proxy fails, and the follower then asks again.
+        Each loop ends without an error after `deadline`, and when the client is closed.
         """
-        return Follower(self._cluster, streams, on_error)
+        return Follower(self._cluster, streams, on_error, deadline)
 
     def work(
         self,
@@ -162,12 +204,18 @@ class Client(_Client):
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError("an async handler needs replog.AsyncClient")
-        worker = Worker(self._cluster, reader, prefix, handler, lease, limit, time_limit, lambda: self._end_of_grace)
-        finish(worker.run())
+        finish(self._work(reader, prefix, handler, lease, limit, time_limit))
+
+    def drain(self, grace: float = 25) -> None:
+        """Makes every `work` of this client claim no more, and return. Does not wait, so a signal handler may call it.
+
+        A handler that ends within the grace period counts as usual. After that it is told to stop.
+        """
+        self._drain(grace)
 
     def close(self) -> None:
-        """Closes the connections."""
-        self._runtime.http.close()
+        """Closes the connections, and ends all waits. Followers and workers return, and other calls raise an error."""
+        self._close()
 
     def __enter__(self) -> "Client":
         return self
@@ -175,13 +223,11 @@ class Client(_Client):
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _open(self, trust: ssl.SSLContext | bool) -> Runtime:
-        self._runtime = Blocking(trust)
-        return self._runtime
-
 
 class AsyncClient(_Client):
-    """The client for asyncio. Its methods are those of Client."""
+    """The client for asyncio. Its methods are those of Client. Any number of event loops may use it."""
+
+    _new_runtime = Asyncio
 
     append_message = _method(_messages.append_message)
     read_messages = _method(_messages.read_messages)
@@ -198,12 +244,14 @@ class AsyncClient(_Client):
         value: object,
         *,
         at: str | None = None,
-        key: str | None = None,
+        key: Key | None = None,
         create: bool = False,
         content_type: str | None = None,
+        deadline: float | None = None,
     ) -> str:
         """Like Client.append. Concurrent appends to one stream keep the order in which they have begun."""
-        return await self._append(name, _streams.encode(value, content_type), at, key, create)
+        content = _streams.encode(value, content_type, self._encoder)
+        return await _streams.append(self._cluster, name, content, at, key, create, deadline)
 
     async def append_all(
         self,
@@ -211,15 +259,23 @@ class AsyncClient(_Client):
         values: Iterable[object],
         *,
         at: str | None = None,
-        key: str | None = None,
+        key: Key | None = None,
         create: bool = False,
+        deadline: float | None = None,
     ) -> str:
         """Like Client.append_all."""
-        return await self._append(name, _streams.encode_all(values), at, key, create)
+        content = _streams.encode_all(values, self._encoder)
+        return await _streams.append(self._cluster, name, content, at, key, create, deadline)
 
-    def follow(self, streams: Streams, *, on_error: Callable[[ReplogError], object] | None = None) -> AsyncFollower:
+    def follow(
+        self,
+        streams: Streams,
+        *,
+        on_error: Callable[[ReplogError], object] | None = None,
+        deadline: float | None = None,
+    ) -> AsyncFollower:
         """Like Client.follow."""
-        return AsyncFollower(self._cluster, streams, on_error)
+        return AsyncFollower(self._cluster, streams, on_error, deadline)
 
     async def work(
         self,
@@ -232,14 +288,16 @@ class AsyncClient(_Client):
         time_limit: float | None = None,
     ) -> None:
         """Like Client.work. A handler that must stop is cancelled."""
-        worker = Worker(self._cluster, reader, prefix, handler, lease, limit, time_limit, lambda: self._end_of_grace)
-        await worker.run()
+        await self._work(reader, prefix, handler, lease, limit, time_limit)
+
+    def drain(self, grace: float = 25) -> "Drain":
+        """Like Client.drain. An `await` of the result, outside a handler, waits until every `work` has returned."""
+        self._drain(grace)
+        return Drain(self._until_workers_return)
 
     async def aclose(self) -> None:
-        """Closes the connections."""
-        for task in self._runtime.tasks:
-            task.cancel()
-        await self._runtime.http.aclose()
+        """Like Client.close."""
+        self._close()
 
     async def __aenter__(self) -> "AsyncClient":
         return self
@@ -247,23 +305,42 @@ class AsyncClient(_Client):
     async def __aexit__(self, *_: object) -> None:
         await self.aclose()
 
-    async def _append(
-        self, name: str, content: tuple[bytes, str], at: str | None, key: str | None, creates: bool
-    ) -> str:
-        async with self._turns.setdefault(name, asyncio.Lock()):
-            return await _streams.append(self._cluster, self._producers, name, content, at, key, creates)
+    async def _until_workers_return(self) -> None:
+        while not is_in_handler.get() and any(pid == os.getpid() for pid, _ in self._workers.copy()):
+            await asyncio.sleep(TICK)
 
-    def _open(self, trust: ssl.SSLContext | bool) -> Runtime:
-        self._turns: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
-        self._runtime = Asyncio(trust)
-        return self._runtime
+
+class Drain(Coroutine[Any, Any, None]):
+    """A coroutine that is made only on demand, so that Python does not warn if nobody awaits it."""
+
+    def __init__(self, function: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        self._function = function
+
+    @cached_property
+    def _coroutine(self) -> Coroutine[Any, Any, None]:
+        return self._function()
+
+    def __await__(self) -> Generator[Any, None, None]:
+        return self._function().__await__()
+
+    def send(self, value: Any, /) -> Any:
+        return self._coroutine.send(value)
+
+    def throw(self, *error: Any) -> Any:
+        return self._coroutine.throw(*error)
+
+    def close(self) -> None:
+        self._coroutine.close()
 
 
 def _parse(urls: str | Iterable[str]) -> list[str]:
-    texts = urls.replace(",", " ").split() if isinstance(urls, str) else urls
-    nodes = [httpx.URL(text if "://" in text else f"http://{text}") for text in texts]
+    texts = urls.replace(",", " ").split() if isinstance(urls, str) else list(urls)
+    # a path, a mistyped scheme or the key of a dict would become a host, which would get the token
+    is_mistaken = isinstance(urls, Mapping) or any(re.match(r"[./]|https?(:(?!//|\d)|/)", text) for text in texts)
+    nodes = [] if is_mistaken else [httpx.URL(text if "://" in text else f"http://{text}") for text in texts]
     if not nodes or any(
-        url.scheme not in ("http", "https") or not url.host or url.userinfo or url.query for url in nodes
+        url.scheme not in ("http", "https") or not url.host or url.userinfo or url.query or url.fragment
+        for url in nodes
     ):
         raise ValueError("the client needs URLs such as https://host:8080, without a user or a query")
     return [str(url).rstrip("/") for url in nodes]
@@ -271,4 +348,4 @@ def _parse(urls: str | Iterable[str]) -> list[str]:
 
 def _token_of_environment() -> Token | None:
     file = os.environ.get("REPLOG_TOKEN_FILE")
-    return os.environ.get("REPLOG_TOKEN") or ((lambda: Path(file).read_text("utf-8-sig")) if file else None)
+    return os.environ.get("REPLOG_TOKEN") or (partial(read_token, file) if file else None)

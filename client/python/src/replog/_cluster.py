@@ -1,24 +1,42 @@
 """Sends a request to the nodes: which failure is repeated, at which node, and after which pause."""
 
-import json
 import logging
-import re
+import math
 import time
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
-from email.utils import mktime_tz, parsedate_tz
-from typing import Any
+from typing import TypeVar
 
 import httpx
 
-from ._errors import OutcomeUnknownError, ReplogError, UnavailableError, error_of
-from ._runtime import Runtime
+from ._credentials import checked_token
+from ._errors import (
+    ClientClosedError,
+    LoggedOutError,
+    OutcomeUnknownError,
+    ReplogError,
+    TokenError,
+    UnavailableError,
+    describe,
+    is_from_node,
+    named,
+)
+from ._gates import Gate
+from ._outcomes import Failure, refusal, unreadable
+from ._runtime import Interrupted
+from ._transport import NoResponse, Transport
+
+T = TypeVar("T")
 
 log = logging.getLogger("replog")
 
 Token = str | Callable[[], str | Awaitable[str]]
 
-_NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError)
+_LANE_WIDTH = 32
+_TIME_AFTER_CLOSE = 2
+_LEAST_PATIENCE_IN_QUEUE = 1  # so that one lost response does not fail the calls behind it
+_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip", "User-Agent": "replog-python"}
 
 
 @dataclass
@@ -30,37 +48,53 @@ class Request:
     query: Mapping[str, str | int | None] = field(default_factory=dict)
     headers: Mapping[str, str | None] = field(default_factory=dict)
     body: bytes | None = None
+    stream: str | None = None  # for the errors
     is_write: bool = False
     is_repeatable: bool = True  # also after an attempt that may have succeeded
-    is_in_doubt: bool = False  # an earlier request of the same call may have succeeded
+    is_in_doubt: bool = False  # an attempt of the call may have succeeded
     timeout: float = 50  # longer than a node waits for a majority or its archive
+    until: float = math.inf  # the deadline
     patience: float | None = None  # in place of the client's
+    lane: str | None = "calls"  # each lane bounds its concurrent requests; polls and workers have none
     is_endless: bool = False  # is repeated without a time limit, also after 500
     waits_for_first_node: bool = False
     takes_turns: bool = False  # other requests wait, so a 503 ends the call after a second
+    wraps_token_failure: bool = False  # in a TokenError
+    outlives_close: bool = False  # for a moment, to hand a job back
     gives_up: Callable[[], bool] = lambda: False
+    failing_since: float = math.inf  # the call's first failure, or that of a call for which it has waited
+    gates: list[Gate] = field(default_factory=list)  # other calls wait there for this one
 
 
-@dataclass
-class _Failure:
-    error: ReplogError
-    was_sent: bool = True
-    is_unknown: bool = False
-    retry_after: float = 0
+def until(deadline: float | None) -> float:
+    """Converts the seconds that a call may take to a time of the monotonic clock."""
+    if deadline is not None and not (deadline < 1e9 or deadline == math.inf):
+        raise ValueError(f"deadline must be the seconds that the call may take, not {deadline}")
+    return math.inf if deadline is None else time.monotonic() + deadline
 
 
 class Cluster:
     """Stays with the node that has answered last. Threads may share it."""
 
-    def __init__(self, runtime: Runtime, urls: list[str], token: Token | None, patience: float) -> None:
-        self.runtime = runtime
+    def __init__(self, transport: Transport, urls: list[str], token: Token | None, patience: float) -> None:
+        self.transport = transport
+        self.runtime = transport.runtime
         self._urls = urls
         self._patience = patience
         self._token_source = token if callable(token) else None
-        self._token = None if token is None or callable(token) else _checked(token)
+        self._token = None if token is None or callable(token) else checked_token(token)
         self._current = 0
         self._has_reached_node = False
+        self._has_been_served = False
         self._is_in_outage = False
+
+    @property
+    def is_closed(self) -> bool:
+        return self.transport.closed_at is not None
+
+    def require_open(self, stream: str | None = None) -> None:
+        if self.is_closed:
+            raise named(ClientClosedError, "the client is closed", stream)
 
     def forget_token(self) -> bool:
         """Returns whether the next request asks for a new token."""
@@ -68,21 +102,62 @@ class Cluster:
             self._token = None
         return self._token_source is not None
 
-    async def send(self, request: Request) -> httpx.Response:
-        """Returns the first response with a status of 2xx."""
+    def is_mishap(self, error: ReplogError) -> bool:
+        """Returns whether a follower or a worker can hope that the error passes: a token's, or a proxy's."""
+        if isinstance(error, TokenError):
+            return True
+        if error.status == 401:
+            return self.forget_token()
+        is_final = isinstance(error, LoggedOutError | ClientClosedError) or error.status == 403
+        return self._has_been_served and not is_final and not is_from_node(error.problem)  # or else the URL is wrong
+
+    @asynccontextmanager
+    async def queue(self, request: Request, name: Hashable, width: int) -> AsyncIterator[None]:
+        """Waits until fewer than `width` earlier requests with this name run."""
+        gate, arrival = self.transport.gate(name, width), time.monotonic()
+        patience = max(self._patience, _LEAST_PATIENCE_IN_QUEUE)
+        with self.transport.alarm() as alarm, gate.place(alarm) as must_wait:
+            while must_wait:
+                self._check_time(request)
+                since, now = min(request.failing_since, max(arrival, gate.failing_since)), time.monotonic()
+                if alarm.has_rung:
+                    request.failing_since = since
+                    break
+                if now >= since + patience:
+                    raise named(UnavailableError, "no node has served the calls ahead of this one", request.stream)
+                await alarm.wait(min(request.until, min(since, now) + patience))
+            request.gates.append(gate)
+            try:
+                yield
+            finally:
+                request.gates.remove(gate)
+
+    async def send(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
+        """Returns the first response of 2xx, as `parse` reads it.
+
+        If no node has sent the response, `parse` raises LookupError, TypeError or ValueError.
+        """
+        try:
+            return await self._repeat(request, parse)
+        except Exception as error:  # also that of the user's token function
+            if not request.is_in_doubt:
+                raise
+            if isinstance(error, ReplogError):
+                raise OutcomeUnknownError(f"the outcome is unknown: {error}", error.problem, request.stream) from error
+            raise named(OutcomeUnknownError, f"the outcome is unknown: {describe(error)}", request.stream) from error
+        finally:
+            request.failing_since = math.inf
+
+    async def _repeat(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
         patience = self._patience if request.patience is None else request.patience
         ready = [0.0] * len(self._urls)  # when each node's Retry-After ends
-        node, failures, began, is_in_doubt, has_renewed = self._current, 0, 0.0, request.is_in_doubt, False
-        cause = ReplogError("no attempt has failed")
+        node, failures, has_renewed = self._current, 0, False
+        cause: ReplogError | None = None
         while True:
-            try:
-                result = await self._attempt(self._urls[node], request)
-            except Exception as error:  # such as that of the user's token function
-                if is_in_doubt:
-                    raise OutcomeUnknownError(f"the outcome is unknown: {error!r}") from error
-                raise
-            if isinstance(result, httpx.Response):
-                self._current, self._has_reached_node = node, True
+            self._check_time(request, cause)
+            result = await self._attempt_in_lane(self._urls[node], request, parse)
+            if not isinstance(result, Failure):
+                self._current, self._has_reached_node, self._has_been_served = node, True, True
                 if self._is_in_outage:
                     self._is_in_outage = False
                     log.warning("the cluster is back")
@@ -91,30 +166,46 @@ class Cluster:
             if has_renewed:
                 continue
             now = time.monotonic()
-            began = began if failures else now
+            began = request.failing_since = min(request.failing_since, now)
             failures += 1
             self._has_reached_node |= result.was_sent
-            is_in_doubt |= request.is_write and result.is_unknown
-            if result.was_sent or not cause.status:  # a refusal says more than another node's absence
+            request.is_in_doubt |= request.is_write and result.is_unknown
+            if result.was_sent or cause is None or not cause.status:  # a refusal says more than a node's absence
                 cause = result.error
+            if not result.error.status:  # the deadline or `close` may be why no response has come
+                self._check_time(request, cause)
             ready[node] = now + result.retry_after
             node = _next_node(node, ready, now)
             resume = max(ready[node], now + min(0.01 * 2 ** min(failures - 1, 10), 0.5))
-            if self._is_transient(result, request, failures) and (request.is_endless or resume - began < patience):
-                if now - began >= 1 and not self._is_in_outage:
-                    self._is_in_outage = True
-                    log.warning("waiting for the cluster: %s", cause)
-                if now - began >= 1 and request.takes_turns and cause.status == 503:
-                    raise cause
-                while (left := resume - time.monotonic()) > 0 and not request.gives_up():
-                    await self.runtime.sleep(min(left, 0.5))
-                if not request.gives_up():
-                    continue
-            if is_in_doubt:
-                raise OutcomeUnknownError(f"the outcome is unknown: {cause}", cause.problem) from cause
-            raise cause
+            if not (
+                self._is_transient(result, request, failures) and (request.is_endless or resume - began < patience)
+            ):
+                raise cause
+            if now - began >= 1 and not self._is_in_outage:
+                self._is_in_outage = True
+                log.warning("waiting for the cluster: %s", cause)
+            if now - began >= 1 and request.takes_turns and cause.status == 503:
+                raise cause
+            while (now := time.monotonic()) < resume and not request.gives_up():
+                self._check_time(request, cause)
+                await self.transport.pause(min(resume, now + 0.5, self._until(request)), request.outlives_close)
+            if request.gives_up():
+                raise cause
 
-    def _is_transient(self, failure: _Failure, request: Request, failures: int) -> bool:
+    def _until(self, request: Request) -> float:
+        closed_at = self.transport.closed_at
+        return request.until if closed_at is None else min(request.until, closed_at + _TIME_AFTER_CLOSE)
+
+    def _check_time(self, request: Request, cause: ReplogError | None = None) -> None:
+        is_late = time.monotonic() >= self._until(request)
+        if is_late or not request.outlives_close:
+            self.require_open(request.stream)
+        if is_late and cause is not None:
+            raise UnavailableError(f"the deadline has passed: {cause}", cause.problem, request.stream) from cause
+        if is_late:
+            raise named(UnavailableError, "the deadline has passed", request.stream)
+
+    def _is_transient(self, failure: Failure, request: Request, failures: int) -> bool:
         if not failure.was_sent:  # a wrong URL fails at once
             return self._has_reached_node or request.waits_for_first_node or failures < len(self._urls)
         if failure.is_unknown and not request.is_repeatable:
@@ -125,59 +216,66 @@ class Cluster:
             return len(self._urls) > 1
         return isinstance(failure.error, UnavailableError) or (failure.error.status == 500 and request.is_endless)
 
-    async def _attempt(self, url: str, request: Request) -> httpx.Response | _Failure:
-        headers = {name: value for name, value in request.headers.items() if value is not None}
-        token = self._token
-        if token is None and self._token_source:
-            token = self._token = _checked(await self.runtime.call(self._token_source))
-        if token:
+    async def _attempt_in_lane(self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
+        """A call leaves its lane during a pause, so that one stream's trouble holds up no other."""
+        if request.lane is None:
+            return await self._attempt(url, request, parse)
+        async with self.queue(request, request.lane, _LANE_WIDTH):
+            result = await self._attempt(url, request, parse)
+            for gate in request.gates:
+                gate.note(is_failing=isinstance(result, Failure) and isinstance(result.error, UnavailableError))
+            return result
+
+    async def _attempt(self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
+        headers = {**_HEADERS, **{name: value for name, value in request.headers.items() if value is not None}}
+        if token := self._token or await self._new_token(request):
             headers["Authorization"] = f"Bearer {token}"
+        query = {name: value for name, value in request.query.items() if value is not None}
+        message = httpx.Request(request.method, url + request.path, params=query, headers=headers, content=request.body)
+        self._check_time(request)
         try:
-            response = await self.runtime.request(
-                request.method,
-                url + request.path,
-                params={name: value for name, value in request.query.items() if value is not None},
-                headers=headers,
-                content=request.body,
-                timeout=httpx.Timeout(request.timeout, connect=5),
+            response = await self.transport.exchange(
+                url, message, request.timeout, self._until(request), request.outlives_close
             )
-        except httpx.LocalProtocolError as error:
-            raise ValueError(f"the request is not valid: {error}") from error
-        except httpx.RequestError as error:
-            was_sent = not isinstance(error, _NOT_SENT)
-            return _Failure(UnavailableError(f"no response from {url}: {error!r}"), was_sent, was_sent)
-        return response if response.is_success else _refusal(url, response)
+        except NoResponse as error:
+            return Failure(named(UnavailableError, str(error), request.stream), error.was_sent, error.was_sent)
+        if not response.is_success:
+            return refusal(self.transport.describe(url), response, request.stream)
+        try:
+            return parse(response)
+        except (LookupError, TypeError, ValueError) as error:
+            return unreadable(self.transport.describe(url), response, request.stream, error)
+
+    async def _new_token(self, request: Request) -> str | None:
+        if not self._token_source:
+            return None
+        try:
+            with self.transport.alarm(request.outlives_close and self.is_closed) as alarm:
+                answer = await self.runtime.call_until(self._token_source, alarm, self._until(request))
+            token = self._token = checked_token(answer)
+        except Interrupted:
+            self._check_time(request)
+            return await self._new_token(request)  # the request outlives `close`
+        except Exception as error:
+            # another client's NotFoundError, for example, says nothing about this call
+            must_wrap = request.wraps_token_failure or isinstance(error, ReplogError)
+            if must_wrap and not isinstance(error, LoggedOutError):
+                raise named(TokenError, f"no token: {describe(error)}", request.stream) from error
+            raise
+        return token
 
 
-def to_json(value: object) -> bytes:
-    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+def pause_after(mishaps: int) -> float:
+    """Returns when a follower or a worker tries again."""
+    return time.monotonic() + min(0.1 * 2.0 ** min(mishaps - 1, 10), 5)
 
 
-def from_json(data: bytes) -> Any:
-    try:
-        return json.loads(data)
-    except ValueError as error:
-        raise ReplogError("the response is not JSON; does the URL lead to replog?") from error
+def no_content(response: httpx.Response) -> None:
+    if response.status_code != 204:
+        raise ValueError("a node answers 204")
 
 
 def _next_node(node: int, ready: list[float], now: float) -> int:
     """Returns the next node in turn among those that are ready first."""
     in_turn = [(node + step) % len(ready) for step in range(1, len(ready) + 1)]
     return min(in_turn, key=lambda other: max(now, ready[other]))
-
-
-def _checked(token: str) -> str:
-    if not isinstance(token, str) or not re.fullmatch(r"[A-Za-z0-9._~+/=-]+", token.strip()):
-        raise ValueError("a token must consist of letters, digits and -._~+/=")
-    return token.strip()
-
-
-def _refusal(url: str, response: httpx.Response) -> _Failure:
-    status = response.status_code
-    is_from_node = response.headers.get("Content-Type", "").startswith("application/problem+json")
-    problem = from_json(response.content) if is_from_node else {"title": f"{url} has answered, but not as replog"}
-    is_unknown = status in (500, 502, 504) or (status == 503 and not is_from_node)
-    pause = response.headers.get("Retry-After", "")
-    date = parsedate_tz(pause)
-    seconds = float(pause) if re.fullmatch(r"\d+(\.\d+)?", pause) else mktime_tz(date) - time.time() if date else 0
-    return _Failure(error_of({**problem, "status": status}), True, is_unknown, seconds)

@@ -11,7 +11,7 @@ class ReplogError(Exception):
         """The node's problem document. It is empty if no node has answered."""
         self.status: int | None = self.problem.get("status")
         self.stream = stream
-        """The stream that a follower cannot read."""
+        """The stream of the call, or the one that a follower cannot read."""
 
 
 class NotFoundError(ReplogError):
@@ -34,9 +34,53 @@ class OutcomeUnknownError(ReplogError):
     """The cluster may or may not have the write."""
 
 
+class StreamClosedError(ReplogError):
+    """409: the stream is closed. It has forgotten its keys, so an earlier call with the same key may be stored."""
+
+
+class DecodeError(ReplogError):
+    """The stream has a value that Python cannot decode. For a follower, problem["resumeOffset"] leads past it."""
+
+
+class TokenError(ReplogError):
+    """The token's function or file has failed. `__cause__` is the failure."""
+
+
+class LoggedOutError(ReplogError):
+    """A token function raises this to say that no token will come. Followers and workers end with it."""
+
+    def __init__(self, text: str = "the user has logged out") -> None:
+        super().__init__(text)
+
+
+class ClientClosedError(ReplogError, RuntimeError):
+    """The client was closed before or during the call."""
+
+
 def error_of(problem: Mapping[str, Any], stream: str | None = None) -> ReplogError:
+    """Converts a node's problem, or a page with an error."""
     status = problem["status"]
     kinds = {404: NotFoundError, 410: GoneError, 412: OffsetMismatchError}
     kind = UnavailableError if status in (421, 429, 502, 503, 504) else kinds.get(status, ReplogError)
-    text = f"{problem.get('detail') or problem.get('title')} (HTTP {status})"
+    return named(kind, text_of(problem), stream, problem)
+
+
+def text_of(problem: Mapping[str, Any]) -> str:
+    return f"{problem.get('detail') or problem.get('title')} (HTTP {problem['status']})"
+
+
+def named(
+    kind: type[ReplogError], text: str, stream: str | None, problem: Mapping[str, Any] | None = None
+) -> ReplogError:
     return kind(f"{stream}: {text}" if stream else text, problem, stream)
+
+
+def is_from_node(problem: Mapping[str, Any]) -> bool:
+    return str(problem.get("type")).startswith("urn:replog:problem:")
+
+
+def describe(error: BaseException) -> str:
+    try:
+        return f"{type(error).__name__}: {error}"
+    except Exception as failure:  # for example, it has a number that is too long to print
+        return f"{type(error).__name__}, whose text raises {type(failure).__name__}"

@@ -1,13 +1,18 @@
 """The messages of the log itself."""
 
+import json
 import uuid
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from typing import Literal
 
-from ._cluster import Cluster, Request, from_json, to_json
+import httpx
+
+from ._cluster import Cluster, Request, until
 from ._errors import OutcomeUnknownError
+from ._json import to_json
 from ._pages import JSON
+from ._producers import Key, text_of_key
 
 
 @dataclass(frozen=True)
@@ -22,17 +27,19 @@ async def append_message(
     *,
     w: int | Literal["majority", "all", "certified"] = "all",
     timeout: float = 30,
-    key: str | None = None,
+    key: Key | None = None,
+    deadline: float | None = None,
 ) -> int:
     """Appends a message to the log once, and returns its sequence when `w` copies exist.
 
     Raises OutcomeUnknownError if they do not exist after `timeout`. With the same `key`, a call is safe to repeat.
     """
-    body = to_json({"message": text, "w": w, "timeoutMs": round(timeout * 1000), "key": key or str(uuid.uuid4())})
+    key = str(uuid.uuid4()) if key is None else text_of_key(key)
+    body = to_json({"message": text, "w": w, "timeoutMs": round(timeout * 1000), "key": key})
     request = Request("POST", "/messages", {}, {"Content-Type": JSON}, body, is_write=True, timeout=timeout + 20)
-    response = await cluster.send(request)
-    sequence: int = from_json(response.content)["sequence"]
-    if response.status_code == 202:
+    request.until, request.lane = until(deadline), "messages"  # one slow secondary must not hold up the streams
+    status, sequence = await cluster.send(request, lambda one: (one.status_code, int(one.json()["sequence"])))
+    if status == 202:
         raise OutcomeUnknownError(f"the master has message {sequence}, but w={w} was not met within {timeout} s")
     return sequence
 
@@ -42,13 +49,21 @@ async def read_messages(
     start: int | None = None,
     *,
     concern: Literal["local", "majority", "linearizable"] = "linearizable",
+    deadline: float | None = None,
 ) -> AsyncIterator[Message]:
     """Yields the log's entries from the sequence `start` to the end. The entries of streams are among them."""
+    end = until(deadline)
     while True:
         query = {"from": start, "concern": concern, "limit": 256, "sparse": "true"}
-        response = await cluster.send(Request("GET", "/messages", query, {"Accept": "application/x-ndjson"}))
-        if not response.content:
+        request = Request("GET", "/messages", query, {"Accept": "application/x-ndjson"}, until=end)
+        if not (messages := await cluster.send(request, _messages)):
             return
-        for record in map(from_json, response.content.splitlines()):
-            yield Message(record["sequence"], record["message"])
-            start = record["sequence"] + 1
+        for message in messages:
+            yield message
+        start = messages[-1].sequence + 1
+
+
+def _messages(response: httpx.Response) -> list[Message]:
+    if not response.headers["Content-Type"].startswith("application/x-ndjson"):
+        raise ValueError("a node sends lines of JSON")
+    return [Message(one["sequence"], one["message"]) for one in map(json.loads, response.content.splitlines())]

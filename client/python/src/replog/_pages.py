@@ -1,10 +1,14 @@
 import base64
+import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Final
 from urllib.parse import quote
 
-from ._cluster import Cluster, Request, from_json, to_json
+import httpx
+
+from ._cluster import Cluster, Request
+from ._json import decode_pages
 
 BEGINNING: Final = "-1"
 """The offset before the first append."""
@@ -40,9 +44,8 @@ def page_of(wire: Mapping[str, Any]) -> Page:
 async def poll(
     cluster: Cluster, offsets: Mapping[str, str], wait_ms: int, limit: int | None = None, **policy: Any
 ) -> list[dict[str, Any]]:
-    query, body = {"wait": wait_ms, "limit": limit}, to_json({"streams": offsets})
-    response = await cluster.send(Request("POST", "/v1/poll", query, {"Content-Type": JSON}, body, **policy))
-    return list(from_json(response.content)["pages"])
+    query, body = {"wait": wait_ms, "limit": limit}, json.dumps({"streams": offsets}, separators=(",", ":")).encode()
+    return await cluster.send(Request("POST", "/v1/poll", query, {"Content-Type": JSON}, body, **policy), _pages)
 
 
 def path_of(name: str) -> str:
@@ -50,3 +53,7 @@ def path_of(name: str) -> str:
     if {"", ".", ".."} & set(name.split("/")):
         raise ValueError(f'a name must have no segment that is empty, "." or "..": {name!r}')
     return quote(name)
+
+
+def _pages(response: httpx.Response) -> list[dict[str, Any]]:
+    return list(decode_pages(response.content, depth=3)["pages"])

@@ -4,16 +4,24 @@ import math
 import threading
 import time
 from collections.abc import Callable
+from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from ._cluster import Cluster, Request, from_json, log, to_json
-from ._errors import ReplogError
+import httpx
+
+from ._cluster import Cluster, Request, log, no_content, pause_after
+from ._errors import LoggedOutError, ReplogError, describe, is_from_node
+from ._json import UNDECODABLE, decode_pages, to_json
 from ._pages import JSON, Page, page_of, path_of
 
 _CLAIM_WAIT_MS = 2000  # a drain waits for the open claim, so that it can release the page
 _PATIENCE_TO_END = 2  # a lease also ends by itself
-_TICK = 0.05
+_TIME_TO_END = 7
+_MISHAPS_TO_STORE = 5  # after these, the job runs again
+TICK = 0.05
+
+is_in_handler = ContextVar("is_in_handler", default=False)
 
 
 @dataclass(frozen=True)
@@ -45,20 +53,31 @@ class Worker:
             f"/v1/claims/{path_of(self.reader)}",
             {"prefix": self.prefix, "lease": round(self.lease * 1000), "limit": self.limit, "wait": _CLAIM_WAIT_MS},
             timeout=20,
+            lane=None,
             is_endless=True,
             waits_for_first_node=True,
+            wraps_token_failure=True,
             gives_up=self._is_draining,
         )
+        self.cluster.require_open()
+        mishaps = 0
         while not self._is_draining():
             try:
-                response = await self.cluster.send(claim)
-            except ReplogError:
+                claimed = await self.cluster.send(claim, _claimed)
+            except ReplogError as error:
                 if self._is_draining():
                     return
-                raise
-            if response.status_code == 204:
+                if not self.cluster.is_mishap(error):
+                    raise
+                log.warning("%r cannot claim work under %r, and will try again: %s", self.reader, self.prefix, error)
+                resume = pause_after(mishaps := mishaps + 1)
+                while time.monotonic() < resume and not self._is_draining():
+                    await self.cluster.transport.pause(time.monotonic() + TICK)
                 continue
-            attempt = _Attempt(self, from_json(response.content))
+            mishaps = 0
+            if claimed is None:
+                continue
+            attempt = _Attempt(self, claimed)
             await (attempt.end_lease("release") if self._is_draining() else attempt.run())
 
     def _is_draining(self) -> bool:
@@ -74,7 +93,11 @@ class _Attempt:
         self._stop = threading.Event()
         self._interrupt: Callable[[], object] = lambda: None
         self._stopped_by: Literal["lease", "time limit", "drain"] | None = None
-        self._next_renewal = time.monotonic() + worker.lease / 3
+        self._last_tick = time.monotonic()
+        self._next_renewal = self._last_tick + worker.lease / 3
+        self._end_of_time = self._last_tick + (worker.time_limit or math.inf)
+        self._blocked = 0.0  # for how long the renewals could not run, since the last one
+        self._cancel_renewal: Callable[[], object] = lambda: None
         self._is_over = False
 
     async def run(self) -> None:
@@ -82,6 +105,8 @@ class _Attempt:
             if self._claimed["status"] != 404:  # a deleted stream has no lease
                 await self._fail(self._claimed["detail"])
             return
+        if cause := self._claimed.get(UNDECODABLE):
+            return await self._fail(cause)
         page = page_of(self._claimed)
         if page.skipped:
             self._warn(f"{page.skipped} appends were gone before a worker got them")
@@ -96,20 +121,23 @@ class _Attempt:
             await self.end_lease("release")
         elif self._stopped_by == "time limit":
             await self._fail("the time limit has ended the work")
-        elif self._stopped_by is None and failure is None:  # an exception can be false, such as an empty list of errors
-            await self._store()
+        elif self._stopped_by is None and failure is not None:  # an exception can be false, such as an empty list
+            await self._fail(describe(failure), failure)
         elif self._stopped_by is None:
-            await self._fail(f"{type(failure).__name__}: {failure}", failure)
+            await self._store()
 
     async def end_lease(self, action: str, **members: str) -> None:
         try:
-            await self._tell({"action": action, **members}, patience=_PATIENCE_TO_END, timeout=5)
+            end = time.monotonic() + _TIME_TO_END
+            await self._tell({"action": action, **members}, patience=_PATIENCE_TO_END, until=end, outlives_close=True)
         except ReplogError as error:
-            if error.status != 409:  # the lease has ended already
+            if not _says(error, 409):  # the lease has ended already
                 self._warn(f"the master did not get the {action}: {error}")
 
     async def _handle(self, job: Job) -> Exception | None:
+        before = is_in_handler.set(True)
         result, self._interrupt = self._cluster.runtime.begin(lambda: self._worker.handler(job))
+        is_in_handler.reset(before)  # the handler's task has a copy
         self._cluster.runtime.spawn(self._watch())
         try:
             await result
@@ -117,20 +145,38 @@ class _Attempt:
             return error
         finally:
             self._is_over = True
+            self._cancel_renewal()
+            self._tick()
+            if self._blocked > self._worker.lease and not self._stopped_by:
+                self._warn(f"the lease has run out, so another worker may get the page{self._blockage()}")
         return None
 
     async def _watch(self) -> None:
-        deadline = time.monotonic() + (self._worker.time_limit or math.inf)
         while not self._is_over:
-            now = time.monotonic()
-            if now >= deadline:
+            now = self._tick()
+            if now >= self._end_of_time:
                 self._stop_handler("time limit", "the handler has reached the time limit")
             if now >= self._worker.end_of_grace():
-                self._stop_handler("drain", "the grace period is over, so the page will run again")
-            if now >= self._next_renewal:
+                why = "the client is closed" if self._cluster.is_closed else "the grace period is over"
+                self._stop_handler("drain", f"{why}, so the page will run again")
+            if now >= self._next_renewal and not self._cluster.is_closed:
                 self._next_renewal = math.inf
-                self._cluster.runtime.spawn(self._renew())
-            await self._cluster.runtime.sleep(_TICK)
+                self._cancel_renewal = self._cluster.runtime.spawn(self._renew())
+            await self._cluster.transport.pause(now + TICK, outlives_close=True)
+
+    def _tick(self) -> float:
+        now = time.monotonic()
+        self._blocked += max(0, now - self._last_tick - 2 * TICK)
+        self._last_tick = now
+        return now
+
+    def _blockage(self) -> str:
+        if self._blocked < self._worker.lease / 3:
+            return ""
+        what, advice = "the process", "raise `lease`"
+        if self._cluster.runtime.loop():
+            what, advice = "the event loop", "move blocking code into asyncio.to_thread, or raise `lease`"
+        return f": {what} was blocked for {self._blocked:.1f} s, and `lease` is {self._worker.lease:g} s; {advice}"
 
     async def _renew(self) -> None:
         third = self._worker.lease / 3
@@ -138,10 +184,12 @@ class _Attempt:
             await self._tell(
                 {"action": "renew"}, timeout=max(third, 5), is_endless=True, gives_up=lambda: self._is_over
             )
-        except Exception as error:  # also of the user's token function
-            if isinstance(error, ReplogError) and error.status == 409:
-                return self._stop_handler("lease", "the lease is lost, so another worker may get the page")
-            if not self._is_over:
+            self._blocked = 0
+        except ReplogError as error:
+            if _says(error, 409):
+                warning = f"the lease is lost, so another worker may get the page{self._blockage()}"
+                return self._stop_handler("lease", warning)
+            if not self._is_over and not self._cluster.is_closed:
                 self._warn(f"the lease was not renewed: {error}")
         self._next_renewal = time.monotonic() + third
 
@@ -158,18 +206,31 @@ class _Attempt:
             f"/v1/readers/{self._path}",
             headers={"Content-Type": "text/plain", "If-Match": self._claimed["from"]},
             body=self._claimed["next"].encode(),
+            lane=None,
             is_endless=True,
+            wraps_token_failure=True,
+            outlives_close=True,
             gives_up=lambda: time.monotonic() > self._worker.end_of_grace() + _PATIENCE_TO_END,
         )
-        try:
-            await self._cluster.send(request)
-        except ReplogError as error:
-            if error.status in (409, 507):  # the master has no room for the position
-                await self._fail(f"the position was not stored: {error}")
-            elif error.status not in (400, 404, 410, 412) and not request.gives_up():
+        mishaps = 0
+        while True:
+            try:
+                return await self._cluster.send(request, no_content)
+            except LoggedOutError:
                 raise
-            elif error.problem.get("offset") != self._claimed["next"]:  # or else an earlier try has stored it
-                self._warn(f"the position was not stored: {error}")
+            except ReplogError as error:
+                text = f"the position was not stored: {error}"
+                if _says(error, 400, 404, 410, 412) or request.gives_up():
+                    if error.problem.get("offset") != self._claimed["next"]:  # or else an earlier try has stored it
+                        self._warn(text)
+                    return
+                if self._cluster.is_mishap(error) and (mishaps := mishaps + 1) <= _MISHAPS_TO_STORE:
+                    self._warn(f"{text}; the worker will try again")
+                elif error.status in (401, 403):
+                    raise
+                else:  # for example, the master has no room for the position
+                    return await self._fail(text)
+            await self._cluster.transport.pause(pause_after(mishaps))
 
     async def _fail(self, text: str, cause: Exception | None = None) -> None:
         self._warn(f"attempt {self._claimed.get('attempt', 1)} has failed: {text}", cause)
@@ -179,7 +240,23 @@ class _Attempt:
         if "lease" in self._claimed:  # a master of 0.4.0 names none
             body = to_json({**members, "lease": self._claimed["lease"]})
             path = f"/v1/leases/{self._path}"
-            await self._cluster.send(Request("POST", path, {}, {"Content-Type": JSON}, body, **policy))
+            headers = {"Content-Type": JSON}
+            request = Request("POST", path, {}, headers, body, lane=None, wraps_token_failure=True, **policy)
+            await self._cluster.send(request, no_content)
 
     def _warn(self, text: str, cause: Exception | None = None) -> None:
         log.warning("%r: %s", self._claimed["name"], text, exc_info=cause)
+
+
+def _claimed(response: httpx.Response) -> dict[str, Any] | None:
+    if response.status_code == 204:
+        return None
+    page = dict(decode_pages(response.content, depth=1))
+    if not {"name", "status"} <= page.keys():
+        raise ValueError("a node sends a page")
+    return page
+
+
+def _says(error: ReplogError, *statuses: int) -> bool:
+    """Returns whether the master has answered with one of these. A proxy knows nothing of leases and positions."""
+    return error.status in statuses and is_from_node(error.problem)

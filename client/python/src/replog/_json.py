@@ -1,0 +1,81 @@
+"""Converts values to JSON and back, so that no value silently changes or harms another one."""
+
+import json
+import re
+from collections.abc import Callable
+from typing import Any
+
+from ._errors import describe
+
+Encoder = Callable[[Any], object]
+
+UNDECODABLE = "undecodable"
+"""The member in which a page has the cause, if Python cannot decode its `messages`."""
+
+_STRING_OR_BRACKET = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"|[\[\]{}]')
+
+
+def to_json(value: object, encoder: Encoder | None = None) -> bytes:
+    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=encoder).encode()
+
+
+def values_to_json(values: list[object], encoder: Encoder | None) -> bytes:
+    data = to_json(values, encoder or _refuse)
+    json.loads(data, object_pairs_hook=_require_distinct_keys)
+    return data
+
+
+def decode(data: bytes) -> tuple[Any, str | None]:
+    """Returns the value, or why Python cannot decode it: a number is too long, or it is nested too deeply.
+
+    Raises ValueError if the data is no JSON.
+    """
+    try:
+        return json.loads(data), None
+    except (json.JSONDecodeError, UnicodeDecodeError):
+        raise
+    except (ValueError, RecursionError) as error:
+        return None, f"Python cannot decode a value: {describe(error)}"
+
+
+def decode_pages(data: bytes, depth: int) -> Any:
+    """Decodes a response whose pages lie in `depth` brackets. A bad value spoils only its page."""
+    whole, cause = decode(data)
+    if not cause:
+        return whole
+    messages: list[tuple[Any, str | None]] = []
+    parts, copied, level, member, start = [], 0, 0, b"", 0
+    for token in _STRING_OR_BRACKET.finditer(data):
+        if token[0] in b"[{":
+            level += 1
+            start = token.start() if level == depth + 1 else start
+        elif token[0] not in b"]}":
+            member = token[0] if level == depth else member
+        elif (level := level - 1) == depth and member == b'"messages"':
+            parts += [data[copied:start], b"%d" % len(messages)]  # the index stands for the array
+            messages.append(decode(data[start : token.end()]))
+            copied = token.end()
+    if level:
+        raise json.JSONDecodeError("the data has no end", "", 0)
+
+    def restore(page: dict[str, Any]) -> dict[str, Any]:
+        if "messages" in page:
+            page["messages"], page[UNDECODABLE] = messages[page["messages"]]
+        return page
+
+    return json.loads(b"".join([*parts, data[copied:]]), object_hook=restore)
+
+
+def _refuse(value: object) -> object:
+    raise TypeError(
+        f"Object of type {type(value).__name__} is not JSON serializable;"
+        " convert it, or give the client an encoder, such as Client(encoder=str)"
+    )
+
+
+def _require_distinct_keys(members: list[tuple[str, object]]) -> None:
+    seen = set()
+    for key, _ in members:
+        if key in seen:
+            raise ValueError(f"two keys of a dict become the same JSON key {key!r}, so one value would be lost")
+        seen.add(key)

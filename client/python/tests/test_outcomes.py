@@ -1,0 +1,167 @@
+"""A write is stored, not stored, or unknown."""
+
+import importlib.util
+import json
+import os
+import random
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from unittest import mock
+
+from support import CHECKOUT, TOKEN, URL, Reply, Test, first_then_node
+
+import replog
+
+TABLE = json.loads((CHECKOUT / "src/test/resources/client-outcomes.json").read_text())
+ERRORS = {
+    None: type(None),
+    "unknown": replog.OutcomeUnknownError,
+    "unavailable": replog.UnavailableError,
+    "not-found": replog.NotFoundError,
+    "gone": replog.GoneError,
+    "offset-mismatch": replog.OffsetMismatchError,
+    "closed": replog.StreamClosedError,
+    "other": replog.ReplogError,
+}
+
+
+def reply_of(name):
+    answer = TABLE["answers"][name]
+    if "status" in answer:
+        return Reply(answer["status"], answer["headers"], answer["body"].encode(), is_cut="failure" in answer)
+
+
+def stored_but(status):
+    return lambda request: request.forward() and Reply(status)
+
+
+class Blocking(Test):
+    def test_the_cases_of_all_clients(self):
+        cases = [case for case in TABLE["cases"] if not case.get("browser")]
+        self.assertTrue(cases)
+        with ThreadPoolExecutor(8) as threads:
+            for case, played in [(case, threads.submit(self.play, case)) for case in cases]:
+                with self.subTest(case["name"]):
+                    error, requests = played.result()
+                    self.assertIs(type(error), ERRORS[case["error"]], error)
+                    if case["requests"] != "until-patience":
+                        self.assertEqual(requests, case["requests"])
+                    elif "refused" not in case["attempts"]:
+                        self.assertGreaterEqual(requests, 2)
+
+    def play(self, case):
+        script, seen = case["attempts"], []
+
+        def answer(request):
+            if case["call"] == "delete" and request.method == "GET":
+                return reply_of("page")
+            seen.append(request)
+            if script[len(seen) :] == ["refused"]:
+                relay.close()
+            return reply_of(script[min(len(seen), len(script)) - 1])
+
+        relay = self.relay(answer)
+        with socket.socket() as deaf:  # its port stays taken, so that no other case can listen on it
+            deaf.bind(("127.0.0.1", 0))
+            url = f"http://127.0.0.1:{deaf.getsockname()[1]}" if script[0] == "refused" else relay.url
+            urls = [f"{url}/{number}" for number in range(case.get("urls", 1))]
+            client = self.client(urls, None, patience=0.3 if case["requests"] == "until-patience" else 60)
+            try:
+                getattr(client, case["call"])(*(("a", 1) if case["call"] == "append" else ("a",)))
+                return None, len(seen)
+            except replog.ReplogError as error:
+                return error, len(seen)
+
+    def test_a_proxy_that_forwards_and_then_fails_doubles_and_hides_nothing(self):
+        self.fill(self.name)
+        for status in 408, 520, 522, 524:
+            self.client(self.relay(first_then_node(stored_but(status))).url).append(self.name, status)
+            impatient = self.client(self.relay(stored_but(status)).url, patience=0)
+            error = self.raised(replog.OutcomeUnknownError, impatient.append, self.name, -status)
+            self.assertEqual((error.status, error.stream), (status, self.name))
+        self.assertEqual(self.values(), [408, -408, 520, -520, 522, -522, 524, -524])
+
+    def test_a_proxys_404_creates_no_stream(self):
+        client = self.client(self.relay(first_then_node(lambda _: Reply(404))).url)
+        self.assertEqual(self.raised(replog.ReplogError, client.append, self.name, 1, create=True).status, 404)
+        self.raised(replog.NotFoundError, client.read, self.name)
+
+    def test_a_page_of_a_proxy_confirms_no_write_and_ends_no_list(self):
+        client = self.client(self.relay(lambda _: Reply(200, {"Content-Type": "text/html"})).url)
+        for call, *args in ("create", "a"), ("close_stream", "a"), ("cut", "a", "-1"), ("append_message", "a"):
+            self.raised(replog.OutcomeUnknownError, getattr(client, call), *args)
+        self.raised(replog.ReplogError, list, client.read_messages())
+        self.raised(replog.ReplogError, list, client.list_streams())
+
+    def test_a_stored_append_succeeds_although_the_token_function_then_fails(self):
+        self.fill(self.name)
+        tokens = [TOKEN]
+        answers = stored_but(504), lambda request: request.forward(), lambda _: Reply(401)
+        client = self.client(self.relay(first_then_node(*answers)).url, tokens.pop)
+        self.assertEqual(client.append(self.name, 1, at="-1"), "-1")
+        self.assertEqual(self.values(), [1])
+
+    def test_a_read_that_is_cut_stays_whole(self):
+        data = random.Random(1).randbytes(1_500_000)
+        self.node.append(self.name, data, create=True)
+        self.fill(self.name + "/json", *range(5))
+        for framing in "length", "chunks", "none":
+
+            def cut(request, framing=framing):
+                return replace(request.forward(), framing=framing, is_cut=True)
+
+            with self.subTest(framing):
+                self.assertTrue(self.client(self.relay(first_then_node(cut)).url).read(self.name).data == data)
+                page = self.client(self.relay(first_then_node(cut)).url).read(self.name + "/json")
+                self.assertEqual(page.values, list(range(5)))
+
+    def test_a_proxy_without_lengths_serves_reads(self):
+        self.node.append(self.name, b"abc", create=True)
+        client = self.client(self.relay(lambda request: replace(request.forward(), framing="none")).url)
+        page = client.read(self.name)
+        self.assertEqual(page, self.node.read(self.name))
+        for offset in page.offset, replog.NOW:
+            self.assertEqual(client.read(self.name, offset), self.node.read(self.name, offset))
+        self.node.close_stream(self.name)
+        self.assertEqual(client.read(self.name, page.offset), self.node.read(self.name, page.offset))
+
+    def test_a_lost_delete_spares_a_new_stream(self):
+        self.fill(self.name, "old")
+
+        def create_again(request):
+            request.forward()
+            self.fill(self.name, "new")
+
+        client = self.client(self.relay(first_then_node(create_again)).url)
+        self.raised(replog.OutcomeUnknownError, client.delete, self.name)
+        self.assertEqual(self.values(), ["new"])
+
+    def test_a_closed_stream_has_its_own_error(self):
+        client = self.client()
+        client.append(self.name, "placed", create=True)
+        client.append(self.name, "shipped", key="shipped")
+        client.close_stream(self.name)
+        for options in {"key": "shipped"}, {}:
+            error = self.raised(replog.StreamClosedError, client.append, self.name, "shipped", **options)
+            self.assertEqual((error.status, error.stream), (409, self.name))
+        self.assertEqual(self.values(), ["placed", "shipped"])
+
+
+class Asyncio(Blocking):
+    is_async = True
+
+
+class Recipe(Test):
+    def test_the_single_file_tells_a_refusal_from_an_unknown_outcome(self):
+        spec = importlib.util.spec_from_file_location("recipe", CHECKOUT / "docs/recipes/replog.py")
+        spec.loader.exec_module(recipe := importlib.util.module_from_spec(spec))
+        relay = self.relay(first_then_node(lambda _: Reply(403), stored_but(524), lambda _: Reply(403)))
+        log = recipe.Replog([relay.url], TOKEN)
+        self.raised(recipe.Refused, log.append, self.name, self.name)
+        self.raised(recipe.Unknown, log.append, self.name, self.name)
+
+        proxy = self.relay(lambda _: Reply(403))
+        with mock.patch.dict(os.environ, http_proxy=proxy.url):
+            sequence = recipe.Replog([URL], TOKEN).append(self.name, self.name)
+        self.assertEqual([one.text for one in self.node.read_messages(sequence)].count(self.name), 1)

@@ -1,0 +1,62 @@
+package io.replog.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.replog.cli.access.SecurityFiles;
+import io.replog.trust.TestJwt;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Runs {@code client/python/tests} with the installed package, against one secure node. */
+@Tag("slow")
+@Timeout(300)
+class PythonClientIT {
+  private static final String TOKEN = "token-of-the-backend";
+
+  @RegisterExtension final Processes processes = Processes.ofOneTest();
+
+  @Test
+  void thePackagePassesItsTests() throws IOException {
+    assumeTrue(
+        Files.exists(PrintedPrograms.LIBRARIES), "needs what src/build/outside-clients installs");
+    Path files = Files.createDirectories(processes.newDirectory("trust"));
+    Path secret = Files.writeString(files.resolve("secret"), "s".repeat(40));
+    TestCluster cluster =
+        TestCluster.with(processes)
+            .secondaries(0)
+            .token(TOKEN)
+            .setting("REPLOG_CLUSTER_SECRET_FILE", "" + secret)
+            .setting(
+                "REPLOG_AUTH_JWT_SECRET_FILE",
+                "" + Files.writeString(files.resolve("jwt"), TestJwt.SECRET))
+            .setting(
+                "REPLOG_AUTH_TOKENS_FILE",
+                "" + Files.writeString(files.resolve("tokens"), "app operate " + TOKEN))
+            .setting("REPLOG_TLS_REQUIRED", "false")
+            .make()
+            .start();
+    Path authority = Files.writeString(files.resolve("ca.pem"), SecurityFiles.authorityPem(secret));
+
+    Processes.Finished run =
+        processes.shell(
+            Map.of(
+                "NODE_PORT", "" + cluster.awaitActive().port(),
+                "NODE_TOKEN", TOKEN,
+                "NODE_CA_FILE", "" + authority,
+                "NODE_JWT_SECRET", TestJwt.SECRET,
+                "PACKAGE_FROM_GIT", "" + PrintedPrograms.LIBRARIES.resolve("from-git"),
+                "PYTHON", "" + PrintedPrograms.LIBRARIES.resolve("venv/bin/python"),
+                "PYTHONDONTWRITEBYTECODE", "1"),
+            "exec \"$PYTHON\" client/python/tests");
+
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    assertThat(run.err()).containsPattern("Ran [1-9]\\d* tests").endsWith("\nOK\n");
+  }
+}

@@ -1,6 +1,6 @@
 """Runs the tests of the installed package against one node. PythonClientIT sets the node and the variables up.
 
-Arguments select tests, as for unittest. Without them, the run fails if a test was skipped or none was found.
+Arguments select tests, as for unittest. The run fails if a test was skipped or none was found.
 """
 
 import faulthandler

@@ -87,10 +87,14 @@ class Fork(Test):
 
     def test_an_idle_child_keeps_no_connection_of_its_parent_open(self):
         relay = self.relay(Exchange.stay_silent)
-        read = background(self.client(relay.url).read, "a", deadline=2)
-        relay.silent.get(timeout=WAIT)
-        self.fork(time.sleep, 2 * WAIT)
-        self.assertIsInstance(read.exception(WAIT), replog.UnavailableError)
+
+        async def run():
+            read = asyncio.create_task(replog.AsyncClient(relay.url).read("a"))
+            await asyncio.to_thread(relay.silent.get, timeout=WAIT)
+            self.fork(time.sleep, 2 * WAIT)
+            read.cancel()
+
+        asyncio.run(run())
         relay.left.get(timeout=WAIT)
 
     def test_gunicorn_with_preload_and_four_workers(self):

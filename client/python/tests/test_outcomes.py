@@ -4,7 +4,6 @@ import importlib.util
 import json
 import os
 import random
-import socket
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from unittest import mock
@@ -40,15 +39,17 @@ class Blocking(Test):
     def test_the_cases_of_all_clients(self):
         cases = [case for case in TABLE["cases"] if not case.get("browser")]
         self.assertTrue(cases)
+        alone = [case for case in cases if "refused" in case["attempts"]]  # another case could take the free port
+        results = [(case, self.play(case)) for case in alone]
         with ThreadPoolExecutor(8) as threads:
-            for case, played in [(case, threads.submit(self.play, case)) for case in cases]:
-                with self.subTest(case["name"]):
-                    error, requests = played.result()
-                    self.assertIs(type(error), ERRORS[case["error"]], error)
-                    if case["requests"] != "until-patience":
-                        self.assertEqual(requests, case["requests"])
-                    elif "refused" not in case["attempts"]:
-                        self.assertGreaterEqual(requests, 2)
+            results += threads.map(lambda case: (case, self.play(case)), [one for one in cases if one not in alone])
+        for case, (error, requests) in results:
+            with self.subTest(case["name"]):
+                self.assertIs(type(error), ERRORS[case["error"]], error)
+                if case["requests"] != "until-patience":
+                    self.assertEqual(requests, case["requests"])
+                elif case not in alone:
+                    self.assertGreaterEqual(requests, 2)
 
     def play(self, case):
         script, seen = case["attempts"], []
@@ -62,16 +63,17 @@ class Blocking(Test):
             return reply_of(script[min(len(seen), len(script)) - 1])
 
         relay = self.relay(answer)
-        with socket.socket() as deaf:  # its port stays taken, so that no other case can listen on it
-            deaf.bind(("127.0.0.1", 0))
-            url = f"http://127.0.0.1:{deaf.getsockname()[1]}" if script[0] == "refused" else relay.url
-            urls = [f"{url}/{number}" for number in range(case.get("urls", 1))]
-            client = self.client(urls, None, patience=0.3 if case["requests"] == "until-patience" else 60)
-            try:
-                getattr(client, case["call"])(*(("a", 1) if case["call"] == "append" else ("a",)))
-                return None, len(seen)
-            except replog.ReplogError as error:
-                return error, len(seen)
+        if script[0] == "refused":
+            relay.close()
+        urls = [f"{relay.url}/{number}" for number in range(case.get("urls", 1))]
+        client = self.client(urls, None, patience=0.3 if case["requests"] == "until-patience" else 60)
+        try:
+            getattr(client, case["call"])(*(("a", 1) if case["call"] == "append" else ("a",)))
+            return None, len(seen)
+        except replog.ReplogError as error:
+            return error, len(seen)
+        finally:
+            relay.close()
 
     def test_a_proxy_that_forwards_and_then_fails_doubles_and_hides_nothing(self):
         self.fill(self.name)

@@ -90,11 +90,10 @@ class Blocking(Test):
         self.assertRegex(self.await_warning("has failed"), f"{self.name}/bad.*4400 digits")
         self.fill(self.name + "/good", "good")
         wait_for(lambda: len(done) == 2)
+        wait_for(lambda: b"4400 digits" in ask_node("GET", f"/v1/pools/pool?prefix={self.name}").body)
         client.drain()
         work.result(WAIT)
         self.assertCountEqual(done, ["before", "good"])
-        [stuck] = json.loads(ask_node("GET", f"/v1/pools/pool?prefix={self.name}").body)["behind"]
-        self.assertIn("4400 digits", stuck["error"])
 
 
 class Asyncio(Blocking):

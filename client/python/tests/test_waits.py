@@ -3,6 +3,7 @@
 import asyncio
 import gc
 import os
+import queue
 import random
 import signal
 import socket
@@ -10,6 +11,7 @@ import threading
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from unittest import mock
 
 from support import (
@@ -34,23 +36,26 @@ import replog
 
 class Blocking(Test):
     def test_a_deadline_ends_each_call_on_a_silent_connection(self):
-        relay = self.relay(Exchange.stay_silent)
-        client = self.client(relay.url)
-        reads = [("read", "a"), ("list_streams",), ("read_messages",)]
-        writes = [("append", "a", 1), ("append_all", "b", [1]), ("create", "a"), ("cut", "a", "-1")]
-        writes += [("close_stream", "a"), ("delete", "a"), ("append_message", "a")]
-
         def call(name, *args):
-            return list(getattr(client, name)(*args, deadline=2))
+            """Returns the error. A slow machine needs a longer deadline to send the request."""
+            relay = self.relay(Exchange.stay_silent)
+            method = getattr(self.client(relay.url), name)
+            for deadline in 0.3, 3, 30:
+                result = background(lambda seconds: list(method(*args, deadline=seconds)), deadline)
+                error = result.exception(WAIT)
+                with suppress(queue.Empty):
+                    relay.left.get(timeout=deadline)
+                    return error
+            self.fail(f"{name} has sent no request, or has left its socket open")
 
-        follow = background(call, "follow", "a")
+        reads = [("read", "a"), ("list_streams",), ("read_messages",)]
+        writes = [("append", "a", 1), ("append_all", "a", [1]), ("create", "a"), ("cut", "a", "-1")]
+        writes += [("close_stream", "a"), ("delete", "a"), ("append_message", "a")]
         for one, result in [(one, background(call, *one)) for one in reads + writes]:
-            error = result.exception(WAIT)
+            error = result.result()
             self.assertIs(type(error), replog.UnavailableError if one in reads else replog.OutcomeUnknownError, one)
             self.assertIn("deadline", str(error))
-        self.assertEqual(follow.result(WAIT), [])
-        for _ in range(len(reads + writes) + 1):
-            relay.left.get(timeout=WAIT)
+        self.assertIsNone(call("follow", "a"))
 
     def test_a_deadline_says_not_stored_if_no_attempt_is_in_doubt(self):
         self.fill(self.name)
@@ -170,6 +175,7 @@ class Asyncio(Blocking):
                 first = asyncio.create_task(client.append(self.name, 0))
                 await asyncio.sleep(0)
                 rest = await asyncio.gather(*(client.append(self.name, n) for n in (1, 2)), return_exceptions=True)
+                await asyncio.to_thread(relay.silent.get, timeout=WAIT)
                 first.cancel()
                 await asyncio.wait([first])
                 await client.append(self.name, 3)

@@ -8,11 +8,15 @@ import io.replog.trust.TestJwt;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs {@code client/python/tests} with the installed package, against one secure node. */
 @Tag("slow")
@@ -20,10 +24,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class PythonClientIT {
   private static final String TOKEN = "token-of-the-backend";
 
-  @RegisterExtension final Processes processes = Processes.ofOneTest();
+  @RegisterExtension static final Processes processes = Processes.ofAllTests();
+  private static Map<String, String> environment;
 
-  @Test
-  void thePackagePassesItsTests() throws IOException {
+  @BeforeAll
+  static void start() throws IOException {
     assumeTrue(
         Files.exists(PrintedPrograms.LIBRARIES), "needs what src/build/outside-clients installs");
     Path files = Files.createDirectories(processes.newDirectory("trust"));
@@ -43,18 +48,33 @@ class PythonClientIT {
             .make()
             .start();
     Path authority = Files.writeString(files.resolve("ca.pem"), SecurityFiles.authorityPem(secret));
+    environment =
+        Map.of(
+            "NODE_PORT", "" + cluster.awaitActive().port(),
+            "NODE_TOKEN", TOKEN,
+            "NODE_CA_FILE", "" + authority,
+            "NODE_JWT_SECRET", TestJwt.SECRET,
+            "PACKAGE_FROM_GIT", "" + PrintedPrograms.LIBRARIES.resolve("from-git"),
+            "PYTHON", "" + PrintedPrograms.LIBRARIES.resolve("venv/bin/python"),
+            "PYTHONDONTWRITEBYTECODE", "1");
+  }
 
+  static List<String> modules() throws IOException {
+    try (Stream<Path> files = Files.list(Path.of("client", "python", "tests"))) {
+      return files
+          .map(file -> "" + file.getFileName())
+          .filter(name -> name.matches("test_\\w+\\.py"))
+          .map(name -> name.replace(".py", ""))
+          .sorted()
+          .toList();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("modules")
+  void thePackagePassesItsTests(String module) {
     Processes.Finished run =
-        processes.shell(
-            Map.of(
-                "NODE_PORT", "" + cluster.awaitActive().port(),
-                "NODE_TOKEN", TOKEN,
-                "NODE_CA_FILE", "" + authority,
-                "NODE_JWT_SECRET", TestJwt.SECRET,
-                "PACKAGE_FROM_GIT", "" + PrintedPrograms.LIBRARIES.resolve("from-git"),
-                "PYTHON", "" + PrintedPrograms.LIBRARIES.resolve("venv/bin/python"),
-                "PYTHONDONTWRITEBYTECODE", "1"),
-            "exec \"$PYTHON\" client/python/tests");
+        processes.shell(environment, "exec \"$PYTHON\" client/python/tests " + module);
 
     assertThat(run.exitCode()).as(run.err()).isZero();
     assertThat(run.err()).containsPattern("Ran [1-9]\\d* tests").endsWith("\nOK\n");

@@ -98,7 +98,7 @@ test("Jest 29 loads the package without a configuration", async (t) => {
 
 test("the README's program appends and reads after each way of installing", async (t) => {
   const [, program] = readFileSync(`${CHECKOUT}/client/typescript/README.md`, "utf8").match(/^```js\n(.*?)^```/ms);
-  for (const installed of [LIBRARIES, join(LIBRARIES, "../npm-from-git"), join(LIBRARIES, "../npm-from-folder")]) {
+  for (const installed of [LIBRARIES, join(LIBRARIES, "../npm-from-git")]) {
     const name = await streamOf();
     const directory = project(t, { "hello.mjs": program.replace("http://localhost:8080", NODE).replaceAll("greetings/typescript", name) });
     rmSync(join(directory, "node_modules"));

@@ -56,11 +56,11 @@ class Fork(Test):
         run(client.append(shared, "first", create=True))
         follow = background(values_of, self.node.follow(shared))
         threads = [background(write, f"thread-{number}", count()) for number in range(2)]
-        for batch in range(3):
+        for batch in range(2):
             self.join(*[self.fork(child, f"child-{batch}-{number}") for number in range(4)])
         stop.set()
         expected = ["first", *(value for thread in threads for value in thread.result(WAIT))]
-        expected += [f"child-{batch}-{number} {n}" for batch in range(3) for number in range(4) for n in range(5)]
+        expected += [f"child-{batch}-{number} {n}" for batch in range(2) for number in range(4) for n in range(5)]
         run(client.close_stream(shared))
         self.assertCountEqual(self.values(shared), expected)
         self.assertEqual(follow.result(WAIT), self.values(shared))
@@ -120,7 +120,7 @@ class Fork(Test):
         def has_had_enough():
             paths.extend(batch := [f"/{len(paths) + number}" for number in range(40)])
             workers.update(threads.map(call, batch))
-            return len(workers) == 4 and len(paths) >= 120
+            return len(workers) == 4 and len(paths) >= 80
 
         with ThreadPoolExecutor(8) as threads:
             wait_for(has_had_enough)

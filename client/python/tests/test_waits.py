@@ -105,6 +105,9 @@ class Blocking(Test):
             relay.left.get(timeout=WAIT)
         self.assertIsInstance(self.raised(replog.ClientClosedError, client.append, "a", 1), RuntimeError)
         self.raised(replog.ClientClosedError, list, client.follow("a"))
+        self.raised(replog.ClientClosedError, client.work, "pool", "a", self.fail)
+        client.drain()
+        client.work("pool", "a", self.fail)
 
     def test_close_ends_a_follower_of_a_node_and_one_that_pauses(self):
         self.fill(self.name, 1)

@@ -71,10 +71,6 @@ class _Client:
             raise ValueError("grace must be a number of seconds")
         self._end_of_grace = min(self._end_of_grace, time.monotonic() + min(grace, _LONGEST_GRACE))
 
-    def _close(self) -> None:
-        self._drain(0)
-        self._cluster.transport.close()
-
     async def _work(
         self,
         reader: str,
@@ -215,7 +211,7 @@ class Client(_Client):
 
     def close(self) -> None:
         """Closes the connections, and ends all waits. Followers and workers return, and other calls raise an error."""
-        self._close()
+        self._cluster.transport.close()
 
     def __enter__(self) -> "Client":
         return self
@@ -297,7 +293,7 @@ class AsyncClient(_Client):
 
     async def aclose(self) -> None:
         """Like Client.close."""
-        self._close()
+        self._cluster.transport.close()
 
     async def __aenter__(self) -> "AsyncClient":
         return self

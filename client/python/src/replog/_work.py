@@ -59,7 +59,8 @@ class Worker:
             wraps_token_failure=True,
             gives_up=self._is_draining,
         )
-        self.cluster.require_open()
+        if self.end_of_grace() == math.inf:
+            self.cluster.require_open()
         mishaps = 0
         while not self._is_draining():
             try:
@@ -81,7 +82,7 @@ class Worker:
             await (attempt.end_lease("release") if self._is_draining() else attempt.run())
 
     def _is_draining(self) -> bool:
-        return self.end_of_grace() < math.inf
+        return self.cluster.is_closed or self.end_of_grace() < math.inf
 
 
 class _Attempt:
@@ -156,9 +157,10 @@ class _Attempt:
             now = self._tick()
             if now >= self._end_of_time:
                 self._stop_handler("time limit", "the handler has reached the time limit")
+            if self._cluster.is_closed:
+                self._stop_handler("drain", "the client is closed, so the page will run again")
             if now >= self._worker.end_of_grace():
-                why = "the client is closed" if self._cluster.is_closed else "the grace period is over"
-                self._stop_handler("drain", f"{why}, so the page will run again")
+                self._stop_handler("drain", "the grace period is over, so the page will run again")
             if now >= self._next_renewal and not self._cluster.is_closed:
                 self._next_renewal = math.inf
                 self._cancel_renewal = self._cluster.runtime.spawn(self._renew())
@@ -220,7 +222,7 @@ class _Attempt:
                 raise
             except ReplogError as error:
                 text = f"the position was not stored: {error}"
-                if _says(error, 400, 404, 410, 412) or request.gives_up():
+                if _says(error, 400, 404, 410, 412) or request.gives_up() or self._cluster.is_closed:
                     if error.problem.get("offset") != self._claimed["next"]:  # or else an earlier try has stored it
                         self._warn(text)
                     return

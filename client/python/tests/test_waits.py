@@ -193,6 +193,18 @@ class Asyncio(Blocking):
         client = self.client(token=lambda: asyncio.Event().wait())
         self.raised(replog.UnavailableError, client.append, self.name, 1, deadline=0.1)
 
+    def test_a_blocked_loop_is_not_taken_for_a_node_that_does_not_connect(self):
+        async def run():
+            async def block():
+                time.sleep(0.3)
+
+            async with replog.AsyncClient(URL, token=TOKEN) as client:
+                await asyncio.gather(client.append(self.name, 1, create=True), block())
+
+        with mock.patch("replog._transport._CONNECT_TIMEOUT", 0.1):
+            asyncio.run(run())
+        self.assertEqual(self.values(), [1])
+
     def test_cancelled_reads_leave_no_socket(self):
         async def run(url, options):
             delays = random.Random(1)

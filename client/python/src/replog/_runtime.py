@@ -17,6 +17,7 @@ T = TypeVar("T")
 
 _CHUNK = 1 << 16
 _LONGEST_WAIT = 3600
+_TURNS_AFTER_TIMEOUT = 3  # a loop that was blocked needs these to notice that a socket is ready
 
 
 class Interrupted(Exception):
@@ -198,6 +199,9 @@ async def _within(seconds: float, operation: Awaitable[T]) -> T:
     task = asyncio.ensure_future(operation)
     try:
         await asyncio.wait([task], timeout=seconds)
+        for _ in range(_TURNS_AFTER_TIMEOUT):
+            if not task.done():
+                await asyncio.sleep(0)
     except asyncio.CancelledError:
         await _cancel(task)
         raise

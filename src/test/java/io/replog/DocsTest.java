@@ -117,10 +117,10 @@ class DocsTest {
    */
   private static String code() throws IOException {
     StringBuilder all = new StringBuilder();
-    for (Path root : List.of(Path.of("src"), Path.of("helm"))) {
+    for (Path root : List.of(Path.of("src"), Path.of("helm"), Path.of("client/python/src"))) {
       try (Stream<Path> files = Files.walk(root)) {
         for (Path file :
-            files.filter(f -> f.toString().matches(".*\\.(java|js|ya?ml|tpl)")).toList()) {
+            files.filter(f -> f.toString().matches(".*\\.(java|js|py|ya?ml|tpl)")).toList()) {
           all.append(Files.readString(file, UTF_8));
         }
       }

@@ -23,7 +23,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 @Timeout(400)
-@Tag("half-1")
 class TypeScriptPackageIT {
   private static final String TOKEN = "token-of-the-backend";
 

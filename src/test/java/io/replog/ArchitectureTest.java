@@ -154,6 +154,19 @@ class ArchitectureTest {
                                   .matches("builder|rebuild|configure|enable|disable|set.*")
                               || call.getTarget().getFullName().contains("Factory.<init>"))));
 
+  /** The rules of a node ask {@code PeerRelease} what a peer can do. */
+  @ArchTest
+  static final ArchRule onlyReplicationKnowsFeatures =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(ROOT + ".replication..")
+          .should()
+          .dependOnClassesThat(nameMatching(".*[.]PeerFeature"))
+          .orShould()
+          .accessTargetWhere(
+              describe(
+                  "reads a status for a release", access -> access.getName().equals("oldMaster")));
+
   @ArchTest static final ArchRule tlsKnowsNoPart = mayUse("tls");
 
   /** These classes give their clients a {@code StrictSslContext}. */

@@ -35,7 +35,6 @@ import io.replog.node.membership.MemberDiscovery;
 import io.replog.node.membership.SecondaryRegistry;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondarySessions;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage.ArchiveReport;
@@ -46,6 +45,7 @@ import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.WrongCluster;
+import io.replog.replication.PeerRelease.Capability;
 import io.replog.replication.PeerTransport;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.StorageException;
@@ -308,7 +308,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void onStatus(PeerSession session, ReplicaStatus status) {
-    if (context.kept().refuses(status.node(), session.has(PeerFeature.KEPT_FILES))) {
+    if (context.kept().refuses(status.node(), session.can(Capability.KEEPS_FILES))) {
       session.retryLater();
     } else if (context.desired().isConfigured() && !session.node().equals(status.node())) {
       memberDiscovery.onAddressReused(session, status.node());
@@ -406,7 +406,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
           if (phases.phase() instanceof ActiveMaster active) {
             active.compactor().giveUp(name, onResult);
           } else {
-            onResult.accept(GiveUpResult.NOT_MASTER);
+            onResult.accept(GiveUpResult.Plain.NOT_MASTER);
           }
         });
   }

@@ -15,10 +15,7 @@ public enum PeerFeature {
   /** {@link PeerMessage.ArchiveReport} */
   ARCHIVE_STATE("archive-state"),
 
-  /**
-   * No message. As a master, the node counts a store only with its kept files. As a secondary, it
-   * names masters without this feature in {@link PeerMessage.KeptStatus#oldMaster}.
-   */
+  /** No message. It is evidence for {@link PeerRelease}. */
   ABSENCE("absence"),
 
   /** {@link PeerMessage.FreeSpace} */

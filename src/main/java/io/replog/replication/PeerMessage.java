@@ -396,8 +396,7 @@ public sealed interface PeerMessage {
    * How far a node follows compaction. Sent at every heartbeat and after each change.
    *
    * @param isFenced whether it has saved the format that earlier releases refuse
-   * @param oldMaster a master of such a release that has a link to it; after the fence, a master
-   *     without {@link PeerFeature#ABSENCE} that it has heard lately
+   * @param oldMaster a master of an earlier release; ask {@link PeerRelease#masterWithout}
    * @param firstSequence the beginning of its log
    * @param hasCatalog whether it knows of a catalog in force
    * @param knowsOfNoCatalog whether it would know of one, and does not

@@ -167,7 +167,8 @@ final class CompactedLog {
             next,
             lost,
             Erasure.NONE,
-            0);
+            0,
+            List.of());
     log.append(
         FrameCodec.encode(
             new HashChain(),

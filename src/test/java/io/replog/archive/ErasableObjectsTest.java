@@ -104,7 +104,7 @@ class ErasableObjectsTest {
 
   private List<Deletion> list(int limit) {
     CatalogEntry keep =
-        new CatalogEntry(SourceLog.CLUSTER, 1, 130, inForce, null, lost, ERASURE, 0);
+        new CatalogEntry(SourceLog.CLUSTER, 1, 130, inForce, null, lost, ERASURE, 0, List.of());
     return new ErasableObjects(own, List.of(earlier, own), ERASURE).list(keep, inUse, limit);
   }
 

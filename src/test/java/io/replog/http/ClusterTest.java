@@ -2,6 +2,7 @@ package io.replog.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.Records;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.NodeRole;
@@ -11,6 +12,8 @@ import io.replog.core.Seat;
 import io.replog.http.Api.Answer;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
+import io.replog.node.api.CompactionApi.GiveUpResult;
+import io.replog.node.api.KeptForecast;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.MasterApi.VerifyReport;
 import java.util.List;
@@ -190,6 +193,27 @@ class ClusterTest {
   }
 
   @Test
+  void forecastNamesTheKeptEntriesThatNoRemainingNodeHas() {
+    var held = Map.of("master-0", 900L, "secondary-0", 700L, "secondary-1", 900L);
+    ClusterView view = viewWithForecast();
+    LossForecast forecast =
+        Records.with(view.lossForecast(), "kept", new KeptForecast(Map.of(), held, 1, 900));
+    node.view = Records.with(view, "lossForecast", forecast);
+
+    assertThat(api.get("/cluster/at-risk?without=master-0,secondary-1").body())
+        .contains("[{\"from\":701,\"to\":811},{\"from\":812,\"to\":815}],\"answered\":113");
+  }
+
+  @Test
+  void theRefusalToGiveUpAFileNamesTheSilentSeat() {
+    node.giveUpResult = new GiveUpResult.SilentSeat("secondary-0 does not answer");
+
+    assertThat(api.delete("/kept/" + "a".repeat(64)).json())
+        .containsEntry("status", 503)
+        .containsEntry("detail", "the master gives up no file while secondary-0 does not answer");
+  }
+
+  @Test
   void forecastNeedsKnownNodesAndTheMaster() {
     node.view = viewWithForecast();
 
@@ -223,7 +247,8 @@ class ClusterTest {
             815,
             List.of(
                 new LossForecast.Copy("secondary-0", null, 811, 2),
-                new LossForecast.Copy("secondary-1", null, 815, 0)));
+                new LossForecast.Copy("secondary-1", null, 815, 0)),
+            null);
     return new ClusterView(
         v.clusterId(),
         v.node(),

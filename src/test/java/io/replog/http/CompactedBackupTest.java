@@ -43,7 +43,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
@@ -158,7 +157,7 @@ class CompactedBackupTest {
     export(0);
     var on =
         new CompactionApi.Progress(
-            CompactionApi.State.ON, 0, 0, 0, null, Map.of(), CompactionApi.ErasureProgress.NONE);
+            CompactionApi.State.ON, 0, 0, 0, null, CompactionApi.ErasureProgress.NONE);
     target.node.compaction = new CompactionApi.Status(1, List.of(), List.of(), on);
     assertThat(replog(0, target, "import", file.toString(), "--renumber"))
         .contains("Warning", "replog.streams.enabled=false");

@@ -99,6 +99,7 @@ final class FakeNode implements Node, AutoCloseable {
   volatile VerifyReport report;
   private volatile Archive archive;
   volatile CompactionApi.Status compaction;
+  volatile GiveUpResult giveUpResult = GiveUpResult.Plain.NOT_MASTER;
   volatile Usage storage = new Usage(0, 0, null, null, List.of());
   private final ArchiveNote archiveNote = new ArchiveNote(new SimDisk("note"));
   volatile EntryTimeline trace;
@@ -327,6 +328,11 @@ final class FakeNode implements Node, AutoCloseable {
   @Override
   public CompactionApi.Status compaction() {
     return compaction;
+  }
+
+  @Override
+  public void giveUpFile(Hash name, Consumer<GiveUpResult> onResult) {
+    onResult.accept(giveUpResult);
   }
 
   @Override

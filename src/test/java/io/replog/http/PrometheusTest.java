@@ -207,7 +207,6 @@ class PrometheusTest {
                 7,
                 1,
                 "s-0 lacks 12 bytes",
-                Map.of(),
                 CompactionApi.ErasureProgress.NONE));
     assertThat(api.get("/cluster").body())
         .contains(

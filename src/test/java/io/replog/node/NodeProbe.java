@@ -4,8 +4,12 @@ import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.Node;
 import io.replog.node.local.StreamApplier;
 import io.replog.node.master.ActiveMaster;
+import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
+import io.replog.replication.PeerMessage.KeptStatus;
+import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.lang.reflect.Field;
+import java.util.UUID;
 
 /** Gives the simulator access to package-private state of a node. */
 public final class NodeProbe {
@@ -45,6 +49,32 @@ public final class NodeProbe {
     return node instanceof MasterNode master
         ? String.valueOf(master.phase())
         : String.valueOf(node.role());
+  }
+
+  /** Returns the store that a secondary has last reported to a master, or null. */
+  public static UUID reportedStore(Node master, String secondary) {
+    return ((MasterNode) master)
+        .secondaries()
+        .byNode(secondary)
+        .map(PeerSession::replicaStatus)
+        .map(ReplicaStatus::store)
+        .orElse(null);
+  }
+
+  /** Returns the sequence of the offer or keep that a secondary has lately reported, or null. */
+  public static Long reportedCatalogEntry(Node master, String secondary, UUID store) {
+    KeptStatus status = contextOf(master).kept().statusOf(secondary, store);
+    return status == null ? null : status.sequence();
+  }
+
+  private static MasterContext contextOf(Node master) {
+    try {
+      Field context = MasterNode.class.getDeclaredField("context");
+      context.setAccessible(true);
+      return (MasterContext) context.get(master);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(e.getMessage(), e);
+    }
   }
 
   /** Returns a master's session with a secondary. */

@@ -161,9 +161,9 @@ class CompactionTest {
   void aFileThatIsLostEverywhereHoldsStepsAndSeatsUntilItIsGivenUp() {
     compacted();
     Hash lost = firstFile();
-    assertThat(giveUp(lost)).isEqualTo(CompactionApi.GiveUpResult.NOT_LOST);
+    assertThat(giveUp(lost)).isEqualTo(CompactionApi.GiveUpResult.Plain.NOT_LOST);
     assertThat(giveUp(HashChain.ofContent(new byte[1])))
-        .isEqualTo(CompactionApi.GiveUpResult.UNKNOWN_FILE);
+        .isEqualTo(CompactionApi.GiveUpResult.Plain.UNKNOWN_FILE);
     for (SimNode node : run.cluster().nodes()) {
       node.kill();
       node.harmDisk();
@@ -179,7 +179,7 @@ class CompactionTest {
     assertThat(progress().steps()).isZero();
     assertThat(run.active().state().membership().newest().seats()).hasSize(2);
 
-    assertThat(giveUp(lost)).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(giveUp(lost)).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.awaitSeats(run.active(), 1);
     run.await("a step", () -> progress().steps() > 0);
     assertThatThrownBy(() -> read(run.active())).isInstanceOf(KeptFileException.class);
@@ -201,11 +201,11 @@ class CompactionTest {
     run.active().disk().remove(KeptDirectory.path(rare));
     assertThat(ofMaster.check(rare, false)).isFalse();
 
-    assertThat(giveUp(rare)).isEqualTo(CompactionApi.GiveUpResult.TRY_AGAIN);
+    assertThat(giveUp(rare)).isEqualTo(CompactionApi.GiveUpResult.Plain.TRY_AGAIN);
     run.await("the fetched file", () -> ofMaster.has(rare));
     run.pass(Duration.ofSeconds(1));
-    assertThat(giveUp(rare)).isEqualTo(CompactionApi.GiveUpResult.NOT_LOST);
-    assertThat(giveUp(lost)).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(giveUp(rare)).isEqualTo(CompactionApi.GiveUpResult.Plain.NOT_LOST);
+    assertThat(giveUp(lost)).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
   }
 
   @Test
@@ -301,13 +301,13 @@ class CompactionTest {
     compacted();
     Catalog intact = master.node().kept().published();
     Hash name = HashChain.ofContent(intact.encode());
-    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.NOT_LOST);
+    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.Plain.NOT_LOST);
     damageEverywhere(KeptDirectory.path(name), "kept/spare");
     run.converge();
     run.pass(Duration.ofSeconds(5));
     assertThat(progress().heldBy()).contains("give-up-file " + name + " --accept-data-loss");
 
-    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.pass(Duration.ofSeconds(3));
     for (SimNode node : run.cluster().nodes()) {
       assertThat(read(node)).isEqualTo(old);
@@ -336,7 +336,7 @@ class CompactionTest {
     run.converge();
     run.pass(Duration.ofSeconds(5));
 
-    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.TRY_AGAIN);
+    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.Plain.TRY_AGAIN);
     run.pass(Duration.ofSeconds(1));
     assertThat(progress().heldBy()).contains("secondary-0 has kept/", "which the master lacks");
     assertThat(secondary.disk().exists(file)).isTrue();
@@ -367,7 +367,7 @@ class CompactionTest {
       assertRebuildIsRefused(name, holders.get(i).id() + " has " + path);
       master.disk().put(path, holders.get(i).disk().content(path));
     }
-    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.pass(Duration.ofSeconds(15));
     nodes.forEach(node -> assertThat(read(node)).isEqualTo(old));
   }
@@ -391,7 +391,7 @@ class CompactionTest {
     run.kept().acceptLoss();
     run.awaitMaster(master);
     run.pass(Duration.ofSeconds(5));
-    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.pass(Duration.ofSeconds(1));
     write(new StreamWrite.Delete("old"));
     churn(20);
@@ -424,12 +424,13 @@ class CompactionTest {
     Hash name = loseCatalog();
     secondary.kill();
     run.pass(Duration.ofSeconds(10));
-    assertRebuildIsRefused(name, "no list of kept files has come from secondary-0;");
+    assertThat(giveUp(name)).isInstanceOf(CompactionApi.GiveUpResult.SilentSeat.class);
+    assertThat(progress().heldBy()).contains("secondary-0 does not answer", "empty directory");
 
     run.loseDisk(secondary);
     secondary.start();
     run.pass(Duration.ofSeconds(10));
-    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.pass(Duration.ofSeconds(5));
     assertThat(read(secondary)).isEqualTo(old);
   }
@@ -440,7 +441,7 @@ class CompactionTest {
     assertThat(trim(run.active().committed()).unfinished()).isFalse();
     run.pass(Duration.ofSeconds(5));
     long trimPoint = master.node().kept().published().messagesFrom().sequence();
-    assertThat(giveUp(loseCatalog())).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(giveUp(loseCatalog())).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.pass(Duration.ofSeconds(3));
 
     Catalog rebuilt = run.active().node().kept().published();
@@ -461,7 +462,7 @@ class CompactionTest {
     }
     run.pass(Duration.ofSeconds(20));
 
-    assertThat(giveUp(loseCatalog())).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(giveUp(loseCatalog())).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.pass(Duration.ofSeconds(5));
     assertThat(read(secondary)).isEqualTo(old);
   }
@@ -527,7 +528,7 @@ class CompactionTest {
   }
 
   private void assertRebuildIsRefused(Hash catalog, String why) {
-    assertThat(giveUp(catalog)).isEqualTo(CompactionApi.GiveUpResult.TRY_AGAIN);
+    assertThat(giveUp(catalog)).isEqualTo(CompactionApi.GiveUpResult.Plain.TRY_AGAIN);
     run.pass(Duration.ofSeconds(1));
     assertThat(progress().heldBy()).contains(why);
   }

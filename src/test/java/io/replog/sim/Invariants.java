@@ -43,6 +43,7 @@ class Invariants implements SimNode.Watcher {
   private final CommittedLog log;
   private final EntryAges ages;
   private final KeptInvariants kept;
+  private final ForecastInvariant forecasts;
   private final StoredCopies copies = new StoredCopies();
   private final DurabilityInvariant durability = new DurabilityInvariant();
   private final Map<String, Known> known = new HashMap<>();
@@ -60,6 +61,7 @@ class Invariants implements SimNode.Watcher {
     this.log = new CommittedLog(trace, history, ages);
     this.leavesBehind = shape.leavesBehind();
     this.kept = new KeptInvariants(log, ages, leavesBehind);
+    this.forecasts = new ForecastInvariant(kept);
   }
 
   KeptInvariants kept() {
@@ -174,6 +176,7 @@ class Invariants implements SimNode.Watcher {
       }
     }
     copies.afterTurn(node);
+    forecasts.afterTurn(node, nodes);
   }
 
   /** Checks a node's present state, also during a turn. */
@@ -209,6 +212,7 @@ class Invariants implements SimNode.Watcher {
     }
     commitUpTo(node, before, committed);
     kept.check(node, clock.nowNanos());
+    forecasts.record(node);
     checkTrim(node, before);
   }
 

@@ -53,6 +53,8 @@ final class KeptInvariants {
 
   private final Map<Long, Long> diedAt = new HashMap<>();
   private final FileHolders holders = new FileHolders();
+  private final GivenUpFiles givenUp = new GivenUpFiles(intactCopies::get);
+  private final Set<Hash> listedFiles = new LinkedHashSet<>();
   private final boolean leavesBehind;
   private long checked;
   private long frameEnd;
@@ -99,6 +101,35 @@ final class KeptInvariants {
     return catalog != null && catalog.covers(sequence);
   }
 
+  /**
+   * Returns the live entries that belong on the disks: neither given up, nor left to the archive.
+   */
+  List<Entry> onDisks() {
+    if (catalog == null) {
+      return List.of();
+    }
+    return liveEntries().stream()
+        .filter(
+            entry -> {
+              Catalog.File file = catalog.fileOf(entry.sequence());
+              return file == null
+                  ? entry.sequence() >= catalog.boundary().sequence()
+                  : file.last() >= catalog.localFrom() && !keep.lost().contains(file.name());
+            })
+        .toList();
+  }
+
+  /** Returns the files of any committed catalog that a disk has intact. */
+  List<Hash> filesOn(SimDisk disk) {
+    return listedFiles.stream()
+        .filter(name -> Arrays.equals(disk.onMedium(KeptDirectory.path(name)), intactCopy(name)))
+        .toList();
+  }
+
+  byte[] intactCopy(Hash name) {
+    return intactCopies.get(name);
+  }
+
   void check(SimNode node, long nowNanos) {
     if (!node.knowsKeptFiles()
         && (node.state().usesKeptFiles() || (keep != null && node.activeEpoch() > keep.epoch()))) {
@@ -130,6 +161,9 @@ final class KeptInvariants {
     }
     if (now.equals(before) && steps == stepsBefore) {
       return;
+    }
+    if (keep != null) {
+      givenUp.check(node, keep.lost());
     }
     if (before != null && before.disk() == now.disk() && !node.wasHarmed()) {
       checkChange(node, before, now);
@@ -280,11 +314,24 @@ final class KeptInvariants {
       before.removeAll(liveEntries());
       before.forEach(dead -> diedAt.put(dead.sequence(), frameEnd));
     } else if (text.is("keep") && text.has("catalog")) {
+      List<Hash> lostBefore = keep == null ? List.of() : keep.lost();
       keep = CatalogEntry.decode(entry.payload());
       catalog = Catalog.decode(keep.catalog(), intactCopies.get(keep.catalog()));
+      for (Catalog.File file : catalog.localFiles()) {
+        listedFiles.add(file.name());
+        if (keep.lost().contains(file.name()) && !lostBefore.contains(file.name())) {
+          givenUp.onGivenUp(file.name(), seated());
+        }
+      }
       steps++;
       checkCatalog(nowNanos);
     }
+  }
+
+  private List<SimNode> seated() {
+    return seen.keySet().stream()
+        .filter(node -> QuorumOracle.seated(seats, seen.get(node).store()))
+        .toList();
   }
 
   private void checkCatalog(long nowNanos) {

@@ -93,7 +93,7 @@ class KeyedErasureTest {
     run.commit(master, "without a key");
 
     CompactionApi.GiveUpResult result = run.answer(then -> master.node().giveUpFile(file, then));
-    assertThat(result).isEqualTo(CompactionApi.GiveUpResult.DONE);
+    assertThat(result).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.pass(Duration.ofSeconds(1));
     assertThat(isReplayed("latest")).isFalse();
   }

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param next the catalog that an offer proposes; null in a keep
  * @param lost files that the operator has given up, so that no node waits for them
  * @param rebuiltAt the keep that has last replaced a lost catalog, or 0
+ * @param ends where the latest epochs before this entry have ended. Releases up to 0.5.0 skip and
+ *     drop them
  */
 public record CatalogEntry(
     UUID cluster,
@@ -32,7 +34,23 @@ public record CatalogEntry(
     @Nullable Hash next,
     List<Hash> lost,
     Erasure erasure,
-    long rebuiltAt) {
+    long rebuiltAt,
+    List<EpochEnd> ends) {
+  /** The last sequence that the log has of an epoch. */
+  public record EpochEnd(long epoch, long last) {
+    private static EpochEnd parse(String text) {
+      String[] numbers = text.split(":", -1);
+      if (numbers.length != 2) {
+        throw new IllegalArgumentException("not the end of an epoch: " + text);
+      }
+      return new EpochEnd(Long.parseLong(numbers[0]), Long.parseLong(numbers[1]));
+    }
+
+    private String text() {
+      return epoch + ":" + last;
+    }
+  }
+
   private static final String OFFER = "\u001estream offer __ds ";
   private static final String KEEP = "\u001estream keep __ds ";
 
@@ -64,6 +82,7 @@ public record CatalogEntry(
     String catalog = fields.get("catalog");
     String lost = fields.get("lost");
     String erasure = fields.get("erasure");
+    String ends = fields.get("ends");
     try {
       return new CatalogEntry(
           UUID.fromString(fields.getOrDefault("cluster", "")),
@@ -75,7 +94,8 @@ public record CatalogEntry(
           erasure == null
               ? Erasure.NONE
               : Erasure.parse(erasure, fields.getOrDefault("times", "0,0")),
-          Long.parseLong(fields.getOrDefault("rebuilt", "0")));
+          Long.parseLong(fields.getOrDefault("rebuilt", "0")),
+          ends == null ? List.of() : Stream.of(ends.split(",", -1)).map(EpochEnd::parse).toList());
     } catch (IllegalArgumentException malformed) {
       return null;
     }
@@ -112,7 +132,10 @@ public record CatalogEntry(
             + (erasure.equals(Erasure.NONE)
                 ? ""
                 : " erasure=" + erasure.text() + erasure.timesField())
-            + (rebuiltAt == 0 ? "" : " rebuilt=" + rebuiltAt);
+            + (rebuiltAt == 0 ? "" : " rebuilt=" + rebuiltAt)
+            + (ends.isEmpty()
+                ? ""
+                : " ends=" + ends.stream().map(EpochEnd::text).collect(joining(",")));
     return text.getBytes(US_ASCII);
   }
 

@@ -19,7 +19,6 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.response.Permits;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.ClusterView;
-import io.replog.node.api.KeptForecast;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.node.api.Node;
@@ -121,9 +120,7 @@ final class ClusterController {
     return unknown.isEmpty()
         ? HttpResponse.ok(
             ClusterDocument.AtRisk.of(
-                forecast.ifLost(lost),
-                KeptForecast.of(node, forecast),
-                ClusterDocument.ArchiveState.of(node)))
+                forecast.ifLost(lost), forecast.kept(), ClusterDocument.ArchiveState.of(node)))
         : Problem.invalid(
                 "parameter \"without\" names unknown nodes: %s; the nodes are %s"
                     .formatted(String.join(", ", unknown), String.join(", ", known)))

@@ -83,13 +83,10 @@ record ClusterDocument(
         LossForecast.Loss loss, @Nullable KeptForecast kept, @Nullable ArchiveState archive) {
       List<Range> lost = new ArrayList<>();
       long answered = loss.confirmed();
-      if (kept != null && kept.isLostWithout(Set.copyOf(loss.without()))) {
-        long last =
-            loss.firstLost() == 0 ? kept.last() : Math.min(kept.last(), loss.firstLost() - 1);
-        if (kept.first() <= last) {
-          lost.add(new Range(kept.first(), last));
-          answered += last - kept.first() + 1;
-        }
+      KeptForecast.Range inFiles = kept == null ? null : kept.lostWith(loss);
+      if (inFiles != null) {
+        lost.add(new Range(inFiles.first(), inFiles.last()));
+        answered += inFiles.last() - inFiles.first() + 1;
       }
       if (loss.firstLost() > 0) {
         lost.add(new Range(loss.firstLost(), loss.lastLost()));
@@ -299,19 +296,18 @@ record ClusterDocument(
         view.masters().isEmpty() ? null : view.masters(),
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
-        atRisk(view.lossForecast(), node),
+        atRisk(view.lossForecast()),
         ArchiveState.of(node),
         Streams.of(node.streams().stats()),
         Compaction.of(node.compaction()),
         Storage.of(node.storage()));
   }
 
-  private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast, Node master) {
-    KeptForecast kept = forecast == null ? null : KeptForecast.of(master, forecast);
+  private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast) {
     return forecast == null
         ? null
         : forecast.consideredNodes().stream()
-            .map(node -> AtRisk.of(forecast.ifLost(Set.of(node)), kept, null))
+            .map(node -> AtRisk.of(forecast.ifLost(Set.of(node)), forecast.kept(), null))
             .toList();
   }
 

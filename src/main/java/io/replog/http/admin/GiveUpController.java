@@ -58,16 +58,21 @@ final class GiveUpController {
   private HttpResponse<?> response(Hash file, GiveUpResult result) {
     var active = node.cluster().active();
     return switch (result) {
-      case DONE -> HttpResponse.noContent();
-      case UNKNOWN_FILE -> Problem.notFound("the catalog lists no kept file " + file).response();
-      case NOT_LOST -> notLost("a node", file).response();
-      case TRY_AGAIN ->
+      case GiveUpResult.Plain.DONE -> HttpResponse.noContent();
+      case GiveUpResult.Plain.UNKNOWN_FILE ->
+          Problem.notFound("the catalog lists no kept file " + file).response();
+      case GiveUpResult.Plain.NOT_LOST -> notLost("a node", file).response();
+      case GiveUpResult.SilentSeat(String why) ->
+          new Problem(Problem.Kind.NOT_ACTIVE, "the master gives up no file while " + why)
+              .response();
+      case GiveUpResult.Plain.TRY_AGAIN ->
           new Problem(
                   Problem.Kind.NOT_ACTIVE,
                   "the master cannot record the loss now; 'replog status' says why, unless the"
                       + " master is still fetching kept files from the secondaries")
               .response();
-      case NOT_MASTER -> Problem.notMaster(active == null ? null : active.url()).response();
+      case GiveUpResult.Plain.NOT_MASTER ->
+          Problem.notMaster(active == null ? null : active.url()).response();
     };
   }
 

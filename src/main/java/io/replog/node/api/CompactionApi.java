@@ -2,7 +2,6 @@ package io.replog.node.api;
 
 import io.replog.core.Hash;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +14,7 @@ public interface CompactionApi {
 
   /** Lets steps and new seats go on without a kept file. Calls back on the node's thread. */
   default void giveUpFile(Hash name, Consumer<GiveUpResult> onResult) {
-    onResult.accept(GiveUpResult.NOT_MASTER);
+    onResult.accept(GiveUpResult.Plain.NOT_MASTER);
   }
 
   /**
@@ -41,7 +40,6 @@ public interface CompactionApi {
    *
    * @param steps the steps that this master has completed
    * @param heldBy what keeps a step from beginning or ending, in one line for operators; or null
-   * @param missingAt the number of missing files of each secondary that lacks any
    */
   record Progress(
       State state,
@@ -49,7 +47,6 @@ public interface CompactionApi {
       long deadBytes,
       long steps,
       @Nullable String heldBy,
-      Map<String, Long> missingAt,
       ErasureProgress erasure) {}
 
   /**
@@ -102,15 +99,20 @@ public interface CompactionApi {
     PAUSED
   }
 
-  enum GiveUpResult {
-    /** The keep that names the file as lost is committed. */
-    DONE,
-    /** The catalog in force has no such file. */
-    UNKNOWN_FILE,
-    /** The master or a secondary has an intact copy. */
-    NOT_LOST,
-    /** The master cannot append the keep now, or does not know its outcome. */
-    TRY_AGAIN,
-    NOT_MASTER
+  sealed interface GiveUpResult {
+    /** A seat that may have the file does not answer. The text names it, and the remedy. */
+    record SilentSeat(String why) implements GiveUpResult {}
+
+    enum Plain implements GiveUpResult {
+      /** The keep that names the file as lost is committed. */
+      DONE,
+      /** The catalog in force has no such file. */
+      UNKNOWN_FILE,
+      /** The master or a secondary has an intact copy. */
+      NOT_LOST,
+      /** The master cannot append the keep now, or does not know its outcome. */
+      TRY_AGAIN,
+      NOT_MASTER
+    }
   }
 }

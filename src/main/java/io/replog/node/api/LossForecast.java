@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param confirmed maximum number of these entries that the master has confirmed to a client: the
  *     response said that the write concern is met
  * @param copies the logs of the secondaries, ordered by node id
+ * @param kept null unless the disks should have kept files
  */
 public record LossForecast(
     String master,
@@ -34,7 +35,8 @@ public record LossForecast(
     long firstSequence,
     long lastSequence,
     long confirmed,
-    List<Copy> copies) {
+    List<Copy> copies,
+    @Nullable KeptForecast kept) {
 
   /**
    * The log of a secondary.

@@ -15,7 +15,9 @@ import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.CompactionApi.EraseResult;
+import io.replog.node.api.CompactionApi.GiveUpResult;
 import io.replog.node.kept.BackgroundJob;
+import io.replog.node.kept.KeptCopies.Finding;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.membership.MasterContext;
@@ -36,7 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -135,9 +136,6 @@ public final class Compactor {
     String shown = !hasStarted || now - freeNanos >= PATIENCE.toNanos() ? text : null;
     retention.steps().answerOverdueTrims(heldBy);
     erasures.refuseOverdue(text);
-    Map<String, Long> missingAt = new TreeMap<>();
-    holders.statuses().forEach((node, status) -> missingAt.put(node, status.missingFiles()));
-    missingAt.values().removeIf(count -> count == 0);
     CompactionApi.State running =
         hasStarted ? CompactionApi.State.ON : CompactionApi.State.STARTING;
     own.show(
@@ -147,7 +145,6 @@ public final class Compactor {
             search.deadBytes(),
             steps,
             shown,
-            missingAt,
             erasures.progress(shown)));
   }
 
@@ -181,27 +178,24 @@ public final class Compactor {
   }
 
   /** Names a file as lost, or replaces a lost catalog, in a keep that waits for no node's files. */
-  public void giveUp(Hash name, Consumer<CompactionApi.GiveUpResult> onResult) {
+  public void giveUp(Hash name, Consumer<GiveUpResult> onResult) {
     CatalogEntry entry = saved();
     Hash inForce = entry == null ? null : entry.catalog();
     Catalog catalog = inForce == null ? null : own.catalog(inForce);
+    Finding finding = own.copies().find(name);
     if (isAppending || !own.isSettled() || cannotAppend() != null) {
-      onResult.accept(CompactionApi.GiveUpResult.TRY_AGAIN);
+      onResult.accept(GiveUpResult.Plain.TRY_AGAIN);
     } else if (entry != null && name.equals(inForce)) {
       giveUpCatalog(entry, name, onResult);
     } else if (entry == null
         || inForce == null
         || catalog == null
         || !names(catalog.files(), name)) {
-      onResult.accept(CompactionApi.GiveUpResult.UNKNOWN_FILE);
+      onResult.accept(GiveUpResult.Plain.UNKNOWN_FILE);
     } else if (entry.lost().contains(name)) {
-      onResult.accept(CompactionApi.GiveUpResult.DONE);
-    } else if (context.history().kept().directory().has(name)
-        || (names(catalog.localFiles(), name)
-            && holders.statuses().values().stream().anyMatch(status -> status.has(inForce)))) {
-      onResult.accept(CompactionApi.GiveUpResult.NOT_LOST);
-    } else if (names(catalog.localFiles(), name) && maySecondaryHave(name)) {
-      onResult.accept(CompactionApi.GiveUpResult.TRY_AGAIN);
+      onResult.accept(GiveUpResult.Plain.DONE);
+    } else if (finding != Finding.LOST) {
+      onResult.accept(refusal(finding, name));
     } else {
       LOG.warn("giving up a kept file node={} file={}", context.config().id(), name);
       append(
@@ -210,26 +204,22 @@ public final class Compactor {
           Stream.concat(entry.lost().stream(), Stream.of(name)).toList(),
           isCommitted ->
               onResult.accept(
-                  isCommitted
-                      ? CompactionApi.GiveUpResult.DONE
-                      : CompactionApi.GiveUpResult.TRY_AGAIN));
+                  isCommitted ? GiveUpResult.Plain.DONE : GiveUpResult.Plain.TRY_AGAIN));
     }
   }
 
   /** An archive may have files that no disk has, so only its own catalog may stand for them. */
-  private void giveUpCatalog(
-      CatalogEntry entry, Hash name, Consumer<CompactionApi.GiveUpResult> onResult) {
-    if (own.catalog(name) != null
-        || holders.statuses().values().stream().anyMatch(status -> status.has(name))) {
-      onResult.accept(CompactionApi.GiveUpResult.NOT_LOST);
+  private void giveUpCatalog(CatalogEntry entry, Hash name, Consumer<GiveUpResult> onResult) {
+    Finding finding = own.copies().find(name);
+    if (finding != Finding.LOST) {
+      onResult.accept(refusal(finding, name));
       return;
     }
     if (rebuild.isRunning()
         || own.census().isRunning()
         || own.problem() == null
-        || maySecondaryHave(name)
         || context.history().archiveNote().hasArchive()) {
-      onResult.accept(CompactionApi.GiveUpResult.TRY_AGAIN);
+      onResult.accept(GiveUpResult.Plain.TRY_AGAIN);
       return;
     }
     Set<String> others = holders.others();
@@ -240,7 +230,7 @@ public final class Compactor {
               List<String> silent =
                   others.stream().filter(node -> !files.containsKey(node)).toList();
               if (hasEnded || !own.isSettled()) {
-                onResult.accept(CompactionApi.GiveUpResult.TRY_AGAIN);
+                onResult.accept(GiveUpResult.Plain.TRY_AGAIN);
               } else if (silent.isEmpty()) {
                 rebuildCatalog(entry, name, files, onResult);
               } else {
@@ -254,19 +244,19 @@ public final class Compactor {
             });
   }
 
-  private void refuseRebuild(String why, Consumer<CompactionApi.GiveUpResult> onResult) {
+  private void refuseRebuild(String why, Consumer<GiveUpResult> onResult) {
     if (!why.equals(rebuildFailure)) {
       LOG.warn("cannot rebuild the catalog node={} why={}", context.config().id(), why);
     }
     rebuildFailure = why;
-    onResult.accept(CompactionApi.GiveUpResult.TRY_AGAIN);
+    onResult.accept(GiveUpResult.Plain.TRY_AGAIN);
   }
 
   private void rebuildCatalog(
       CatalogEntry entry,
       Hash name,
       Map<String, List<CatalogRebuild.Range>> elsewhere,
-      Consumer<CompactionApi.GiveUpResult> onResult) {
+      Consumer<GiveUpResult> onResult) {
     KeptDirectory directory = context.history().kept().directory();
     SegmentedLog segments = context.localLog().log();
     LogStart logStart = search.placeAt(holders.latestStart());
@@ -280,7 +270,7 @@ public final class Compactor {
               || !entry.equals(saved())
               || own.catalog(name) != null
               || cannotAppend() != null) {
-            onResult.accept(CompactionApi.GiveUpResult.TRY_AGAIN);
+            onResult.accept(GiveUpResult.Plain.TRY_AGAIN);
             return;
           }
           LOG.warn(
@@ -296,16 +286,18 @@ public final class Compactor {
               log.nextSequence(),
               isCommitted ->
                   onResult.accept(
-                      isCommitted
-                          ? CompactionApi.GiveUpResult.DONE
-                          : CompactionApi.GiveUpResult.TRY_AGAIN));
+                      isCommitted ? GiveUpResult.Plain.DONE : GiveUpResult.Plain.TRY_AGAIN));
         },
         why -> refuseRebuild(why, onResult));
   }
 
-  /** A secondary's status tells only whether it has all files, so it may have this one. */
-  private boolean maySecondaryHave(Hash name) {
-    return !own.isLackedBy(holders.statuses().keySet(), name);
+  private GiveUpResult refusal(Finding finding, Hash name) {
+    return switch (finding) {
+      case FOUND -> GiveUpResult.Plain.NOT_LOST;
+      case SILENT_SEAT ->
+          new GiveUpResult.SilentSeat(requireNonNull(own.copies().describeSilence(name)));
+      case PENDING, LOST -> GiveUpResult.Plain.TRY_AGAIN;
+    };
   }
 
   /** Does what is due, and returns what holds the rest. */
@@ -468,7 +460,8 @@ public final class Compactor {
             next,
             lost,
             erasure,
-            rebuiltAt);
+            rebuiltAt,
+            context.localLog().epochEnds());
     isAppending = true;
     appendedNanos = context.loop().nanoTime();
     log.appendOwn(
@@ -500,7 +493,7 @@ public final class Compactor {
     return switch (log.refusalOfAll()) {
       case null -> null;
       case Refusal.DiskFull _ -> new Obstacle.DiskFull(context.config().id());
-      case Refusal.NoQuorum _ -> Obstacle.Plain.NO_MAJORITY;
+      case Refusal.NoQuorum _ -> holders.withoutMajority();
       case Refusal.DiskFailed _ -> new Obstacle.DiskFailed(context.config().id());
       default -> Obstacle.Plain.NO_APPENDS;
     };

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.Seat;
+import io.replog.node.kept.CompleteStores.Standing;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.DiskSpace;
 import io.replog.node.membership.MasterContext;
@@ -12,10 +13,11 @@ import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.node.retention.Absences;
 import io.replog.node.retention.Obstacle;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.KeptStatus;
+import io.replog.replication.PeerRelease;
+import io.replog.replication.PeerRelease.Capability;
 import io.replog.storage.kept.Catalog;
 import java.util.Collection;
 import java.util.List;
@@ -56,8 +58,10 @@ final class Holders {
   /** Checks that no node of an earlier release takes part, and none stands by. */
   @Nullable Obstacle oldNode() {
     return firstObjection(
-        (_, status) ->
-            status.oldMaster() == null ? null : new Obstacle.OldRelease(status.oldMaster()));
+        (_, status) -> {
+          String master = PeerRelease.masterWithout(Capability.KEEPS_FILES, status);
+          return master == null ? null : new Obstacle.OldRelease(master);
+        });
   }
 
   /** Checks the room for a first step. After the fence, nothing else can free a disk. */
@@ -131,11 +135,11 @@ final class Holders {
   @Nullable Obstacle unerased(long era, long seal) {
     Obstacle why = firstObjection((_, _) -> null);
     if (why != null) {
-      return why;
+      return unlessOwnFilesLack(why);
     }
     for (PeerSession session : context.secondaries().all()) {
       if (replicators.stream().noneMatch(one -> one.session() == session)) {
-        return new Obstacle.Absent(session.node());
+        return unlessOwnFilesLack(new Obstacle.Absent(session.node()));
       }
     }
     List<DiskReport> unerased =
@@ -154,6 +158,34 @@ final class Holders {
     return isStandby(first.node())
         ? new Obstacle.UnerasedStandby(first.node())
         : new Obstacle.Unerased(List.of(first));
+  }
+
+  /** Explains a missing majority. A returning secondary may restore it without an operator. */
+  Obstacle withoutMajority() {
+    Map<String, KeptStatus> statuses = statuses();
+    List<UUID> following =
+        replicators.stream()
+            .filter(
+                one -> one.isStreaming() && one.isWritable() && statuses.containsKey(one.node()))
+            .map(SecondaryReplicator::store)
+            .toList();
+    if (context.state().membership().writeQuorum(following::contains)) {
+      for (String node : own.copies().seats()) {
+        KeptStatus status = statuses.get(node);
+        if (status != null
+            && own.stores().standingOf(node, status.store()) == Standing.LACKS_FILES) {
+          return unlessOwnFilesLack(new Obstacle.LacksFiles(node, status.problem()));
+        }
+      }
+    }
+    return Obstacle.Plain.NO_MAJORITY;
+  }
+
+  /** While the master lacks files, the remedy for a secondary could destroy their last copy. */
+  private Obstacle unlessOwnFilesLack(Obstacle ofSecondary) {
+    return own.lacksFiles()
+        ? new Obstacle.LacksFiles(context.config().id(), own.problem())
+        : ofSecondary;
   }
 
   private boolean isStandby(String node) {
@@ -179,10 +211,7 @@ final class Holders {
 
   /** Returns the other nodes that may have kept files: seats, learners and standbys. */
   Set<String> others() {
-    Set<String> nodes = new TreeSet<>();
-    for (Configuration configuration : context.state().membership().inForce()) {
-      configuration.seats().forEach(seat -> nodes.add(seat.node()));
-    }
+    Set<String> nodes = new TreeSet<>(own.copies().seats());
     disks(own.disk().era(), Long.MAX_VALUE).stream()
         .filter(disk -> !disk.hasDeparted())
         .forEach(disk -> nodes.add(disk.node()));
@@ -252,17 +281,18 @@ final class Holders {
   }
 
   /**
-   * Returns a master of release 0.4.0 that may take over, or a store that would not tell of one.
+   * Returns a master that would count a store without its files, or a store that would hide one.
    */
   private @Nullable String oldNodeAmong(List<UUID> stores) {
     for (SecondaryReplicator replicator : replicators) {
       KeptStatus status = own.statusOf(replicator.node(), replicator.store());
       if (status != null && stores.contains(status.store())) {
-        if (!replicator.session().has(PeerFeature.ABSENCE)) {
+        if (!replicator.session().can(Capability.REPORTS_EARLIER_MASTERS)) {
           return replicator.node();
         }
-        if (status.oldMaster() != null) {
-          return status.oldMaster();
+        String master = PeerRelease.masterWithout(Capability.COUNTS_ONLY_COMPLETE_STORES, status);
+        if (master != null) {
+          return master;
         }
       }
     }
@@ -297,7 +327,7 @@ final class Holders {
     if (!replicator.session().hasReported()) {
       return new Obstacle.Absent(node);
     }
-    if (!replicator.session().has(PeerFeature.KEPT_FILES)) {
+    if (!replicator.session().can(Capability.KEEPS_FILES)) {
       return new Obstacle.OldRelease(node);
     }
     KeptStatus status = own.statusOf(node, replicator.store());

@@ -3,15 +3,17 @@ package io.replog.node.compaction;
 import io.replog.node.kept.KeptCensus;
 import io.replog.node.membership.MasterContext;
 import io.replog.replication.PeerMessage.DiskReport;
+import io.replog.replication.PeerRelease;
+import io.replog.replication.PeerRelease.Capability;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Finds out for one erasure whether every standby runs release 0.5.0 or later. A master of 0.4.0
- * reads idempotency keys only from its log, so it would forget those in kept files. That release
- * does not answer a {@link KeptCensus}, so an answer is the proof. On the node's thread only.
+ * Finds out for one erasure whether every standby {@linkplain Capability#READS_KEPT_KEYS reads the
+ * keys in kept files}. A {@link KeptCensus} gives the evidence. On the node's thread only.
  */
 final class StandbyReleases {
   /** For each question, every node opens all its kept files. */
@@ -20,7 +22,7 @@ final class StandbyReleases {
   private final MasterContext context;
   private final Holders holders;
   private final long era;
-  private final Set<String> upgraded = new HashSet<>();
+  private final Map<String, PeerRelease> releases = new HashMap<>();
   private long seal;
   private boolean hasAnswers;
   private long nextQuestionNanos;
@@ -36,7 +38,7 @@ final class StandbyReleases {
     long now = context.loop().nanoTime();
     if (seal != ofSeal) {
       seal = ofSeal;
-      upgraded.clear();
+      releases.clear();
       hasAnswers = false;
       nextQuestionNanos = now;
     }
@@ -47,7 +49,7 @@ final class StandbyReleases {
       census.ask(
           unknown,
           answers -> {
-            upgraded.addAll(answers.keySet());
+            answers.keySet().forEach(node -> releases.put(node, PeerRelease.ANSWERS_CENSUS));
             hasAnswers = true;
           });
     }
@@ -59,12 +61,13 @@ final class StandbyReleases {
   }
 
   /**
-   * Returns the standbys that may run 0.4.0. As in all of an erasure, departed ones do not count.
+   * Returns the standbys that may forget keys. As in all of an erasure, departed ones do not count.
    */
   Set<String> unknown(long ofSeal) {
     Set<String> nodes = new TreeSet<>();
     for (DiskReport disk : holders.disks(era, Long.MAX_VALUE)) {
-      if (!disk.hasDeparted() && !(seal == ofSeal && upgraded.contains(disk.node()))) {
+      PeerRelease release = releases.getOrDefault(disk.node(), PeerRelease.UNKNOWN);
+      if (!disk.hasDeparted() && !(seal == ofSeal && release.can(Capability.READS_KEPT_KEYS))) {
         nodes.add(disk.node());
       }
     }

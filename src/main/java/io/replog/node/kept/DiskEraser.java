@@ -163,6 +163,7 @@ final class DiskEraser {
   private List<String> deleteAndSync(long seal, List<Hash> lost, List<String> rolledBack) {
     List<String> left = new ArrayList<>();
     try {
+      history.kept().directory().setAsideIntact(lost); // also one whose read has failed by chance
       left.addAll(history.kept().directory().setAsideFiles());
       history.kept().directory().purge(lost);
       LogFiles.deleteBefore(disk, seal);

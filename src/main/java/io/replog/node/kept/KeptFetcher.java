@@ -25,6 +25,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +55,7 @@ final class KeptFetcher {
   private final KeptDirectory directory;
   private final Map<Hash, MissingFile> missing;
   private final Collection<KeptPeer> peers;
+  private final Function<Hash, @Nullable String> describeSilence;
   private final Runnable onChange;
   private final BackgroundJob job;
 
@@ -68,9 +71,15 @@ final class KeptFetcher {
   private int rounds;
   private boolean needsRoom;
   private boolean isPostponed;
-  private @Nullable String problem;
 
-  /** Both collections are live views. */
+  /** The remedy for a loss changes as seats come and go, so it is worded when somebody asks. */
+  private @Nullable Supplier<String> problem;
+
+  /**
+   * Both collections are live views.
+   *
+   * @param describeSilence names the silent seats that may have a file, or returns null
+   */
   KeptFetcher(
       NodeConfig config,
       NodeLoop loop,
@@ -78,6 +87,7 @@ final class KeptFetcher {
       LocalHistory history,
       Map<Hash, MissingFile> missing,
       Collection<KeptPeer> peers,
+      Function<Hash, @Nullable String> describeSilence,
       Runnable onChange) {
     this.config = config;
     this.loop = loop;
@@ -86,6 +96,7 @@ final class KeptFetcher {
     this.directory = history.kept().directory();
     this.missing = missing;
     this.peers = peers;
+    this.describeSilence = describeSilence;
     this.onChange = onChange;
     this.job = new BackgroundJob(loop);
   }
@@ -100,7 +111,7 @@ final class KeptFetcher {
 
   /** Returns why a file is still missing, or null. */
   @Nullable String problem() {
-    return problem;
+    return problem == null ? null : problem.get();
   }
 
   /** Returns whether each of these peers has answered that it lacks a missing file. */
@@ -207,7 +218,7 @@ final class KeptFetcher {
           archive == null ? loop::executeInBackground : archive.readers(),
           () -> recoverWithoutPeers(wanted),
           isFound -> {
-            problem = isFound ? null : describeLoss(wanted);
+            problem = isFound ? null : () -> describeLoss(wanted);
             onChange.run();
           },
           this::fail);
@@ -268,6 +279,10 @@ final class KeptFetcher {
   }
 
   private String describeLoss(MissingFile wanted) {
+    String silence = describeSilence.apply(wanted.name());
+    if (silence != null) {
+      return silence;
+    }
     String remedy;
     if (!wanted.isCatalog()) {
       remedy = "run 'replog give-up-file --all --accept-data-loss'";
@@ -304,6 +319,6 @@ final class KeptFetcher {
     if (problem == null) {
       LOG.warn("cannot fetch a kept file node={} why={}", config.id(), why);
     }
-    problem = why;
+    problem = () -> why;
   }
 }

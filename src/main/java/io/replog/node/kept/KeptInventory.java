@@ -251,6 +251,7 @@ final class KeptInventory {
     boolean servesIt = Objects.equals(servedName, entry.catalog());
     run(
         () -> {
+          directory.setAsideIntact(entry.lost().stream().filter(directory::has).toList());
           boolean followsRebuild = !directory.hasNotedRebuild(entry.rebuiltAt());
           if (followsRebuild) {
             CatalogRebuild.setAsideOthers(directory, names);

@@ -6,17 +6,18 @@ import io.replog.core.NodeState;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.Erasure;
 import io.replog.node.api.CompactionApi;
+import io.replog.node.api.KeptForecast;
 import io.replog.node.local.CatalogEntries;
 import io.replog.node.local.LocalHistory;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.KeptChunk;
 import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.KeptRequest;
 import io.replog.replication.PeerMessage.KeptStatus;
+import io.replog.replication.PeerRelease;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
@@ -28,7 +29,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -58,6 +58,7 @@ public final class KeptReplica {
   private final KeptFetcher fetcher;
   private final ReplacedFiles replaced;
   private final CompleteStores stores;
+  private final KeptCopies copies;
   private final KeptCensus census;
   private final DiskEraser eraser;
   private final MasterDisks masters;
@@ -68,7 +69,7 @@ public final class KeptReplica {
 
   private @Nullable KeptStatus sent;
   private @Nullable String formatProblem;
-  private @Nullable String oldMaster;
+  private @Nullable String masterWithoutKeptFiles;
   private boolean hasWarned;
 
   /** A log may have restarted after a boundary, and not have reached the keep that tells of it. */
@@ -99,7 +100,14 @@ public final class KeptReplica {
     this.inventory = new KeptInventory(localLog, history, loop, this::onChange);
     this.fetcher =
         new KeptFetcher(
-            config, loop, localLog, history, inventory.missing(), peers.values(), this::onChange);
+            config,
+            loop,
+            localLog,
+            history,
+            inventory.missing(),
+            peers.values(),
+            this::describeSilence,
+            this::onChange);
     this.replaced =
         new ReplacedFiles(
             localLog,
@@ -109,6 +117,7 @@ public final class KeptReplica {
             config.replication().requestTimeout(),
             peers.values());
     this.stores = new CompleteStores(localLog, entries, inventory, fetcher, peers);
+    this.copies = new KeptCopies(localLog, history, inventory, fetcher, peers);
     this.census = new KeptCensus(localLog, history, loop, role, peers.values());
     this.eraser = new DiskEraser(localLog, history, loop, inventory, fetcher, this::onChange);
     this.masters = new MasterDisks(history.kept().directory(), loop);
@@ -127,6 +136,8 @@ public final class KeptReplica {
     fetcher.tick();
     if (role == NodeRole.SECONDARY) {
       replaced.tick();
+    } else {
+      copies.tick();
     }
     sent = null;
     advance();
@@ -136,8 +147,8 @@ public final class KeptReplica {
   }
 
   /** Sets a master without kept files that has a link to this secondary; null if none has. */
-  public void setOldMaster(@Nullable String node) {
-    oldMaster = node;
+  public void setMasterWithoutKeptFiles(@Nullable String node) {
+    masterWithoutKeptFiles = node;
   }
 
   /** A master-capable node of this cluster has reached a secondary, so it may copy the log. */
@@ -145,10 +156,10 @@ public final class KeptReplica {
     masters.heard(node);
   }
 
-  /** Like {@link #onMasterHeard(String)}, on the node's own link with these features. */
-  public void onMasterHeard(String node, Set<PeerFeature> features) {
+  /** Like {@link #onMasterHeard(String)}, on the node's own link, which tells its release. */
+  public void onMasterHeard(String node, PeerRelease release) {
     masters.heard(node);
-    masters.setOld(node, !features.contains(PeerFeature.ABSENCE));
+    masters.setRelease(node, release);
   }
 
   /** The log has restarted, so this node is ready again only with the files before it. */
@@ -191,6 +202,8 @@ public final class KeptReplica {
         if (cluster == null || cluster.equals(status.clusterId())) {
           if (role == NodeRole.SECONDARY) {
             masters.heard(status.disk());
+          } else {
+            copies.onStatus(node, status);
           }
           masters.learn(status.masters());
           KeptPeer before = peers.put(node, new KeptPeer(node, status, loop.nanoTime(), link));
@@ -280,9 +293,13 @@ public final class KeptReplica {
     return inventory.isComplete(catalog);
   }
 
-  /** Returns whether each of these peers has answered that it lacks a file that is missing here. */
-  public boolean isLackedBy(Set<String> nodes, Hash name) {
-    return fetcher.isLackedBy(nodes, name);
+  public KeptCopies copies() {
+    return copies;
+  }
+
+  /** Returns null unless the disks should have kept files. */
+  public @Nullable KeptForecast forecast(List<KeptCopies.Log> logs) {
+    return copies.forecast(logs, lacksFiles());
   }
 
   /** Returns whether this master has the offered files that go only to the archive. */
@@ -321,6 +338,10 @@ public final class KeptReplica {
    */
   public boolean mayRemoveSeat() {
     return !isFenced() || (localLog.streams().advance() && isComplete(catalogInForce()));
+  }
+
+  private @Nullable String describeSilence(Hash name) {
+    return leader == null ? null : copies.describeSilence(name);
   }
 
   private boolean isFenced() {
@@ -430,7 +451,7 @@ public final class KeptReplica {
         cluster,
         localLog.state().store(),
         isFenced(),
-        isFenced() ? masters.oldMaster() : oldMaster,
+        isFenced() ? masters.masterWithout(PeerRelease.reportedLack(true)) : masterWithoutKeptFiles,
         localLog.log().firstSequence(),
         catalogInForce() != null,
         isInformed && !expectsCatalog,

@@ -2,15 +2,17 @@ package io.replog.node.kept;
 
 import io.replog.node.local.NodeLoop;
 import io.replog.replication.PeerMessage.DiskReport;
+import io.replog.replication.PeerRelease;
+import io.replog.replication.PeerRelease.Capability;
 import io.replog.storage.kept.KeptDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,11 +41,7 @@ final class MasterDisks {
   /** The most recently heard node comes last. */
   private final LinkedHashMap<String, Contact> contacts = new LinkedHashMap<>();
 
-  /**
-   * The nodes that would count a store without its kept files, as release 0.4.0 does. The saved
-   * list has each of them twice, because that release would read a suffix as part of the name.
-   */
-  private final Set<String> old = new HashSet<>();
+  private final Map<String, PeerRelease> releases = new HashMap<>();
 
   private List<String> saved = List.of();
   private long retryNanos;
@@ -58,20 +56,18 @@ final class MasterDisks {
     } catch (IOException e) {
       LOG.warn("cannot read the names of the masters why={}", e.toString());
     }
+    Map<String, Integer> lines = new HashMap<>();
     for (String line : saved) {
       boolean hasDeparted = line.endsWith(DEPARTED);
       String node = line.substring(0, line.length() - (hasDeparted ? DEPARTED.length() : 0));
-      if (contacts.put(node, withoutReport(node, hasDeparted)) != null) {
-        old.add(node);
-      }
+      contacts.put(node, withoutReport(node, hasDeparted));
+      releases.put(node, PeerRelease.ofSavedLines(lines.merge(node, 1, Integer::sum)));
     }
   }
 
-  void setOld(String node, boolean isOld) {
-    old.removeIf(other -> other.equals(node) || !contacts.containsKey(other));
-    if (isOld) {
-      old.add(node);
-    }
+  void setRelease(String node, PeerRelease release) {
+    releases.keySet().retainAll(contacts.keySet());
+    releases.put(node, release);
   }
 
   void heard(String node) {
@@ -114,11 +110,12 @@ final class MasterDisks {
         .toList();
   }
 
-  /** Returns a master of release 0.4.0 that has not departed, or null. */
-  @Nullable String oldMaster() {
+  /** Returns a master that is known to lack a capability, and has not departed; or null. */
+  @Nullable String masterWithout(Capability capability) {
     return reports().stream()
-        .filter(report -> !report.hasDeparted() && old.contains(report.node()))
+        .filter(report -> !report.hasDeparted())
         .map(DiskReport::node)
+        .filter(node -> releases.containsKey(node) && !releases.get(node).can(capability))
         .findFirst()
         .orElse(null);
   }
@@ -128,8 +125,7 @@ final class MasterDisks {
     List<String> names =
         reports().stream()
             .sorted(Comparator.comparing(report -> !report.hasDeparted()))
-            .flatMap(
-                report -> Collections.nCopies(old.contains(report.node()) ? 2 : 1, report).stream())
+            .flatMap(report -> Collections.nCopies(savedLines(report.node()), report).stream())
             .map(report -> report.node() + (report.hasDeparted() ? DEPARTED : ""))
             .toList();
     if (!names.equals(saved) && !job.isRunning() && loop.nanoTime() - retryNanos >= 0) {
@@ -144,5 +140,10 @@ final class MasterDisks {
             retryNanos = loop.nanoTime() + Duration.ofMinutes(1).toNanos();
           });
     }
+  }
+
+  private int savedLines(String node) {
+    PeerRelease release = releases.get(node);
+    return release == null ? 1 : release.savedLines();
   }
 }

@@ -5,6 +5,7 @@ import io.replog.core.Frame;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.NodeState;
+import io.replog.core.stream.CatalogEntry.EpochEnd;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
 import io.replog.node.api.NodeStats;
@@ -65,7 +66,7 @@ public final class LocalLog {
   private final DiskSpace space = new DiskSpace(this);
   private final CatalogEntries catalogEntries;
   private final IncompleteMark incomplete;
-  private final EpochEnds epochEnds = new EpochEnds();
+  private final EpochEnds epochEnds;
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private List<Frame> lastFrames = List.of();
@@ -101,6 +102,7 @@ public final class LocalLog {
     long seed = state().store().getLeastSignificantBits() ^ loop.nanoTime();
     this.incomplete = new IncompleteMark(directory.disk(), log());
     this.catalogEntries = catalogEntries;
+    this.epochEnds = new EpochEnds(directory, catalogEntries);
     this.streams =
         new StreamApplier(log(), loop, this::committedSequence, seed, catalogEntries::onApplied);
     this.checkpoints =
@@ -235,6 +237,11 @@ public final class LocalLog {
   /** Returns whether this log is known to have had the entry of an earlier epoch at a sequence. */
   public boolean hasHad(long epoch, long sequence) {
     return epochEnds.reaches(epoch, sequence);
+  }
+
+  /** Returns where the latest epochs have ended, for an offer or a keep. May read the log. */
+  public List<EpochEnd> epochEnds() {
+    return epochEnds.toCarry();
   }
 
   /**

@@ -241,7 +241,10 @@ final class Availability {
         first,
         last,
         confirmed.count(first, last),
-        copies);
+        copies,
+        context
+            .kept()
+            .forecast(replicators.values().stream().map(ReplicationTimeline::logOf).toList()));
   }
 
   private ClusterView.Secondary secondary(PeerSession session, Membership membership) {

@@ -3,6 +3,7 @@ package io.replog.node.master;
 import io.replog.core.AppendOutcome.Copy;
 import io.replog.core.SequenceTimes;
 import io.replog.node.api.MasterApi.EntryTimeline;
+import io.replog.node.kept.KeptCopies;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondaryReplicator;
@@ -64,7 +65,7 @@ final class ReplicationTimeline {
             isMasterDurable,
             millis(appendedAt, isMasterDurable ? durable.at(sequence) : appendedAt)));
     for (SecondaryReplicator replicator : replicators) {
-      boolean isReconciled = replicator.isStreaming();
+      boolean isReconciled = replicator.isStreaming() && !lacksKeptEntry(replicator, sequence);
       boolean stored = isReconciled && replicator.progress().stored() >= sequence;
       boolean isDurable = isReconciled && replicator.progress().durable() >= sequence;
       long at =
@@ -83,6 +84,21 @@ final class ReplicationTimeline {
       copies.subList(1, copies.size()).sort(Comparator.comparing(Copy::node));
     }
     return copies;
+  }
+
+  static KeptCopies.Log logOf(SecondaryReplicator replicator) {
+    return new KeptCopies.Log(
+        replicator.node(),
+        replicator.store(),
+        replicator.firstSequence(),
+        replicator.durableSequence());
+  }
+
+  /** A secondary whose log has restarted has the earlier entries only with the kept files. */
+  private boolean lacksKeptEntry(SecondaryReplicator replicator, long sequence) {
+    return sequence < replicator.firstSequence()
+        && context.state().usesKeptFiles()
+        && context.kept().copies().heldUpTo(logOf(replicator)) < sequence;
   }
 
   private boolean hasReplicator(PeerSession session) {

@@ -6,7 +6,6 @@ import io.replog.core.NodeStatus;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
@@ -20,6 +19,8 @@ import io.replog.replication.PeerMessage.StatusResponse;
 import io.replog.replication.PeerMessage.ToSecondary;
 import io.replog.replication.PeerMessage.VoteResponse;
 import io.replog.replication.PeerMessage.WrongCluster;
+import io.replog.replication.PeerRelease;
+import io.replog.replication.PeerRelease.Capability;
 import io.replog.replication.PeerTransport;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -138,9 +139,9 @@ public final class PeerSession {
     return hasReported && replicaStatus != null && replicaStatus.node().equals(node);
   }
 
-  /** Returns whether a link is open, and both nodes have named the feature. */
-  public boolean has(PeerFeature feature) {
-    return link != null && link.features().contains(feature);
+  /** Returns whether a link is open, and the secondary's release has the capability. */
+  public boolean can(Capability capability) {
+    return link != null && PeerRelease.of(link).can(capability);
   }
 
   /** Returns the secondary's last report on the current link. Earlier releases send none. */

@@ -94,6 +94,7 @@ public final class SecondaryReplicator {
   /** The store whose status has contradicted the master's log. A trim must not hide that. */
   private @Nullable UUID contradicting;
 
+  private long firstSequence = 1;
   private boolean continuationScheduled;
   private NodeLoop.@Nullable Timer retryTimer;
   private StoreAcks storeAcks;
@@ -169,6 +170,11 @@ public final class SecondaryReplicator {
     return state instanceof Reconciling ? copiedSequence : durableSequence();
   }
 
+  /** The secondary's log begins here or later: by its last status, or by a restart since. */
+  public long firstSequence() {
+    return firstSequence;
+  }
+
   /** Acknowledgements of the secondary's current store in this epoch. */
   public StoreAcks storeAcks() {
     return storeAcks;
@@ -210,10 +216,12 @@ public final class SecondaryReplicator {
     UUID previous = store();
     if (!status.store().equals(previous)) {
       storeAcks = new StoreAcks(node(), status.store());
+      firstSequence = 1;
       if (previous != null) {
         listener.onAcknowledgementsLost(this, previous);
       }
     }
+    firstSequence = Math.max(firstSequence, status.start().sequence());
     cancelRetry();
     if (resetStoreIfDataLost(status)) {
       return;
@@ -403,6 +411,7 @@ public final class SecondaryReplicator {
     }
     state = new Reconciling(status, loop.nanoTime());
     copiedSequence = 0;
+    firstSequence = Math.max(firstSequence, restartAt == null ? 1 : restartAt.sequence());
     boolean isTrimmedPrefix =
         restartAt != null
             && status.lastSequence() < common

@@ -1,6 +1,7 @@
 package io.replog.node.secondary;
 
-import io.replog.replication.PeerFeature;
+import io.replog.replication.PeerRelease;
+import io.replog.replication.PeerRelease.Capability;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -43,10 +44,10 @@ final class MasterLinks {
     return List.copyOf(links);
   }
 
-  /** Returns a master that lacks a feature, or null. */
-  @Nullable String nodeWithout(PeerFeature feature) {
+  /** Returns a master that lacks a capability, or null. */
+  @Nullable String nodeWithout(Capability capability) {
     return links.stream()
-        .filter(one -> !one.link().features().contains(feature))
+        .filter(one -> !PeerRelease.of(one.link()).can(capability))
         .map(IncomingLink::node)
         .findFirst()
         .orElse(null);

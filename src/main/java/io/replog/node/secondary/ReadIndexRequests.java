@@ -3,9 +3,10 @@ package io.replog.node.secondary;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReadIndexResponse;
+import io.replog.replication.PeerRelease;
+import io.replog.replication.PeerRelease.Capability;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -55,7 +56,7 @@ final class ReadIndexRequests {
    */
   void ask(@Nullable IncomingLink master, Consumer<OptionalLong> onResult) {
     if (master == null
-        || !master.link().features().contains(PeerFeature.READ_INDEX)
+        || !PeerRelease.of(master.link()).can(Capability.CONFIRMS_READS)
         || !localLog.isReconciledWithMaster()
         || waiting != null) {
       onResult.accept(OptionalLong.empty());

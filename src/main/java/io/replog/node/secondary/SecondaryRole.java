@@ -17,7 +17,6 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.local.StoreSteps;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.ArchiveReport;
@@ -46,6 +45,8 @@ import io.replog.replication.PeerMessage.ToSecondary;
 import io.replog.replication.PeerMessage.VoteRequest;
 import io.replog.replication.PeerMessage.VoteResponse;
 import io.replog.replication.PeerMessage.WrongCluster;
+import io.replog.replication.PeerRelease;
+import io.replog.replication.PeerRelease.Capability;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
@@ -215,9 +216,9 @@ public final class SecondaryRole {
     if (toSecondary instanceof StatusRequest request) {
       peers.add(peer, request.node());
       peer.setStatusRequest(request);
-      kept.setOldMaster(peers.nodeWithout(PeerFeature.KEPT_FILES));
+      kept.setMasterWithoutKeptFiles(peers.nodeWithout(Capability.KEEPS_FILES));
     }
-    if (kept.refuses(peer.node(), peer.link().features().contains(PeerFeature.KEPT_FILES))) {
+    if (kept.refuses(peer.node(), PeerRelease.of(peer.link()).can(Capability.KEEPS_FILES))) {
       peer.close();
       closed(peer);
       return;
@@ -280,7 +281,7 @@ public final class SecondaryRole {
 
   public void closed(IncomingLink peer) {
     peers.remove(peer);
-    kept.setOldMaster(peers.nodeWithout(PeerFeature.KEPT_FILES));
+    kept.setMasterWithoutKeptFiles(peers.nodeWithout(Capability.KEEPS_FILES));
     if (master == peer) {
       master = null;
       receiver.onLinkChanged();
@@ -298,7 +299,7 @@ public final class SecondaryRole {
       }
       kept.greet(request.node(), request.store(), status -> send(peer, status));
       if (cluster != null && cluster.equals(request.clusterId())) {
-        kept.onMasterHeard(request.node(), peer.link().features());
+        kept.onMasterHeard(request.node(), PeerRelease.of(peer.link()));
         peers.except(peer).forEach(other -> send(other, request));
       }
     }
@@ -612,14 +613,14 @@ public final class SecondaryRole {
   }
 
   /**
-   * A master of release 0.4.0 believes that every seat has the kept files. With the consent of a
-   * secondary that lacks them, it could remove the only other seat that has them.
+   * A master that counts every store could remove the only seat with the kept files, if a secondary
+   * that lacks them consented.
    */
   private Configuration configurationToAcknowledge(IncomingLink to) {
     Membership membership = localLog.state().membership();
     boolean mustWait =
         membership.newest().seats().size() < membership.committed().seats().size()
-            && !to.link().features().contains(PeerFeature.ABSENCE)
+            && !PeerRelease.of(to.link()).can(Capability.COUNTS_ONLY_COMPLETE_STORES)
             && kept.lacksFiles();
     return mustWait ? membership.committed() : membership.newest();
   }

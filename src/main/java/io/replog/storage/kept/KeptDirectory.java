@@ -344,6 +344,27 @@ public final class KeptDirectory {
     return disk.describe(path(name) + SET_ASIDE);
   }
 
+  /**
+   * Sets aside each of these given-up files unless it is damaged. The operator could not know of
+   * this copy, which may be the last. So may one that cannot be read now.
+   */
+  public void setAsideIntact(List<Hash> lost) {
+    for (Hash name : lost) {
+      if (size(name) == 0) {
+        continue;
+      }
+      try {
+        new KeptFile(name, size(name), source(name)).verify();
+      } catch (StorageException e) {
+        if (!(e.getCause() instanceof IOException)) {
+          markDamaged(name, e);
+          continue;
+        }
+      }
+      LOG.warn("set aside a kept file that was given up file={}", setAside(name));
+    }
+  }
+
   /** Returns the full paths of the files that were set aside. */
   public List<String> setAsideFiles() throws IOException {
     return disk.list(NAME).stream()

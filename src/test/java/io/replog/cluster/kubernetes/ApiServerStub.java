@@ -49,6 +49,7 @@ public final class ApiServerStub implements AutoCloseable {
   private int addressPort = 8081;
   private final Map<String, String> masters = new HashMap<>();
   private final Map<String, String> roles = new HashMap<>();
+  private final List<String> notReady = new CopyOnWriteArrayList<>();
   private long version = 100;
 
   private record Watch(HttpExchange exchange, OutputStream out) {}
@@ -142,6 +143,11 @@ public final class ApiServerStub implements AutoCloseable {
   /** The label {@code replog.io/role} by pod. */
   public synchronized Map<String, String> roles() {
     return Map.copyOf(roles);
+  }
+
+  /** The pods whose condition {@code Ready} a request has set to false. */
+  public List<String> notReady() {
+    return List.copyOf(notReady);
   }
 
   private JsonObject clientEndpoints() {
@@ -265,6 +271,14 @@ public final class ApiServerStub implements AutoCloseable {
                 .getAsJsonObject("labels")
                 .get("replog.io/role")
                 .getAsString());
+      }
+      if (patch.has("status")) {
+        JsonObject condition =
+            patch.getAsJsonObject("status").getAsJsonArray("conditions").get(0).getAsJsonObject();
+        if (condition.get("type").getAsString().equals("Ready")
+            && condition.get("status").getAsString().equals("False")) {
+          notReady.add(path.split("/", -1)[6]);
+        }
       }
       send(exchange, 200, patch);
     } else if (path.equals(configs) && method.equals("POST")) {

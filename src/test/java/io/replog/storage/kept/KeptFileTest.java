@@ -212,7 +212,8 @@ class KeptFileTest {
             hash,
             List.of(hash, hash),
             new Erasure(4, 3, 1, 2, 1, 6, 5),
-            2);
+            2,
+            List.of(new CatalogEntry.EpochEnd(1, 1), new CatalogEntry.EpochEnd(2, 3)));
     KeptDirectory directory = KeptDirectory.recover(disk);
     directory.saveCurrent(entry);
     assertThat(new KeptDirectory(disk.afterPowerFailure()).readCurrent()).isEqualTo(entry);
@@ -234,7 +235,8 @@ class KeptFileTest {
 
   @Test
   void anImportedKeepHasNoEffect() {
-    var keep = new CatalogEntry(new UUID(1, 2), 3, 4, null, null, List.of(), Erasure.NONE, 0);
+    var keep =
+        new CatalogEntry(new UUID(1, 2), 3, 4, null, null, List.of(), Erasure.NONE, 0, List.of());
     assertThat(CatalogEntry.of(frame(keep, 3, 4, ""), keep.cluster())).isEqualTo(keep);
     assertThat(CatalogEntry.of(frame(keep, 3, 4, ""), new UUID(1, 3))).isNull();
     assertThat(CatalogEntry.of(frame(keep, 5, 4, ""), keep.cluster())).isNull();

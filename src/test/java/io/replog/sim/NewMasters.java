@@ -13,6 +13,8 @@ public final class NewMasters {
   private NewMasters() {}
 
   /**
+   * Returns {@code master-1}.
+   *
    * @param stepsDown whether the predecessor hands over, instead of falling silent
    */
   public static MasterNode afterTakeover(boolean stepsDown) {

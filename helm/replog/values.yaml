@@ -139,6 +139,10 @@ compaction:
   # -- Free the disk space of deleted streams, even behind older live data. Once this has been on, the cluster cannot return to 0.3.0: upgrade first, and switch it on separately
   enabled: false
 
+messages:
+  # -- What `GET /messages` lists as JSON by default: `messages` leaves out the entries of streams and of compaction, and passes over holes. Empty: `entries`
+  show: ""
+
 log:
   # -- What each node logs about up to ten appends a second: `steps`, `text` to add the beginning of the message, or `"off"`. Empty: `steps`
   appends: ""

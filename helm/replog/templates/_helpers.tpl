@@ -120,6 +120,9 @@ default
 {{- if and ($.Values.compaction).enabled (eq .name "REPLOG_COMPACTION_ENABLED") -}}
 {{- fail "compaction.enabled: extraEnv also sets REPLOG_COMPACTION_ENABLED; remove one of them" -}}
 {{- end -}}
+{{- if and ($.Values.messages).show (eq .name "REPLOG_MESSAGES_SHOW") -}}
+{{- fail "messages.show: extraEnv also sets REPLOG_MESSAGES_SHOW; remove one of them" -}}
+{{- end -}}
 {{- end -}}
 {{- range $name, $value := .Values.log -}}
 {{- range $.Values.extraEnv -}}
@@ -452,6 +455,10 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 {{- if (.Values.compaction).enabled }}
 - name: REPLOG_COMPACTION_ENABLED
   value: "true"
+{{- end }}
+{{- with (.Values.messages).show }}
+- name: REPLOG_MESSAGES_SHOW
+  value: {{ quote . }}
 {{- end }}
 {{- range $name, $value := .Values.log }}
 {{- /* YAML reads a bare off as false */}}

@@ -123,8 +123,9 @@ paths:
         - name: Prefer
           in: header
           description: >-
-            return=representation adds the whole list. With return=minimal a 201 has only the sequence members of its
-            schema, so a generated client that checks required members must not send it
+            return=representation adds the whole list, as the setting replog.messages.show selects it. With
+            return=minimal a 201 has only the sequence members of its schema,
+            so a generated client that checks required members must not send it
           schema: {type: string}
       x-parameters: &bodyParameter
         - name: body
@@ -286,6 +287,14 @@ paths:
           in: query
           description: Pass over the stream entries that compaction has removed
           schema: {type: boolean, default: false}
+        - &show
+          name: show
+          in: query
+          description: >-
+            messages leaves out the entries of streams and of compaction, and passes over holes; limit,
+            last and wait then count only messages. The default is entries; for a JSON list, it is the
+            node's setting replog.messages.show
+          schema: {type: string, enum: [entries, messages]}
         - name: Last-Event-ID
           in: header
           description: Resumes a tail behind this cursor, or behind this sequence
@@ -1450,6 +1459,7 @@ paths:
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 100, default: 100}}
         - {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 5000, default: 0}}
         - {name: sparse, in: query, schema: {type: boolean, default: false}}
+        - *show
       responses:
         "200":
           description: A list, or one record a line (application/x-ndjson)
@@ -2106,14 +2116,14 @@ components:
       required: [messages, from, next, cursor, last, committed]
       properties:
         messages: {type: array, items: {type: string}}
-        sequences: {type: array, items: {type: integer, format: int64}, description: "With sparse, the sequence of each message"}
+        sequences: {type: array, items: {type: integer, format: int64}, description: "With sparse or show=messages, the sequence of each message"}
         from: {type: integer, format: int64}
         next: {type: integer, format: int64}
         cursor:
           type: [string, "null"]
           description: >-
             The position behind the last message, for after; null where the log has no entry before
-            next
+            next. With show=messages it never names a skipped entry, so next may lie further on
         last: {type: integer, format: int64}
         committed: {type: integer, format: int64}
       additionalProperties: false

@@ -93,6 +93,7 @@ export function entryText(text, isOfStream, most) {
   if (!isOfStream || !text.startsWith(STREAM_PREFIX)) return [short(text, most)];
   const [head] = text.split('\n', 1);
   const [kind, name, ...fields] = head.slice(STREAM_PREFIX.length).split(' ');
+  if (kind === 'offer' || kind === 'keep') return [h('em', { class: 'mute' }, 'compaction'), kind === 'offer' ? ' step offered' : ' step in force'];
   const effect = effects(kind, fields).join(', ');
   const body = text.slice(head.length + 1);
   return [

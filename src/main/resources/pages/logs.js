@@ -6,11 +6,12 @@ import { whenShown } from './views.js';
 
 const ROWS = 12;
 const EVERY = 250;
-const SPARSE = '&sparse=true';
+/** The parameters that make a node list all entries: from release 0.6.0 on, from 0.4.0 on, and before. */
+const QUERIES = ['&sparse=true&show=entries', '&sparse=true', ''];
 /** Time in ms after which the page has read an entry from every node that has it. */
 const NEW = 1500;
 
-/** Node id -> {entries: Map(sequence -> text), ofStreams: Set(sequence), frameEnd, sparse, last, committed, failed} */
+/** Node id -> {entries: Map(sequence -> text), ofStreams: Set(sequence), frameEnd, query, last, committed, failed} */
 const logs = new Map();
 const followed = new Set();
 const seenAt = new Map();
@@ -49,10 +50,20 @@ async function frameUpTo(id, entry) {
   return entries;
 }
 
-/** Finds the entries of streams in a list. The list has no keys, and only the first entry of a frame has one. */
-async function markStreams(id, log, { from, messages }) {
+/** Finds the entries of streams in a list: they are those that the node leaves out of its messages. */
+async function markStreams(id, log, { from, messages, sequences, last }) {
   if (!messages.some((text) => text.startsWith(STREAM_PREFIX))) return;
-  const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}${log.sparse}`, { headers: { Accept: 'application/x-ndjson' } });
+  if (log.query !== QUERIES[0]) {
+    await markByKeys(id, log, { from, messages });
+  } else if (sequences.at(-1) > last - 3 * ROWS) { // older ones are not kept, and their next message may be far
+    const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}&show=messages`);
+    for (const sequence of sequences) log.ofStreams[body.sequences.includes(sequence) ? 'delete' : 'add'](sequence);
+  }
+}
+
+/** For a node before release 0.6.0. The list has no keys, and only the first entry of a frame has one. */
+async function markByKeys(id, log, { from, messages }) {
+  const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}${log.query}`, { headers: { Accept: 'application/x-ndjson' } });
   if (body.length > 0 && !log.entries.has(from - 1)) body.splice(0, 1, ...await frameUpTo(id, body[0]));
   for (const { sequence, key, message } of body) {
     if (key === '') log.frameEnd = sequence + Number(/^[^\n]* entries=(\d+)/.exec(message)?.[1] ?? 1);
@@ -61,13 +72,13 @@ async function markStreams(id, log, { from, messages }) {
 }
 
 async function follow(id) {
-  const log = { entries: new Map(), ofStreams: new Set(), frameEnd: 0, sparse: SPARSE, last: null, committed: 0, failed: null };
+  const log = { entries: new Map(), ofStreams: new Set(), frameEnd: 0, query: QUERIES[0], last: null, committed: 0, failed: null };
   logs.set(id, log);
   let at = ''; // empty: from the first entry, whose sequence is above 1 in a trimmed log
   while (nodes().some((node) => node.id === id)) {
     await whenShown('replication');
     try {
-      const { body } = await ask(id, `messages?${at}limit=${ROWS}${log.sparse}`);
+      const { body } = await ask(id, `messages?${at}limit=${ROWS}${log.query}`);
       await markStreams(id, log, body);
       const before = log.last;
       for (const [entry, time] of seenAt) {
@@ -90,9 +101,9 @@ async function follow(id) {
       if (body.next <= body.last) continue;
       await pause(Math.max(EVERY, 60 * nodes().length));
     } catch (refused) {
-      // a node up to release 0.3.0 rejects the parameter, and can be upgraded later
-      if (log.sparse ? refused.status === 400 : refused.name === 'compacted') {
-        log.sparse = log.sparse ? '' : SPARSE;
+      // an older node rejects a parameter, and can be upgraded later
+      if (log.query ? refused.status === 400 : refused.name === 'compacted') {
+        log.query = QUERIES[(QUERIES.indexOf(log.query) + 1) % QUERIES.length];
         await pause(EVERY);
         continue;
       }
@@ -107,6 +118,7 @@ async function follow(id) {
         at = common === undefined ? '' : `after=${common}&`;
         continue;
       }
+      log.query = QUERIES[0]; // the node may come back with a newer release
       const was = log.failed;
       if (refused.status !== 0 || isSelf(id)) log.failed = refused.problem?.detail ?? 'no answer';
       if (was === null) draw();
@@ -124,8 +136,13 @@ async function follow(id) {
   draw();
 }
 
-/** Whether the active master's entry is known to belong to a named stream. */
-export const isOfStream = (sequence) => logs.get(leader())?.ofStreams.has(sequence) ?? false;
+/** Finds out whether a record of a node belongs to a named stream or to compaction. */
+export async function isOfStream(id, { sequence, key, message }) {
+  if (key !== undefined || !message.startsWith(STREAM_PREFIX)) return key === '';
+  const log = { entries: new Map(), ofStreams: new Set(), frameEnd: 0, query: logs.get(id)?.query ?? QUERIES[0] };
+  await markStreams(id, log, { from: sequence, messages: [message], sequences: [sequence], last: sequence });
+  return log.ofStreams.has(sequence);
+}
 
 /** Whether the page has not read this log yet. */
 const isLoading = (log) => !log || (log.last === null && !log.failed);

@@ -11,6 +11,9 @@ import { cell, empty, figures, meter, note, status, table, update } from './widg
 
 const EVERY = 2000;
 const LONGEST_TEXT = 2000;
+const MIN_FREE_BYTES = 256 * 2 ** 20;
+/** The other reasons that hold the oldest entry also occur in normal operation. */
+export const LASTING_HOLDS = ['STREAM', 'SECONDARY'];
 
 /**
  * Id of another node -> its GET /cluster, why it has not answered, or null before its first answer.
@@ -105,6 +108,30 @@ function diskRow({ id, role, self }) {
 /** @type {(part: number, whole: number) => string} */
 const share = (part, whole) => (100 * part < whole ? 'under 1 %' : `${Math.round((100 * part) / Math.max(1, whole))} %`);
 
+/**
+ * Space is also short if the node's data fills four fifths of the room that it can have.
+ * @param {ClusterDocument | Refused | null} answer
+ */
+function isShortOfSpace(answer) {
+  if (!answer || answer instanceof Refused) return false;
+  const { logBytes = 0, keptBytes = 0, freeBytes = Infinity } = answer.storage ?? {};
+  return answer.modeReason === 'DISK_FULL' || Boolean(answer.streams?.lowDisks?.length)
+    || freeBytes < Math.max(MIN_FREE_BYTES, (logBytes + keptBytes) / 4);
+}
+
+/**
+ * A healthy cluster shows the remedy only on request, as `replog status` does.
+ * @param {Oldest} hold
+ */
+function remedy({ remedy: text, stuck, reason }) {
+  if (!text) return null;
+  if (stuck || LASTING_HOLDS.includes(reason) || [cluster.own, cluster.lead, ...answers.values()].some(isShortOfSpace)) {
+    return h('p', {}, h('strong', {}, 'Remedy:'), ` ${sentence(text)}`);
+  }
+  const open = byId('oldest').querySelector('details[open]') !== null;
+  return h('details', { open }, h('summary', {}, 'How to free space'), paragraph(sentence(text[0].toUpperCase() + text.slice(1))));
+}
+
 /** @param {ClusterDocument} lead */
 function oldest(lead) {
   if (lead.lastSequence === 0) return [paragraph('The log is empty.')];
@@ -117,7 +144,7 @@ function oldest(lead) {
   const [entry, why] = [`Entry ${number(hold.sequence)} stays on the disks`, `because ${sentence(hold.heldBy)}`];
   return [
     hold.stuck ? note('warn', entry, why) : h('p', {}, h('strong', {}, entry), ` ${why}`),
-    hold.remedy ? h('p', {}, h('strong', {}, 'Remedy:'), ` ${sentence(hold.remedy)}`) : null,
+    remedy(hold),
     stream !== undefined && hint(link({ view: 'streams', prefix: stream, stream }, {}, `Show the stream ${short(stream, 80)}`)),
   ];
 }

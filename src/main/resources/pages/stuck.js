@@ -5,7 +5,7 @@ import { cluster, nodes, onCluster } from './cluster.js';
 import { count, duration } from './format.js';
 import { REASONS, STATES } from './picture.js';
 import { isLate, onPools, pools } from './pools.js';
-import { holdOf, lowDisks } from './storage.js';
+import { holdOf, LASTING_HOLDS, lowDisks } from './storage.js';
 import { link, onArrival } from './views.js';
 import { SIGNS, status, update } from './widgets.js';
 
@@ -15,8 +15,6 @@ import { SIGNS, status, update } from './widgets.js';
 
 /** A secondary in one of these states does not catch up by itself. */
 const BLOCKED = ['CANNOT_STORE', 'OTHER_CLUSTER', 'DIVERGED'];
-/** The other reasons that hold the oldest entry also occur in normal operation. */
-const LASTING_HOLDS = ['STREAM', 'SECONDARY'];
 
 let announced = 0;
 

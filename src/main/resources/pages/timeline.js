@@ -58,6 +58,7 @@ async function follow(one) {
       // only the master that appended the entry knows its times, even if another master leads by now
       const isOwn = !one.record && one.attempt && cluster.own?.role === 'MASTER';
       const { body } = await ask(isOwn ? null : leader(), `messages/${one.sequence}`);
+      body.isOfStream = body.hash === one.record?.hash ? one.record?.isOfStream : !one.attempt && await isOfStream(leader(), body);
       const before = one.record?.timeline?.length ?? -1;
       // a new master does not know the times of entries that an earlier master sent
       if (!body.timeline?.length) body.timeline = one.record?.timeline;
@@ -216,7 +217,7 @@ function laneOf(id, lane, master, end, x, isLost) {
 
 function headline(one, answer) {
   const { attempt, record } = one;
-  const text = [h('strong', {}, `Entry ${one.sequence}`), ' ', h('q', {}, entryText(record.message ?? '', record.key === '' || isOfStream(one.sequence), 60))];
+  const text = [h('strong', {}, `Entry ${one.sequence}`), ' ', h('q', {}, entryText(record.message ?? '', record.isOfStream, 60))];
   if (attempt) {
     const asked = `w=${attempt.w}${attempt.j ? '' : ', without j'}${attempt.timeoutMs === null ? '' : `, at most ${ms(attempt.timeoutMs)}`}`;
     text.push(h('span', { class: 'asked' }, asked));
@@ -265,7 +266,7 @@ export function draw() {
     return;
   }
   if (!one.record.timeline || one.record.timeline.length === 0) {
-    show(root, h('p', { class: 'empty' }, `Entry ${one.sequence} `, h('q', {}, entryText(one.record.message ?? '', one.record.key === '' || isOfStream(one.sequence), 60)),
+    show(root, h('p', { class: 'empty' }, `Entry ${one.sequence} `, h('q', {}, entryText(one.record.message ?? '', one.record.isOfStream, 60)),
       ': only the master that is active now remembers times, and only of its newest entries.'));
     return;
   }

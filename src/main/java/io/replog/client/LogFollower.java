@@ -25,7 +25,7 @@ final class LogFollower {
   private final Retries.Call call;
   private final @Nullable Instant since;
   private final @Nullable String concern;
-  private final boolean isSparse;
+  private final ReadFilter filter;
   private final TailListener listener;
 
   /** The cursors of the last entries that the listener received, without gaps. */
@@ -45,14 +45,14 @@ final class LogFollower {
       long from,
       @Nullable Instant since,
       @Nullable String concern,
-      boolean isSparse,
+      ReadFilter filter,
       TailListener listener) {
     this.client = client;
     this.call = retries.call(Retries.Kind.READ);
     this.from = from;
     this.since = since;
     this.concern = concern;
-    this.isSparse = isSparse;
+    this.filter = filter;
     this.listener = listener;
   }
 
@@ -108,7 +108,7 @@ final class LogFollower {
    * Reads until the stream ends or the log was truncated. Returns whether to open another stream.
    */
   private boolean readStream(Transport node) throws ClientException {
-    String path = new Read(from, null, concern, cursor).pathAndQuery(since, isSparse);
+    String path = new Read(from, null, concern, cursor).pathAndQuery(since, filter);
     try (RecordStream stream = RecordStream.events(node, path)) {
       call.onProgress(Retries.Kind.ENDLESS_READ);
       wasConnected = true;

@@ -21,12 +21,12 @@ public final class LogReader {
 
   private final ReplogClient client;
   private final Retries retries;
-  private final boolean isSparse;
+  private final ReadFilter filter;
 
-  LogReader(ReplogClient client, Retries retries, boolean isSparse) {
+  LogReader(ReplogClient client, Retries retries, ReadFilter filter) {
     this.client = client;
     this.retries = retries;
-    this.isSparse = isSparse;
+    this.filter = filter;
   }
 
   /**
@@ -34,7 +34,25 @@ public final class LogReader {
    * passes over a message. Nodes up to release 0.3.0 reject its requests with status 400.
    */
   public LogReader sparse() {
-    return new LogReader(client, retries, true);
+    return new LogReader(client, retries, new ReadFilter(true, filter.show()));
+  }
+
+  /**
+   * Returns a reader that leaves out the entries of streams and of compaction, and passes over
+   * holes. Limits count only messages. Nodes before release 0.6.0 reject its requests with status
+   * 400.
+   */
+  public LogReader showMessages() {
+    return new LogReader(client, retries, new ReadFilter(filter.isSparse(), "messages"));
+  }
+
+  /**
+   * Returns a reader of all entries. It differs from the default only in {@link #copyTo}, on a node
+   * with {@code replog.messages.show}. Nodes before release 0.6.0 reject its requests with status
+   * 400.
+   */
+  public LogReader showEntries() {
+    return new LogReader(client, retries, new ReadFilter(filter.isSparse(), "entries"));
   }
 
   /** See {@link ReplogClient#read(Read, Consumer)}. */
@@ -50,7 +68,7 @@ public final class LogReader {
     call.send(
         node -> {
           try (RecordStream records =
-              RecordStream.lines(node, rest[0].pathAndQuery(since, isSparse))) {
+              RecordStream.lines(node, rest[0].pathAndQuery(since, filter))) {
             for (LogRecord record = records.nextLine();
                 record != null;
                 record = records.nextLine()) {
@@ -74,7 +92,7 @@ public final class LogReader {
         retries.send(
             Kind.READ,
             node ->
-                new Opened(node, node.get(read.pathAndQuery(since, isSparse), "application/json")));
+                new Opened(node, node.get(read.pathAndQuery(since, filter), "application/json")));
     try (Reader body =
         new InputStreamReader(opened.node.stream(opened.response), StandardCharsets.UTF_8)) {
       char[] part = new char[COPIED_AT_ONCE];
@@ -89,13 +107,13 @@ public final class LogReader {
   /** See {@link ReplogClient#tail}. */
   public void tail(long from, @Nullable String concern, TailListener listener)
       throws ClientException {
-    new LogFollower(client, retries, from, null, concern, isSparse, listener).run();
+    new LogFollower(client, retries, from, null, concern, filter, listener).run();
   }
 
   /** See {@link ReplogClient#tailSince}. */
   public void tailSince(Instant since, @Nullable String concern, TailListener listener)
       throws ClientException {
-    new LogFollower(client, retries, 0, since, concern, isSparse, listener).run();
+    new LogFollower(client, retries, 0, since, concern, filter, listener).run();
   }
 
   /** See {@link ReplogClient#startOfLast}. */
@@ -104,7 +122,7 @@ public final class LogReader {
         "/messages?last="
             + count
             + "&limit=1"
-            + (isSparse ? "&sparse=true" : "")
+            + filter.parameters()
             + (concern == null ? "" : "&concern=" + concern);
     return retries.send(
         Kind.READ,

@@ -29,7 +29,7 @@ public record Read(
   }
 
   /** The time applies only while this read has neither a cursor nor a sequence. */
-  String pathAndQuery(@Nullable Instant since, boolean isSparse) {
+  String pathAndQuery(@Nullable Instant since, ReadFilter filter) {
     List<String> query = new ArrayList<>();
     if (after != null) {
       query.add("after=" + after);
@@ -44,8 +44,8 @@ public record Read(
     if (concern != null) {
       query.add("concern=" + concern);
     }
-    if (isSparse) {
-      query.add("sparse=true");
+    if (!filter.parameters().isEmpty()) {
+      query.add(filter.parameters().substring(1));
     }
     return query.isEmpty() ? "/messages" : "/messages?" + String.join("&", query);
   }

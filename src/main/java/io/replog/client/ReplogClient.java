@@ -297,7 +297,7 @@ public final class ReplogClient implements AutoCloseable {
 
   /** Returns the reads of this client, which {@link LogReader#sparse} lets pass over holes. */
   public LogReader log() {
-    return new LogReader(this, retries, false);
+    return new LogReader(this, retries, ReadFilter.NONE);
   }
 
   /**

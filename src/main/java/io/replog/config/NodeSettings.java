@@ -43,6 +43,7 @@ public record NodeSettings(
     Duration delay,
     @Nullable Long supervisedBy,
     Appends appends,
+    Messages messages,
     Streams streams,
     Detection detection,
     Replication replication,
@@ -119,6 +120,15 @@ public record NodeSettings(
               "How long the master recognizes a repetition, unless it has left the window of"
                   + " entries or bytes before. Must be the same on all nodes.")
           Duration deduplicationAge) {}
+
+  /** Reads of the log. */
+  public record Messages(
+      @Setting(name = "messages.show", byDefault = "entries")
+          @Doc(
+              "What a JSON list of the log shows if the request has no `show`. `messages` leaves"
+                  + " out the entries of streams and of compaction, and passes over holes. It never"
+                  + " applies to NDJSON or events. Give all nodes the same value.")
+          Show show) {}
 
   /** Named streams. */
   public record Streams(

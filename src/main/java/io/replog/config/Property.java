@@ -212,6 +212,7 @@ public record Property<T>(
     Map<String, List<Property<?>>> all = new LinkedHashMap<>();
     all.put("One node", NODE.rows());
     all.put("Appends", topic(List.of(), NodeSettings.Appends.class));
+    all.put("Reads", topic(List.of(), NodeSettings.Messages.class));
     all.put("Named streams", topic(List.of(), NodeSettings.Streams.class));
     all.put(
         "Between nodes",

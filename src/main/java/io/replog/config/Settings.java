@@ -173,6 +173,7 @@ public final class Settings {
         delay(id),
         find(Property.SUPERVISED_BY).orElse(null),
         group(NodeSettings.Appends.class),
+        group(NodeSettings.Messages.class),
         group(NodeSettings.Streams.class),
         detection(),
         replication(),

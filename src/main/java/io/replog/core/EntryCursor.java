@@ -31,6 +31,7 @@ public final class EntryCursor {
   private int frameEnd;
   private long left;
   private boolean batch;
+  private boolean isStreamFrame;
 
   private long epoch;
   private long timestamp;
@@ -113,6 +114,7 @@ public final class EntryCursor {
       keyAt = at;
       at += keyLength;
     }
+    isStreamFrame = keyLength == 0;
   }
 
   private int length(int max) throws DamagedFrameException {
@@ -169,6 +171,14 @@ public final class EntryCursor {
   /** Milliseconds since 1970 UTC. */
   public long timestamp() {
     return timestamp;
+  }
+
+  /**
+   * Returns false for an entry of a stream or of compaction. Their frames have the empty key, which
+   * no client can give to a message. The text of the entry does not matter.
+   */
+  public boolean isMessage() {
+    return !isStreamFrame;
   }
 
   public boolean hasKey() {

@@ -80,6 +80,21 @@ public final class MessageHistory {
         : result;
   }
 
+  /**
+   * Like {@link #read(long, Hash, boolean, long)}, for a reader that skips the entries of streams.
+   * What the kept files on this disk lack is a hole for this reader, even if the packs have it.
+   */
+  public Result<LogRead.Frames> readMessages(
+      long sequence, @Nullable Hash hashBefore, boolean isCommitted, long upTo) {
+    long end = log.firstSequence();
+    long next =
+        fromDisk(kept -> Optional.of(sequence < kept.from() ? sequence : kept.next(sequence, end)))
+            .orElse(sequence);
+    return next > sequence
+        ? after(isCommitted ? null : hashBefore, sequence, new Hole<>(sequence, next))
+        : read(sequence, hashBefore, isCommitted, upTo);
+  }
+
   /** Finds {@code last} if a reader gets there, and otherwise returns what stops it first. */
   public Result<Long> withoutHole(long from, long last) {
     long end = Math.min(last + 1, log.firstSequence());
@@ -112,6 +127,9 @@ public final class MessageHistory {
       wholeFrom = afterCoveredGap(gap, sequence);
     }
     hash = kept(kept -> kept.hashAt(sequence), Optional.<Hash>empty());
+    if (hash.isEmpty() && sequence == 0 && keptFrom() == 1) {
+      hash = Optional.ofNullable(whole.origin()); // no catalog has it
+    }
     if (hash.isPresent()) {
       return new Found<>(hash.get());
     }
@@ -126,6 +144,12 @@ public final class MessageHistory {
   public long firstSequence() {
     long wholeFrom = wholeFrom();
     return kept(kept -> kept.next(1, wholeFrom), wholeFrom);
+  }
+
+  /** Returns the sequence from which kept files and the segments have every message. */
+  long keptFrom() {
+    long first = log.firstSequence();
+    return Math.min(first, kept(KeptMessages::from, first));
   }
 
   /** Returns the oldest local kept message, or else the beginning of the segments. */

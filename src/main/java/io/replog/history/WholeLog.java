@@ -2,9 +2,12 @@ package io.replog.history;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
+import io.replog.core.Hash;
+import io.replog.core.HashChain;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.SegmentedLog;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -28,25 +31,29 @@ public final class WholeLog {
   private final KeptLog kept;
   private final Supplier<@Nullable Archive> archive;
   private final BooleanSupplier clusterHasArchive;
+  private final Supplier<@Nullable UUID> cluster;
 
   /**
    * @param archive returns null while this node has none
    * @param clusterHasArchive true also if only this node lacks the setting
+   * @param cluster returns the id of the cluster, or null if it is not known
    */
   public WholeLog(
       SegmentedLog log,
       KeptLog kept,
       Supplier<@Nullable Archive> archive,
-      BooleanSupplier clusterHasArchive) {
+      BooleanSupplier clusterHasArchive,
+      Supplier<@Nullable UUID> cluster) {
     this.log = log;
     this.kept = kept;
     this.archive = archive;
     this.clusterHasArchive = clusterHasArchive;
+    this.cluster = cluster;
   }
 
   /** Returns the log in these sources alone. What they lack counts as given up. */
   public static WholeLog of(SegmentedLog log, KeptLog kept, @Nullable Archive archive) {
-    return new WholeLog(log, kept, () -> archive, () -> false);
+    return new WholeLog(log, kept, () -> archive, () -> false, () -> null);
   }
 
   /** Returns a lookup for one read, which follows the steps of compaction. */
@@ -96,6 +103,16 @@ public final class WholeLog {
   /** Returns the result for an entry before the first one that this node serves. */
   public <T> Result<T> missing(long sequence, long first) {
     return unlessArchived(new Result.GivenUp<>(sequence, first));
+  }
+
+  SegmentedLog log() {
+    return log;
+  }
+
+  /** Returns the hash before entry 1; null if the cluster is not known. */
+  @Nullable Hash origin() {
+    UUID id = cluster.get();
+    return id == null ? null : HashChain.origin(id);
   }
 
   @Nullable Archive archive() {

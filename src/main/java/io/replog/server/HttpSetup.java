@@ -64,6 +64,7 @@ final class HttpSetup {
                     ProcessLimits.check(settings.limits()),
                     allowedHosts(),
                     lifecycle.proxyTimeouts(),
+                    settings.messages(),
                     settings.streams()),
                 Timeouts.DEFAULT,
                 new ReadFactory.Loop(thread),

@@ -66,6 +66,17 @@ class ChartOperationsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"{show: messages}, messages", "null,"}) // null: as with --reuse-values
+  void everyNodeGetsWhatItsListsShow(String values, String show) throws IOException {
+    assertThat(objects("messages: " + values))
+        .filteredOn(object -> object.has("spec.template"))
+        .hasSize(2)
+        .allSatisfy(
+            workload ->
+                assertThat(ChartTest.env(workload).get("REPLOG_MESSAGES_SHOW")).isEqualTo(show));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"null", "{appends: off}"})
   void theProductionValuesAllowOtherSettingsOfTheLogInExtraEnv(String log) throws IOException {
     String production = Files.readString(Chart.PRODUCTION).replaceFirst("(?m)^log:\n.*\n", "");

@@ -317,6 +317,23 @@ public class CommandsTest {
   }
 
   @Test
+  void showSaysWhichReleaseTheNodeNeeds() {
+    String unknown =
+        "{\"status\":400,\"detail\":\"unknown parameter \\\"show\\\"; allowed are from\"}";
+    node.answers(400, PROBLEM, unknown);
+    assertThat(asking("read", "--show", "entries", "--output", "json")).isEqualTo(1);
+    assertThat(node.requests().getLast().line()).isEqualTo("GET /messages?show=entries");
+
+    node.answers(200, JSON, "{\"node\":\"m\",\"role\":\"MASTER\"}").answers(400, PROBLEM, unknown);
+    assertThat(asking("tail", "--show", "messages")).isEqualTo(1);
+    assertThat(node.requests().getLast().line())
+        .isEqualTo("GET /messages?concern=majority&show=messages");
+    assertThat(err.toString().lines())
+        .hasSize(2)
+        .allMatch(line -> line.contains("for --show, the node needs release 0.6.0"));
+  }
+
+  @Test
   void verifyFailsIfANodeDoesNotRespond() {
     String equal = "{\"sequence\":4,\"equal\":true,\"nodes\":[{\"node\":\"s\",\"equal\":true}]}";
     String unknown = "{\"sequence\":4,\"equal\":false,\"nodes\":[{\"node\":\"s\",\"equal\":null}]}";

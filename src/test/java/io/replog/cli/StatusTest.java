@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The commands {@code status}, {@code at-risk} and {@code remove-secondary}. */
 @Timeout(60)
@@ -111,6 +113,32 @@ class StatusTest {
                 + " to copy up to 3.0 KiB.",
             "The oldest entry, 5, cannot be freed because a" + '\\' + "u000ab.",
             "  Remedy: wait.");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "412, 80000000000, NO_RETENTION, false, --output=text, false",
+    "412, 80000000000, TRIMMING, false, --output=text, false",
+    "412, 80000000000, NO_RETENTION, false, --remedy, true",
+    "412, 200000000, NO_RETENTION, false, --output=text, true",
+    "9000000000, 2000000000, RETENTION, false, --output=text, true",
+    "412, 80000000000, DEDUPLICATION, true, --output=text, true",
+    "412, 80000000000, STREAM, false, --output=text, true"
+  })
+  void aHealthyClusterGetsARemedyOnlyOnRequest(
+      long log, long free, String reason, boolean stuck, String option, boolean hasRemedy) {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"node":"master-0","role":"MASTER","mode":"READ_WRITE","lastSequence":9,
+         "storage":{"logBytes":%d,"freeBytes":%d,"oldest":{
+          "sequence":1,"reason":"%s","heldBy":"of this","remedy":"wait","stuck":%s}}}\
+        """
+            .formatted(log, free, reason, stuck));
+    assertThat(replog("status", option)).isZero();
+    assertThat(out.toString().lines().toList().getLast())
+        .endsWith(hasRemedy ? "  Remedy: wait." : "stays because of this.");
   }
 
   @Test

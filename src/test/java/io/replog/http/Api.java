@@ -13,6 +13,7 @@ import io.micronaut.web.router.Router;
 import io.netty.channel.Channel;
 import io.replog.cli.cluster.TemporaryDirectory;
 import io.replog.config.HttpLimits;
+import io.replog.config.Show;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.ProxyTimeouts;
@@ -167,6 +168,20 @@ final class Api implements AutoCloseable {
   static Api withPeers(PeerHttp peers) {
     return new Api(
         new FakeNodeContext(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), PATIENT, peers)
+            .start());
+  }
+
+  /** A server with the setting replog.messages.show. */
+  static Api showing(Show show) {
+    return new Api(
+        new FakeNodeContext(
+                true,
+                null,
+                HttpLimits.DEFAULT,
+                AllowedHosts.loopback(),
+                PATIENT,
+                new PeerHttp(null),
+                show)
             .start());
   }
 

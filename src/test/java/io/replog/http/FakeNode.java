@@ -186,6 +186,20 @@ final class FakeNode implements Node, AutoCloseable {
             key));
   }
 
+  /** Appends and commits one frame of stream entries. */
+  void appendToStream(String... entries) {
+    append(
+        new AppendRequest(
+            java.util.stream.Stream.of(entries)
+                .map(text -> text.getBytes(java.nio.charset.StandardCharsets.UTF_8))
+                .toList(),
+            new io.replog.core.WriteConcern.Copies(1),
+            true,
+            null,
+            null,
+            ""));
+  }
+
   /** Appends a message without committing it. */
   synchronized void appendUncommitted(String message) {
     long before = committed;
@@ -353,7 +367,8 @@ final class FakeNode implements Node, AutoCloseable {
 
   @Override
   public WholeLog wholeLog() {
-    return new WholeLog(log(), kept(), this::archive, () -> archiveNote.hasArchive());
+    return new WholeLog(
+        log(), kept(), this::archive, () -> archiveNote.hasArchive(), () -> CLUSTER);
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import io.replog.client.TailListener;
+import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
@@ -51,7 +52,7 @@ class HolesTest {
   private static final String LINES = "application/x-ndjson";
   private static final String EVENTS = "text/event-stream";
 
-  @AutoClose private final Api api = Api.start();
+  @AutoClose private Api api = Api.start();
   private final List<Catalog.File> files = new ArrayList<>();
   private final List<Entry> entries = new ArrayList<>();
   private final List<Integer> readable = new ArrayList<>();
@@ -73,7 +74,12 @@ class HolesTest {
           .containsEntry("cursor", cursor(three.getLast()));
       assertThat(sequences(sparse, EVENTS)).isEqualTo(three);
       assertThat(sequences("sparse=true&last=" + rest.size(), LINES)).isEqualTo(rest);
+      String messages = "show=messages&limit=" + three.size() + "&from=" + at;
+      assertThat(list(messages)).isEqualTo(list(sparse));
+      assertThat(sequences(messages, EVENTS)).isEqualTo(three);
+      assertThat(sequences("show=messages&last=" + rest.size(), LINES)).isEqualTo(rest);
       long time = entry(at).timestamp();
+      assertThat(list("show=messages&since=" + time)).isEqualTo(list("sparse=true&since=" + time));
       assertThat(sequences("sparse=true&since=" + time, LINES))
           .isEqualTo(readable.stream().filter(one -> entry(one).timestamp() >= time).toList());
 
@@ -134,8 +140,11 @@ class HolesTest {
     assertTrimmed("/messages/3", 6);
     assertTrimmed("/messages?from=3&sparse=true", 6);
     assertTrimmed("/messages?since=1003&sparse=true", 4);
+    assertTrimmed("/messages?from=3&show=messages", 6);
+    assertTrimmed("/messages?show=messages&after=" + cursor(2), 6);
     for (String start : List.of("", "&from=4", "&last=9", "&since=1004", "&after=" + cursor(3))) {
       assertThat(list("sparse=true" + start)).containsEntry("sequences", List.of(6, 7, 8));
+      assertThat(list("show=messages" + start)).containsEntry("sequences", List.of(6, 7, 8));
     }
   }
 
@@ -145,6 +154,9 @@ class HolesTest {
     api.node.kept().directory().retain(Set.of(files.getFirst().name()));
     for (String path : List.of("/3", "?from=2", "?from=3&sparse=true", "?since=1003", "?last=3")) {
       assertThat(api.get("/messages" + path).status()).as(path).isEqualTo(503);
+    }
+    for (String start : List.of("after=" + cursor(1), "last=3")) {
+      assertThat(list("show=messages&" + start)).as(start).containsEntry("status", 503);
     }
     assertThatThrownBy(() -> api.stream("/messages?sparse=true").readAllBytes())
         .isInstanceOf(IOException.class);
@@ -177,12 +189,35 @@ class HolesTest {
         };
     assertThat(sequences("limit=2", LINES)).containsExactly(1, 2);
     assertThat(list("from=3&sparse=true")).containsEntry("status", 503);
+    assertThat(sequences("show=messages", LINES)).containsExactly(1, 2, 4, 7, 8, 9);
+    assertThat(sequences("show=messages&last=4", LINES)).containsExactly(4, 7, 8, 9);
     store.beforeRequest = () -> {};
     assertThat(list("from=1")).containsEntry("limit", 2);
     assertThat(sequences("from=4", LINES)).containsExactly(4, 5, 6, 7, 8, 9);
     for (String start : List.of("from=2", "last=7", "since=1002")) {
       assertThat(sequences("sparse=true&" + start, LINES)).containsExactly(2, 4, 5, 6, 7, 8, 9);
     }
+  }
+
+  @Test
+  void theSettingListsTheMessagesOfACompactedLog() throws Exception {
+    api.close();
+    api = Api.showing(Show.MESSAGES);
+    Object beginning = list("").get("cursor");
+    compact("- s m - m -");
+    api.node.appendToStream("s");
+
+    assertThat(list("after=" + beginning)).containsEntry("sequences", readable);
+    assertThat(list("")).containsEntry("sequences", readable).containsEntry("cursor", cursor(8));
+    for (String start : List.of("", "&from=1")) {
+      assertThat(list("show=entries" + start))
+          .containsEntry("status", 410)
+          .hasEntrySatisfying(
+              "detail", text -> assertThat(text).asString().contains("show=messages"));
+    }
+    assertThat(
+            api.post("/messages", "{\"message\":\"a\"}", "Prefer", "return=representation").json())
+        .containsEntry("messages", List.of("3x", "5x", "7x", "8x", "a"));
   }
 
   @Test
@@ -273,7 +308,12 @@ class HolesTest {
   private Frame append(String word) {
     int first = entries.size() + 1;
     String text = first + "x".repeat(word.equals("L") ? 300_000 : 1);
-    api.node.append(Collections.nCopies(word.length(), text).toArray(String[]::new));
+    String[] texts = Collections.nCopies(word.length(), text).toArray(String[]::new);
+    if (word.matches("[mL]+")) {
+      api.node.append(texts);
+    } else {
+      api.node.appendToStream(texts);
+    }
     Frame frame = api.node.log().frameAt(first).orElseThrow();
     entries.addAll(frame.entries());
     if (word.matches("[mL]+")) {

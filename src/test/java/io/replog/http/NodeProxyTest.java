@@ -67,6 +67,8 @@ class NodeProxyTest {
 
     assertThat(here.get("/nodes/secondary-0/messages?from=2&limit=1&sparse=true").body())
         .contains("\"sequences\":[2]");
+    assertThat(here.get("/nodes/secondary-0/messages?show=messages").body())
+        .contains("\"sequences\":[1,2]");
     Api.Answer list = here.get("/nodes/secondary-0/messages?from=2&limit=5");
     assertThat(list.status()).isEqualTo(200);
     assertThat(list.json()).containsEntry("messages", List.of("b")).containsEntry("last", 2);

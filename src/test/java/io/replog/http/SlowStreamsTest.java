@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.core.EntryCursor;
+import io.replog.history.EntryReader;
+import io.replog.history.LogTruncatedException;
 import io.replog.http.read.EntryListFormat;
 import io.replog.http.read.EntryListSource;
-import io.replog.http.read.EntryReader;
-import io.replog.http.read.LogTruncatedException;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;

@@ -46,6 +46,7 @@ class DashboardStreamsIT {
             .secondaries(1)
             .faults()
             .setting("REPLOG_HEARTBEAT", "100ms")
+            .setting("REPLOG_MESSAGES_SHOW", "messages") // the page shows all entries anyway
             .setting("REPLOG_SEGMENT_SIZE", "1MiB")
             .setting("REPLOG_RETENTION_BYTES", "1MiB")
             .setting("REPLOG_DEDUPLICATION_WINDOW_BYTES", "1MiB")
@@ -121,6 +122,9 @@ class DashboardStreamsIT {
     long last = cluster.api().append("one more").expect(201).sequence();
     page = chromium.open(cluster.master().url(), 390, ColorScheme.DARK);
     assertThat(logCell(last - 11)).hasText("stream raw/16 A");
+    // the timeline opens the second entry of a frame by itself
+    write("PUT", "second", "text/plain", "B");
+    assertThat(page.locator(".headline q")).hasText("stream second B");
     page.locator("[data-view=streams]").click();
     Locator names = page.locator("#streams a");
 

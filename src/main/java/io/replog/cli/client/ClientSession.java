@@ -172,7 +172,7 @@ final class ClientSession implements AutoCloseable {
     if (output == OutputFormat.json) {
       TerminalWriter.escaping(out).println(view.json().strip());
     } else {
-      StatusTable.print(client, view, out);
+      StatusTable.print(client, view, false, out);
     }
   }
 

@@ -8,6 +8,7 @@ import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.LogReader;
+import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import java.io.PrintWriter;
@@ -90,6 +91,8 @@ public final class ReadCommand extends ReplogCommand {
               }
             });
       }
+    } catch (ProblemException e) {
+      throw start.unlessShowIsUnknown(e);
     } finally {
       out.flush();
     }

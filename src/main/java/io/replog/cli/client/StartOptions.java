@@ -1,9 +1,12 @@
 package io.replog.cli.client;
 
+import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.LogReader;
+import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
 import io.replog.config.SettingType;
+import io.replog.config.Show;
 import io.replog.config.Spelling;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,8 +42,32 @@ final class StartOptions {
           "Pass over the stream entries that compaction has removed. Default: fail there.")
   private boolean isSparse;
 
+  @Option(
+      names = "--show",
+      paramLabel = "entries|messages",
+      description =
+          "messages: leave out the entries of streams and of compaction, and pass over those that"
+              + " compaction has removed; entries: print them too. The node needs release 0.6.0.")
+  private @Nullable Show show;
+
   LogReader reader(ReplogClient client) {
-    return isSparse ? client.log().sparse() : client.log();
+    LogReader log = isSparse ? client.log().sparse() : client.log();
+    return switch (show) {
+      case null -> log;
+      case ENTRIES -> log.showEntries();
+      case MESSAGES -> log.showMessages();
+    };
+  }
+
+  /** Returns the failure of a read, unless the cause is that the node lacks {@code --show}. */
+  ProblemException unlessShowIsUnknown(ProblemException failure) {
+    if (show != null
+        && failure.problem().status() == 400
+        && String.valueOf(failure.problem().detail()).startsWith("unknown parameter")) {
+      throw new CommandFailedException(
+          "for --show, the node needs release 0.6.0 or later; upgrade it, or leave out --show");
+    }
+    return failure;
   }
 
   /** Returns the number of last messages; null if the user gave none. */

@@ -32,6 +32,13 @@ public final class StatusCommand extends ReplogCommand {
   private boolean watch;
 
   @Option(
+      names = "--remedy",
+      description =
+          "Always say how to free the oldest entry. Default: only if space is short, or if"
+              + " retention or compaction cannot free it.")
+  private boolean wantsRemedy;
+
+  @Option(
       names = "--output",
       paramLabel = "text|json",
       description = "text (default): a table; json: the response of GET /cluster.")
@@ -80,7 +87,7 @@ public final class StatusCommand extends ReplogCommand {
       TerminalWriter.escaping(out).println(view.json().strip());
       return;
     }
-    StatusTable.print(client, view, out);
+    StatusTable.print(client, view, wantsRemedy, out);
     StuckWork.print(client, view, out);
   }
 }

@@ -35,8 +35,9 @@ final class StatusTable {
   /**
    * @param client client of the node, which forwards requests to the other masters
    * @param view response of the node
+   * @param wantsRemedy whether to say how to free space even if the cluster is healthy
    */
-  static void print(ReplogClient client, ClusterView view, PrintWriter out) {
+  static void print(ReplogClient client, ClusterView view, boolean wantsRemedy, PrintWriter out) {
     List<ClusterView> masters = otherMasters(client, view);
     ClusterView.Quorum quorum = view.quorum();
     ClusterView.Active active = view.active();
@@ -146,7 +147,7 @@ final class StatusTable {
       views.addAll(masters);
       views.addAll(
           viewsOf(client, view.nodes().stream().filter(node -> "HEALTHY".equals(node.status()))));
-      StorageLines.print(views, best, out);
+      StorageLines.print(views, best, wantsRemedy, out);
     }
   }
 

@@ -3,6 +3,7 @@ package io.replog.cli.client;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClusterView;
 import io.replog.client.StorageStatus;
+import io.replog.client.StreamsStatus;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -13,6 +14,13 @@ import java.util.TreeMap;
 final class StorageLines {
   private static final List<String> UNITS = List.of("KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
 
+  /**
+   * Retention waits for these until somebody acts. The dashboard's storage.js has the same rules.
+   */
+  private static final List<String> LASTING_HOLDS = List.of("STREAM", "SECONDARY");
+
+  private static final long MIN_FREE_BYTES = 256 << 20;
+
   private StorageLines() {}
 
   /**
@@ -22,7 +30,8 @@ final class StorageLines {
    * @param views the nodes' own views, in which a node may appear twice
    * @param best the view of the active master, if it has answered
    */
-  static void print(List<ClusterView> views, ClusterView best, PrintWriter out) {
+  static void print(
+      List<ClusterView> views, ClusterView best, boolean wantsRemedy, PrintWriter out) {
     Map<String, StorageStatus> disks = new TreeMap<>();
     for (ClusterView view : views) {
       StorageStatus disk = StorageStatus.of(view);
@@ -50,8 +59,24 @@ final class StorageLines {
                   oldest.sequence(),
                   oldest.stuck() ? "cannot be freed" : "stays",
                   oldest.heldBy()));
-      println(out, "  Remedy: %s.".formatted(oldest.remedy()));
+      if (wantsRemedy
+          || oldest.stuck()
+          || LASTING_HOLDS.contains(oldest.reason())
+          || views.stream().anyMatch(StorageLines::isShortOfSpace)) {
+        println(out, "  Remedy: %s.".formatted(oldest.remedy()));
+      }
     }
+  }
+
+  /** Space is also short if the node's data fills four fifths of the room that it can have. */
+  private static boolean isShortOfSpace(ClusterView view) {
+    StorageStatus disk = StorageStatus.of(view);
+    return "DISK_FULL".equals(view.modeReason())
+        || !StreamsStatus.lowDisks(view).isEmpty()
+        || (disk != null
+            && disk.freeBytes() != null
+            && disk.freeBytes()
+                < Math.max(MIN_FREE_BYTES, (disk.logBytes() + disk.keptBytes()) / 4));
   }
 
   private static String sizes(StorageStatus disk) {

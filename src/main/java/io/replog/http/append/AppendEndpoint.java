@@ -8,8 +8,10 @@ import io.micronaut.http.netty.NettyHttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.replog.config.NodeSettings.Appends;
+import io.replog.config.Show;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
+import io.replog.history.EntryReader;
 import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.connection.Exchange;
@@ -19,17 +21,18 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.EntryListFormat;
 import io.replog.http.read.EntryListSource;
-import io.replog.http.read.EntryReader;
 import io.replog.http.read.ListResponses;
+import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadableLog;
 import io.replog.http.request.AppendHeaders;
 import io.replog.http.request.BodyCollector;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.MemoryBudget.Share;
 import io.replog.http.response.ProblemResponses;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.settings.HttpSettings;
+import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Node;
 import io.replog.node.read.Renewals;
 import io.replog.trust.Caller;
@@ -40,7 +43,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +75,8 @@ public final class AppendEndpoint {
   private final RequestAuthenticator authenticator;
   private final RequestBody bodies;
   private final ListResponses lists;
+  private final ReadableLog log;
+  private final Show listShows;
   private final Executor readers;
   private final TokenRateLimit rate;
 
@@ -87,6 +91,7 @@ public final class AppendEndpoint {
       RequestAuthenticator authenticator,
       RequestBody bodies,
       ListResponses lists,
+      ReadableLog log,
       @Named(ReaderThreads.READERS) ExecutorService readers) {
     this.node = node;
     this.appends = settings.appends();
@@ -98,6 +103,8 @@ public final class AppendEndpoint {
     this.authenticator = authenticator;
     this.bodies = bodies;
     this.lists = lists;
+    this.log = log;
+    this.listShows = settings.messages().show();
     this.readers = readers;
     this.rate = new TokenRateLimit(appends.maxTokenBytesPerSecond());
   }
@@ -195,27 +202,38 @@ public final class AppendEndpoint {
   private CompletableFuture<MutableHttpResponse<?>> responseWithList(
       AppendOutcome.Appended appended, ClientConnection connection) {
     long first = node.log().firstSequence();
-    if (node.wholeLog().mayHaveLocalMessagesBefore(first)) {
+    boolean showsMessages = listShows == Show.MESSAGES;
+    if (node.wholeLog().mayHaveLocalMessagesBefore(first) && !(showsMessages && hasKeptFiles())) {
       return CompletableFuture.completedFuture(OutcomeMapper.response(appended));
     }
     long last = node.watermarks().lastSequence();
     var head =
         OutcomeMapper.response(appended)
             .header(AppendHeaders.PREFERENCE_APPLIED, AppendHeaders.REPRESENTATION);
-    Function<Share, EntryListSource> list =
-        share ->
-            new EntryListSource(
-                new EntryReader(node.log(), first, EntryReader.BULK_READ_BYTES),
-                new EntryListFormat.AfterAppend(appended),
-                last,
-                last,
-                share);
-    return CompletableFuture.completedFuture(list)
-        .thenCompose(source -> lists.of(head, connection, source))
+    CompletableFuture<EntryReader> reader =
+        showsMessages
+            ? log.start(ReadQuery.ALL_MESSAGES, connection)
+                .thenApply(query -> log.entries(query, null, EntryReader.BULK_READ_BYTES))
+            : CompletableFuture.completedFuture(
+                new EntryReader(node.log(), first, EntryReader.BULK_READ_BYTES));
+    var format = new EntryListFormat.AfterAppend(appended);
+    return reader
+        .thenCompose(
+            entries ->
+                lists.of(
+                    head,
+                    connection,
+                    share -> new EntryListSource(entries, format, last, last, share)))
         .exceptionally(
             failure -> {
               LOG.debug("answering an append without the list of messages", failure);
               return OutcomeMapper.response(appended);
             });
+  }
+
+  /** A missing file would break off a response that has begun. */
+  private boolean hasKeptFiles() {
+    CompactionApi.Status status = node.compaction();
+    return status == null || (status.missing().isEmpty() && status.lost().isEmpty());
   }
 }

@@ -14,11 +14,13 @@ import io.micronaut.http.annotation.PathVariable;
 import io.micronaut.http.annotation.Post;
 import io.micronaut.http.annotation.Produces;
 import io.micronaut.http.annotation.Put;
+import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.core.stream.StreamName;
 import io.replog.http.admin.FaultsBody;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.read.ReadQuery;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
@@ -63,7 +65,7 @@ final class NodeProxyController {
   @Get("/messages")
   CompletableFuture<HttpResponse<?>> messages(HttpRequest<?> request, @PathVariable String id) {
     QueryParameters query =
-        QueryParameters.of(request, List.of("from", "after", "limit", "wait", "sparse"));
+        QueryParameters.of(request, List.of("from", "after", "limit", "wait", "sparse", "show"));
     long limit = query.wholeNumber("limit", 1, MAX_ENTRIES, MAX_ENTRIES);
     long wait = query.wholeNumber("wait", 0, MAX_WAIT_MILLIS, 0);
     String path = "/messages?limit=%d&wait=%d".formatted(limit, wait);
@@ -76,6 +78,9 @@ final class NodeProxyController {
     }
     if (query.has("sparse") && query.bool("sparse")) {
       path += "&sparse=true";
+    }
+    if (query.has("show")) {
+      path += "&show=" + ReadQuery.show(query, Show.ENTRIES);
     }
     return proxy.get(request, id, path, wait);
   }

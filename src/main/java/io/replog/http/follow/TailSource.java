@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
+import io.replog.history.EntryReader;
+import io.replog.history.LogTruncatedException;
 import io.replog.http.follow.EventWindow.Chunk;
 import io.replog.http.follow.EventWindow.Part;
 import io.replog.http.follow.EventWindow.Position;
@@ -11,8 +13,6 @@ import io.replog.http.problem.Problem;
 import io.replog.http.read.CursorLocator;
 import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.read.EntryChunker;
-import io.replog.http.read.EntryReader;
-import io.replog.http.read.LogTruncatedException;
 import io.replog.http.read.ReadQuery;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.read.Utf8JsonWriter;
@@ -24,6 +24,7 @@ import io.replog.http.response.MemoryBudget.Share;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -34,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Streams the log to one client as server-sent events: first the existing entries, read from disk
  * at the client's pace, then new entries from the {@link SharedTail}. A client that falls behind
- * the shared tail reads the disk again.
+ * the shared tail reads the disk again. The shared tail has every entry, so a client that wants
+ * only messages always reads the disk.
  *
  * <p>If the log truncates entries that were already sent, the stream sends an event {@code
  * log-truncated} with the cursor that it continues from. If the node does not know such a cursor,
@@ -132,7 +134,7 @@ final class TailSource implements ChunkSource {
 
   private void readDiskAfter(long sequence, @Nullable Hash hash) {
     int readBytes = client.hasSmallBuffers() ? SMALL_CHUNK_BYTES : EntryReader.BULK_READ_BYTES;
-    EntryReader reader = log.entries(sequence + 1, hash, readBytes).sparse(query.isSparse());
+    EntryReader reader = log.entries(query.at(sequence + 1, Duration.ZERO), hash, readBytes);
     if (skipsOlderEntries()) {
       reader.skipUntil(requireNonNull(query.since()));
     }
@@ -212,7 +214,8 @@ final class TailSource implements ChunkSource {
 
   private boolean tryJoin(EntryChunker chunker) {
     Position sent = new Position(chunker.sequence() - 1, format.lastHash(), null);
-    if (chunker.isInsideEntry()
+    if (query.showsMessages()
+        || chunker.isInsideEntry()
         || repeated != null
         || skipsOlderEntries()
         || !requireNonNull(follower).tryJoin(sent)) {
@@ -255,7 +258,9 @@ final class TailSource implements ChunkSource {
     if (repeated != null && !chunker.needsLongRead()) {
       return null; // the entry of the begun event has been truncated
     }
-    if (chunker.sequence() - 1 == upTo) {
+    if (chunker.isPaused()) {
+      requireNonNull(stream).wake(); // unlike AGAIN, an empty chunk lets a heartbeat pass
+    } else if (chunker.sequence() - 1 == upTo && !query.showsMessages()) {
       tail.openAfter(upTo);
     }
     return chunk.length == 0 && tryJoin(chunker) ? AGAIN : chunk;

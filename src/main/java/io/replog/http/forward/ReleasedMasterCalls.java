@@ -68,7 +68,9 @@ final class ReleasedMasterCalls {
     if (!(reply instanceof Index index) || index.sequence() != own || own == 0) {
       return completedFuture(reply);
     }
-    if (ReadIndexJson.members(page).get("cursor") instanceof String cursor) {
+    // with replog.messages.show, the cursor may name an earlier entry
+    if (ReadIndexJson.members(page).get("cursor") instanceof String cursor
+        && cursor.startsWith(own + "-")) {
       return completedFuture(new Index(own, cursor.substring(cursor.indexOf('-') + 1)));
     }
     return get(master, "/hash/" + own)

@@ -7,8 +7,10 @@ import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
+import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
+import io.replog.history.EntryReader;
 import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
 import io.replog.http.read.CursorLocator;
@@ -16,14 +18,15 @@ import io.replog.http.read.CursorLocator.Location;
 import io.replog.http.read.CursorLocator.Location.Found;
 import io.replog.http.read.EntryListFormat;
 import io.replog.http.read.EntryListSource;
-import io.replog.http.read.EntryReader;
 import io.replog.http.read.ListResponses;
+import io.replog.http.read.MessageWait;
 import io.replog.http.read.ReadBarrier;
 import io.replog.http.read.ReadBarrier.Bounds;
 import io.replog.http.read.ReadQuery;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.read.SparsePage;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +41,7 @@ final class MessagesController {
   private final ReadableLog log;
   private final TailStreams tails;
   private final CursorLocator cursors;
+  private final Show jsonShows;
 
   MessagesController(
       Node node,
@@ -45,13 +49,15 @@ final class MessagesController {
       ListResponses lists,
       ReadableLog log,
       TailStreams tails,
-      CursorLocator cursors) {
+      CursorLocator cursors,
+      HttpSettings settings) {
     this.node = node;
     this.barrier = barrier;
     this.lists = lists;
     this.log = log;
     this.tails = tails;
     this.cursors = cursors;
+    this.jsonShows = settings.messages().show();
   }
 
   @Get
@@ -59,15 +65,21 @@ final class MessagesController {
   CompletableFuture<? extends HttpResponse<?>> list(HttpRequest<?> request) {
     MessageFormat format = MessageFormat.of(request);
     ClientConnection connection = ClientConnection.of(request);
+    // backups and the clients' readers of records use the other formats
+    Show byDefault = format == MessageFormat.JSON ? jsonShows : Show.ENTRIES;
     ReadQuery query =
-        format == MessageFormat.EVENTS ? ReadQuery.ofTail(request) : ReadQuery.ofList(request);
+        format == MessageFormat.EVENTS
+            ? ReadQuery.ofTail(request)
+            : ReadQuery.ofList(request, byDefault);
     Long last = query.last();
     if (last != null) {
       return barrier.read(
           query.atLeast() == null ? query.withoutWaiting() : query,
           connection,
           bounds ->
-              log.startNear(bounds.last() - last + 1, query, connection)
+              (query.showsMessages() && bounds.manualEntries().isEmpty()
+                      ? log.startOfLastMessages(query, bounds.last(), connection)
+                      : log.startNear(bounds.last() - last + 1, query, connection))
                   .thenCompose(started -> respondWithLast(started, format, bounds, connection)));
     }
     return log.start(query, connection)
@@ -89,6 +101,10 @@ final class MessagesController {
     if (format == MessageFormat.EVENTS) {
       return tail(query, connection);
     }
+    if (query.since() != null && query.showsMessages()) {
+      return startSince(query, connection)
+          .thenCompose(started -> awaitList(started, null, format, connection));
+    }
     if (query.since() != null) {
       long deadline = System.nanoTime() + query.maxWait().toNanos();
       return listSince(
@@ -96,22 +112,15 @@ final class MessagesController {
     }
     Cursor after = query.after();
     return after == null
-        ? barrier.read(query, connection, bounds -> list(query, null, format, bounds, connection))
+        ? awaitList(query, null, format, connection)
         : listAfter(after, query, format, connection);
   }
 
   private CompletableFuture<? extends HttpResponse<?>> tail(
       ReadQuery query, ClientConnection connection) {
     if (query.since() != null) {
-      // a rollback can put newer entries in the place of uncommitted ones; the stream skips older
-      // ones
-      long uncommitted = Math.max(query.from(), node.watermarks().committedSequence() + 1);
-      return log.search(query, connection)
-          .thenApplyAsync(
-              found ->
-                  tails.open(
-                      query.at(Math.min(found, uncommitted), Duration.ZERO), null, connection),
-              connection::execute);
+      return startSince(query, connection)
+          .thenApply(started -> tails.open(started, null, connection));
     }
     Cursor after = query.after();
     if (after == null) {
@@ -126,6 +135,17 @@ final class MessagesController {
                     ? problem.response()
                     : tails.open(query, location, connection),
             connection::execute);
+  }
+
+  /**
+   * Returns the query with the first sequence for a reader that skips older entries. A rollback can
+   * put newer entries in the place of uncommitted ones.
+   */
+  private CompletableFuture<ReadQuery> startSince(ReadQuery query, ClientConnection connection) {
+    long uncommitted = Math.max(query.from(), node.watermarks().committedSequence() + 1);
+    return log.search(query, connection)
+        .thenApplyAsync(
+            found -> query.at(Math.min(found, uncommitted), query.maxWait()), connection::execute);
   }
 
   /**
@@ -169,11 +189,7 @@ final class MessagesController {
         .thenComposeAsync(
             location ->
                 switch (location) {
-                  case Found found ->
-                      barrier.read(
-                          query,
-                          connection,
-                          bounds -> list(query, found.hash(), format, bounds, connection));
+                  case Found found -> awaitList(query, found.hash(), format, connection);
                   case Location.Truncated truncated ->
                       CompletableFuture.completedFuture(truncated.problem().response());
                   case Location.Unknown unknown when query.maxWait().isZero() ->
@@ -185,6 +201,15 @@ final class MessagesController {
                           bounds -> listAfter(after, query.withoutWaiting(), format, connection));
                 },
             connection::execute);
+  }
+
+  /** Responds with a list when the barrier allows it. {@link MessageWait} waits for a message. */
+  private CompletableFuture<HttpResponse<?>> awaitList(
+      ReadQuery query, @Nullable Hash hash, MessageFormat format, ClientConnection connection) {
+    return barrier.read(
+        query.showsMessages() && query.atLeast() == null ? query.withoutWaiting() : query,
+        connection,
+        bounds -> list(query, hash, format, bounds, connection));
   }
 
   /**
@@ -199,18 +224,47 @@ final class MessagesController {
       MessageFormat format,
       Bounds bounds,
       ClientConnection connection) {
+    boolean isSingle = !query.showsMessages() && query.from() == query.end(bounds.last());
+    EntryReader entries =
+        log.entries(
+            query, hash, isSingle ? EntryReader.SINGLE_READ_BYTES : EntryReader.BULK_READ_BYTES);
+    if (!query.showsMessages()) {
+      return write(query, entries, format, bounds, connection);
+    }
+    if (query.since() != null) {
+      entries.skipUntil(query.since());
+    }
+    return new MessageWait(
+            node,
+            barrier,
+            log,
+            query,
+            entries,
+            connection,
+            reached -> write(query, entries, format, reached, connection))
+        .start(bounds);
+  }
+
+  private CompletableFuture<? extends HttpResponse<?>> write(
+      ReadQuery query,
+      EntryReader entries,
+      MessageFormat format,
+      Bounds bounds,
+      ClientConnection connection) {
     long from = query.from();
-    long end = query.end(bounds.last());
+    long end = query.at(entries.sequence(), Duration.ZERO).end(bounds.last());
+    boolean isManual = !bounds.manualEntries().isEmpty();
     var page =
         new EntryListFormat.Page(from, Math.max(from, end + 1), bounds.last(), bounds.committed());
-    EntryListFormat json = query.isSparse() ? new SparsePage(page) : page;
+    EntryListFormat json =
+        query.isSparse()
+            ? new SparsePage(page, query.showsMessages() && !isManual ? entries : null)
+            : page;
     EntryListFormat listFormat = format == MessageFormat.JSON ? json : new EntryListFormat.Lines();
     MutableHttpResponse<?> response = HttpResponse.ok().contentType(format.mediaType());
-    if (!bounds.manualEntries().isEmpty()) {
+    if (isManual) {
       return lists.ofManual(response, connection, bounds.manualEntries(), listFormat, from, end);
     }
-    int readBytes = from == end ? EntryReader.SINGLE_READ_BYTES : EntryReader.BULK_READ_BYTES;
-    EntryReader entries = log.entries(from, hash, readBytes).sparse(query.isSparse());
     return log.requireNoHole(query, end, connection)
         .thenCompose(
             _ ->

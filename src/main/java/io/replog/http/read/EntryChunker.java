@@ -2,6 +2,7 @@ package io.replog.http.read;
 
 import io.replog.core.Cursor;
 import io.replog.core.EntryCursor;
+import io.replog.history.EntryReader;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.MemoryBudget.Share;
 import java.io.IOException;
@@ -55,6 +56,11 @@ public final class EntryChunker {
     return entries.needsLongRead();
   }
 
+  /** See {@link EntryReader#isPaused}. */
+  public boolean isPaused() {
+    return entries.isPaused();
+  }
+
   /** See {@link EntryReader#executor}. */
   public @Nullable Executor executor() {
     return entries.executor();
@@ -98,7 +104,8 @@ public final class EntryChunker {
    * Writes the next entry, or the part of an entry that fits into the chunk.
    *
    * @param visibleUpTo last sequence that the reader may see; the last entry of an append
-   * @return false if the log has no further visible entry yet, or {@link #needsLongRead}
+   * @return false if the log has no further visible entry yet, or {@link #needsLongRead} or {@link
+   *     #isPaused}
    */
   public boolean write(Utf8JsonWriter out, long visibleUpTo) throws IOException {
     EntryCursor entry =

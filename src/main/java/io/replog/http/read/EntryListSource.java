@@ -1,5 +1,7 @@
 package io.replog.http.read;
 
+import io.replog.history.EntryReader;
+import io.replog.history.LogTruncatedException;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.GzipChunks;
 import io.replog.http.response.MemoryBudget;
@@ -25,7 +27,7 @@ public final class EntryListSource implements ChunkSource {
   /**
    * @param entries positioned at the first entry
    * @param end sequence of the last entry, less than the first sequence for an empty list. Each
-   *     hole that the reader passes over moves the end, at most to {@code visibleUpTo}
+   *     hole or entry that the reader passes over moves the end, at most to {@code visibleUpTo}
    * @param visibleUpTo last sequence of the log that the client may see. It is always the end of an
    *     append, so that a reader never sees an append that is incomplete. {@code end} may be lower
    *     and inside an append, if the client asked for a limited range
@@ -72,7 +74,9 @@ public final class EntryListSource implements ChunkSource {
     }
     while (hasMore() && entries.hasRoom(out)) {
       if (!entries.write(out, visibleUpTo)) {
-        if (entries.needsLongRead() || !hasMore()) {
+        if (entries.isPaused()) {
+          continue;
+        } else if (entries.needsLongRead() || !hasMore()) {
           break;
         }
         throw LogTruncatedException.rolledBack(entries.sequence());
@@ -84,6 +88,9 @@ public final class EntryListSource implements ChunkSource {
       format.end(out, entries.position(visibleUpTo));
     }
     byte[] chunk = entries.endChunk(out);
+    if (chunk.length == 0 && !done && entries.isPaused()) {
+      return AGAIN;
+    }
     return gzip == null || (chunk.length == 0 && !done) ? chunk : gzip.pack(chunk, done);
   }
 

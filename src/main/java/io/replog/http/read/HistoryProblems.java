@@ -29,13 +29,22 @@ record HistoryProblems(MessageHistory history) {
     return sequence;
   }
 
+  /** Like {@link #requireStart}, for a reader that skips the entries of streams. */
+  long requireStartOfMessages(long sequence) {
+    Result<?> result = history.readMessages(sequence, null, true, Long.MAX_VALUE);
+    if (!(result instanceof Result.Hole)) {
+      var _ = require(result);
+    }
+    return sequence;
+  }
+
   /** Returns {@code last}, or throws the response for a list that would run into a hole. */
   long requireNoHole(long from, long last) {
     Result<Long> result = history.withoutHole(from, last);
     if (result instanceof Result.Hole<Long> hole && hole.sequence() > from) {
       long limit = hole.sequence() - from;
       String detail =
-          "compaction has removed entry %d, which belonged to a stream; read up to it with limit=%d, or pass over such entries with sparse=true (--sparse)"
+          "compaction has removed entry %d, which belonged to a stream; list only the messages with show=messages (--show messages), read up to it with limit=%d, or pass over such entries with sparse=true (--sparse)"
               .formatted(hole.sequence(), limit);
       throw new ProblemException(new Problem(Problem.Kind.COMPACTED, detail).with("limit", limit));
     }
@@ -69,12 +78,13 @@ record HistoryProblems(MessageHistory history) {
   }
 
   static Problem rolledBack(RolledBackException cause) {
-    return LogTruncatedException.rolledBack(cause.sequence()).problem();
+    return new Problem(Problem.Kind.ROLLED_BACK, cause.getMessage() + "; read it again")
+        .with("sequence", cause.sequence());
   }
 
   private Problem inHole(long sequence, long next) {
     String detail =
-        "compaction has removed entry %d, which belonged to a stream; continue with entry %d, or pass over such entries with from=%d and sparse=true (--sparse)"
+        "compaction has removed entry %d, which belonged to a stream; continue with entry %d, or use from=%d and either list only the messages with show=messages (--show messages) or pass over such entries with sparse=true (--sparse)"
             .formatted(sequence, next, sequence);
     return new Problem(Problem.Kind.TRIMMED, detail)
         .with("firstSequence", history.notPastKeptEntries(sequence, next));

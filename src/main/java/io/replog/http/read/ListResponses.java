@@ -2,7 +2,7 @@ package io.replog.http.read;
 
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.MutableHttpResponse;
-import io.replog.http.problem.ProblemException;
+import io.replog.history.LogTruncatedException;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ClientConnection;
@@ -29,14 +29,17 @@ public final class ListResponses {
   private final ExecutorService readers;
   private final ExecutorService longReaders;
   private final BufferedResponses buffered;
+  private final ReadableLog log;
 
   ListResponses(
       @Named(ReaderThreads.READERS) ExecutorService readers,
       @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders,
-      BufferedResponses buffered) {
+      BufferedResponses buffered,
+      ReadableLog log) {
     this.readers = readers;
     this.longReaders = longReaders;
     this.buffered = buffered;
+    this.log = log;
   }
 
   /**
@@ -91,13 +94,13 @@ public final class ListResponses {
     return response.header(HttpHeaders.CACHE_CONTROL, "no-store");
   }
 
-  private static byte[] firstChunk(EntryListSource list) {
+  private byte[] firstChunk(EntryListSource list) {
     try {
       byte[] chunk = list.next();
       return chunk == null ? new byte[0] : chunk;
     } catch (LogTruncatedException e) {
       list.closed();
-      throw new ProblemException(e.problem());
+      throw log.problem(e);
     } catch (IOException e) {
       list.closed();
       throw new UncheckedIOException(e);

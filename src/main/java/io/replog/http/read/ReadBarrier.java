@@ -16,6 +16,7 @@ import jakarta.inject.Singleton;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -58,9 +59,20 @@ public final class ReadBarrier {
       ReadQuery query,
       ClientConnection connection,
       Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer) {
+    return read(query, () -> false, connection, answer);
+  }
+
+  /**
+   * @param endsWait ends the wait early if it is true after a change of the log; must not block
+   */
+  CompletableFuture<HttpResponse<?>> read(
+      ReadQuery query,
+      BooleanSupplier endsWait,
+      ClientConnection connection,
+      Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer) {
     AsyncResponse pending = new AsyncResponse(connection);
     if (query.concern() != ReadConcern.LINEARIZABLE) {
-      await(query, 0, connection, pending, answer);
+      await(query, endsWait, 0, connection, pending, answer);
       return pending.response();
     }
     readIndex(
@@ -68,7 +80,8 @@ public final class ReadBarrier {
         permit -> {
           switch (permit) {
             case ReadPermit.Granted(long readIndex) ->
-                connection.execute(() -> await(query, readIndex, connection, pending, answer));
+                connection.execute(
+                    () -> await(query, endsWait, readIndex, connection, pending, answer));
             case MasterApi.NotMaster(var active) ->
                 pending.answer(() -> Problem.notMaster(active).response());
             case ReadPermit.NoQuorum(int needed, int available) ->
@@ -81,6 +94,11 @@ public final class ReadBarrier {
           }
         });
     return pending.response();
+  }
+
+  /** Returns whether the node shuts down, so that no read waits any more. */
+  boolean isStopping() {
+    return openResponses.isStopping();
   }
 
   /**
@@ -106,23 +124,26 @@ public final class ReadBarrier {
    */
   private void await(
       ReadQuery query,
+      BooleanSupplier endsWait,
       long readIndex,
       ClientConnection connection,
       AsyncResponse pending,
       Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer) {
-    if (!query.maxWait().isZero() && !hasRequestedEntry(query, readIndex)) {
+    BooleanSupplier mayAnswer =
+        () -> endsWait.getAsBoolean() || hasRequestedEntry(query, readIndex);
+    if (!query.maxWait().isZero() && !mayAnswer.getAsBoolean()) {
       Runnable finish = () -> finish(query, readIndex, pending, answer);
       AtomicBoolean isDue = new AtomicBoolean(); // the log advances again before the answer
       pending.closeWhenDone(
           node.onAdvance(
               () -> {
-                if (hasRequestedEntry(query, readIndex) && !isDue.getAndSet(true)) {
+                if (mayAnswer.getAsBoolean() && !isDue.getAndSet(true)) {
                   connection.execute(finish);
                 }
               }));
       pending.closeWhenDone(connection.after(query.maxWait(), finish));
       pending.closeWhenDone(openResponses.add(() -> connection.execute(finish)));
-      if (!hasRequestedEntry(query, readIndex)) {
+      if (!mayAnswer.getAsBoolean()) {
         return;
       }
     }

@@ -1,6 +1,7 @@
 package io.replog.http.read;
 
 import io.micronaut.http.HttpRequest;
+import io.replog.config.Show;
 import io.replog.config.Spelling;
 import io.replog.core.Cursor;
 import io.replog.core.LogStart;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param since time of the first entry, in milliseconds since 1970 UTC; null for none
  * @param last number of entries before the end with which to begin; null for another start
  * @param isSparse whether the read passes over the holes of a compacted log
+ * @param showsMessages whether the read also skips the entries of streams and of compaction
  */
 public record ReadQuery(
     long from,
@@ -35,17 +38,40 @@ public record ReadQuery(
     @Nullable Cursor after,
     @Nullable Long since,
     @Nullable Long last,
-    boolean isSparse) {
+    boolean isSparse,
+    boolean showsMessages) {
   private static final long FROM_START = 0;
+
+  /** The query for all messages on this node's disk. */
+  public static final ReadQuery ALL_MESSAGES =
+      new ReadQuery(
+          FROM_START,
+          Long.MAX_VALUE,
+          ReadConcern.LOCAL,
+          Duration.ZERO,
+          null,
+          null,
+          null,
+          null,
+          true,
+          true);
+
   private static final List<String> PARAMETERS =
-      List.of("from", "after", "since", "last", "limit", "concern", "wait", "atLeast", "sparse");
+      List.of(
+          "from", "after", "since", "last", "limit", "concern", "wait", "atLeast", "sparse",
+          "show");
   private static final List<String> TAIL_PARAMETERS =
-      List.of("from", "after", "since", "last", "limit", "concern", "sparse");
+      List.of("from", "after", "since", "last", "limit", "concern", "sparse", "show");
   private static final String LAST_EVENT_ID = "Last-Event-ID";
 
-  /** Parses the query of a list. */
-  public static ReadQuery ofList(HttpRequest<?> request) {
+  /**
+   * Parses the query of a list.
+   *
+   * @param byDefault applies if the query has no {@code show}
+   */
+  public static ReadQuery ofList(HttpRequest<?> request, Show byDefault) {
     QueryParameters query = QueryParameters.of(request, PARAMETERS);
+    boolean showsMessages = show(query, byDefault) == Show.MESSAGES;
     Cursor after = after(query);
     return new ReadQuery(
         after == null ? from(query) : after.sequence() + 1,
@@ -56,7 +82,8 @@ public record ReadQuery(
         after,
         since(query),
         last(query),
-        isSparse(query));
+        isSparse(query) || showsMessages,
+        showsMessages);
   }
 
   /**
@@ -65,6 +92,7 @@ public record ReadQuery(
    */
   public static ReadQuery ofTail(HttpRequest<?> request) {
     QueryParameters query = QueryParameters.of(request, TAIL_PARAMETERS);
+    boolean showsMessages = show(query, Show.ENTRIES) == Show.MESSAGES;
     Cursor after = after(query);
     long from = from(query);
     Long since = since(query);
@@ -89,7 +117,21 @@ public record ReadQuery(
         after,
         since,
         last,
-        isSparse(query));
+        isSparse(query) || showsMessages,
+        showsMessages);
+  }
+
+  /** Parses the parameter {@code show}. */
+  public static Show show(QueryParameters query, Show byDefault) {
+    String text = query.text("show");
+    if (text == null) {
+      return byDefault;
+    }
+    return Stream.of(Show.values())
+        .filter(show -> show.name().equalsIgnoreCase(text))
+        .findFirst()
+        .orElseThrow(
+            () -> ProblemException.invalid("parameter \"show\" must be entries or messages"));
   }
 
   private static boolean isSparse(QueryParameters query) {
@@ -160,14 +202,16 @@ public record ReadQuery(
         cursor,
         since,
         last,
-        isSparse);
+        isSparse,
+        showsMessages);
   }
 
   /**
    * Returns this query with the sequence that a search has found, and the rest of its waiting time.
    */
   public ReadQuery at(long sequence, Duration wait) {
-    return new ReadQuery(sequence, limit, concern, wait, atLeast, after, since, last, isSparse);
+    return new ReadQuery(
+        sequence, limit, concern, wait, atLeast, after, since, last, isSparse, showsMessages);
   }
 
   /** Returns this query without a waiting time. */

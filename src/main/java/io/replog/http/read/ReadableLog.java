@@ -6,9 +6,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.history.EntryLookup;
+import io.replog.history.EntryReader;
+import io.replog.history.LastMessages;
+import io.replog.history.LogTruncatedException;
 import io.replog.history.MessageHistory;
 import io.replog.history.Reach;
 import io.replog.history.RolledBackException;
+import io.replog.history.Search;
 import io.replog.history.WholeLog;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
@@ -18,6 +22,8 @@ import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -63,7 +69,12 @@ public final class ReadableLog {
     }
     Long since = query.since();
     return since == null
-        ? beforeLocalLog(client, () -> problems.requireStart(query.from(), query.isSparse()))
+        ? beforeLocalLog(
+                client,
+                () ->
+                    query.showsMessages()
+                        ? problems.requireStartOfMessages(query.from())
+                        : problems.requireStart(query.from(), query.isSparse()))
             .thenApply(_ -> query)
         : beforeLocalLog(
             client, () -> query.startingAt(problems.requireTime(history.startSince(since))));
@@ -78,6 +89,13 @@ public final class ReadableLog {
             ? completedFuture(Math.max(sequence, local))
             : beforeLocalLog(client, () -> history.startOfLast(sequence, query.isSparse()));
     return first.thenCompose(at -> start(query.at(at, query.maxWait()), client));
+  }
+
+  /** Returns the query with the sequence of the first of its last messages. */
+  public CompletableFuture<ReadQuery> startOfLastMessages(
+      ReadQuery query, long visibleUpTo, ClientConnection client) {
+    var search = new LastMessages(whole, requireNonNull(query.last()), visibleUpTo);
+    return run(search, client).thenApply(_ -> query.at(search.start(), query.maxWait()));
   }
 
   /**
@@ -127,6 +145,54 @@ public final class ReadableLog {
     return entries.through(whole);
   }
 
+  /** Like {@link #entries(long, Hash, int)}, with the entries that a query shows. */
+  public EntryReader entries(ReadQuery query, @Nullable Hash hashBefore, int readBytes) {
+    EntryReader entries = entries(query.from(), hashBefore, readBytes);
+    return query.showsMessages() ? entries.onlyMessages() : entries.sparse(query.isSparse());
+  }
+
+  /**
+   * Runs a search, unless the client disconnects, and completes on the client's event loop. After
+   * each step, the search queues up behind the other readers.
+   */
+  CompletableFuture<Search> run(Search search, ClientConnection client) {
+    CompletableFuture<Search> ended = new CompletableFuture<>();
+    run(search, Reach.SHORT, client, ended);
+    return ended;
+  }
+
+  private void run(
+      Search search, Reach reach, ClientConnection client, CompletableFuture<Search> ended) {
+    var _ =
+        client
+            .supply(threads(reach), () -> step(search, reach))
+            .thenAcceptAsync(
+                next ->
+                    next.ifPresentOrElse(
+                        needed -> run(search, needed, client, ended), () -> ended.complete(search)),
+                client::execute)
+            .exceptionally(
+                failure -> {
+                  ended.completeExceptionally(failure);
+                  return null;
+                });
+  }
+
+  private Optional<Reach> step(Search search, Reach reach) {
+    try {
+      return Optional.ofNullable(search.step(reach));
+    } catch (LogTruncatedException e) {
+      throw problem(e);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the response for a reader that cannot continue. */
+  ProblemException problem(LogTruncatedException stop) {
+    return new ProblemException(problems.of(stop.result()));
+  }
+
   /** Returns the hash of an entry; empty if the log ends before it. */
   public CompletableFuture<Optional<Hash>> hash(long sequence, ClientConnection client) {
     return lookUp(
@@ -168,12 +234,7 @@ public final class ReadableLog {
       Function<EntryLookup, T> work,
       BooleanSupplier isWanted,
       CompletableFuture<T> result) {
-    Executor threads =
-        switch (reach) {
-          case SHORT -> readers;
-          case LONG -> longReaders;
-          case ARCHIVE, LONG_ARCHIVE -> requireNonNull(whole.archiveReaders());
-        };
+    Executor threads = threads(reach);
     threads.execute(
         () -> {
           try {
@@ -190,6 +251,14 @@ public final class ReadableLog {
             result.completeExceptionally(e);
           }
         });
+  }
+
+  private Executor threads(Reach reach) {
+    return switch (reach) {
+      case SHORT -> readers;
+      case LONG -> longReaders;
+      case ARCHIVE, LONG_ARCHIVE -> requireNonNull(whole.archiveReaders());
+    };
   }
 
   /** Returns the first sequence that this node serves. */

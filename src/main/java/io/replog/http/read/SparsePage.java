@@ -2,17 +2,20 @@ package io.replog.http.read;
 
 import io.replog.core.Cursor;
 import io.replog.core.EntryCursor;
+import io.replog.history.EntryReader;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one response of {@code GET /messages?sparse=true}. The sequences follow the messages, so
- * the page remembers each run of consecutive ones, in about two bytes.
+ * Writes one response of {@code GET /messages} with {@code sparse=true} or {@code show=messages}.
+ * The sequences follow the messages, so the page remembers each run of consecutive ones, in about
+ * two bytes.
  */
 public final class SparsePage implements EntryListFormat {
   private static final int MAX_VARINT_BYTES = 10;
 
   private final Page page;
+  private final @Nullable EntryReader reader;
 
   /** The varints of each finished run: its length, and that of the hole after it. */
   private ByteBuffer runs = ByteBuffer.allocate(64);
@@ -24,8 +27,10 @@ public final class SparsePage implements EntryListFormat {
 
   /**
    * @param page the same page in a log without holes
+   * @param reader tells where the client continues, if that is not after the cursor; else null
    */
-  public SparsePage(Page page) {
+  public SparsePage(Page page, @Nullable EntryReader reader) {
+    this.reader = reader;
     this.page = page;
     this.next = page.from();
   }
@@ -77,7 +82,8 @@ public final class SparsePage implements EntryListFormat {
   @Override
   public void end(Utf8JsonWriter out, @Nullable Cursor cursor) {
     long after = cursor == null ? next : cursor.sequence() + 1;
-    new Page(page.from(), after, page.last(), page.committed()).end(out, cursor);
+    new Page(page.from(), reader == null ? after : reader.sequence(), page.last(), page.committed())
+        .end(out, cursor);
   }
 
   @Override

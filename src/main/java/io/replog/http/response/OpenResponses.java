@@ -34,6 +34,10 @@ public final class OpenResponses implements GracefulShutdownCapable {
     return () -> open.remove(response);
   }
 
+  public boolean isStopping() {
+    return stopping;
+  }
+
   @Override
   public CompletionStage<?> shutdownGracefully() {
     stopping = true;

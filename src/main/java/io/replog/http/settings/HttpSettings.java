@@ -21,4 +21,5 @@ public record HttpSettings(
     HttpLimits limits,
     AllowedHosts hosts,
     ProxyTimeouts proxy,
+    NodeSettings.Messages messages,
     NodeSettings.Streams streams) {}

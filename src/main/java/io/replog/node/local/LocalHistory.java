@@ -32,7 +32,11 @@ public final class LocalHistory {
             localLog, kept, catalogEntries, loop, new ArchiveNote(directory.disk()));
     this.wholeLog =
         new WholeLog(
-            localLog.log(), kept, archiveLifecycle::archive, archiveLifecycle.note()::hasArchive);
+            localLog.log(),
+            kept,
+            archiveLifecycle::archive,
+            archiveLifecycle.note()::hasArchive,
+            () -> directory.state().clusterId());
   }
 
   /** Returns the segments and the history as one log, for reads. From any thread. */

@@ -1,14 +1,9 @@
-package io.replog.http.read;
+package io.replog.history;
 
 import io.replog.core.Cursor;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
-import io.replog.history.EntryLookup;
-import io.replog.history.MessageHistory;
-import io.replog.history.Result;
-import io.replog.history.WholeLog;
-import io.replog.http.problem.Problem;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
@@ -18,10 +13,14 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries of the log from disk, one after the other. Buffers the result of one disk read.
- * {@link EntryChunker} frees that buffer between two chunks if memory is short; the reader then
- * reads the log again and checks that it has not been truncated in between. One thread at a time
- * may use a reader.
+ * Reads entries of the log from disk, one after the other. Buffers the result of one disk read. A
+ * response frees that buffer between two chunks if memory is short; the reader then reads the log
+ * again and checks that it has not been truncated in between. One thread at a time may use a
+ * reader.
+ *
+ * <p>A reader of {@link #onlyMessages} skips the entries of streams. Compaction forgets their
+ * hashes, so its {@link #position} stays at the last message. If skipped entries are rolled back,
+ * messages may take their place, so the reader then returns to that position.
  */
 public final class EntryReader {
   /** Bytes per disk read for a list of entries. */
@@ -62,6 +61,22 @@ public final class EntryReader {
   /** The entry after the last frames from the history, which no rollback can have replaced. */
   private long afterHistory;
 
+  private boolean isOnlyMessages;
+
+  /** The entry after the last message, or else the first one that the client has asked for. */
+  private long firstSkipped;
+
+  /** Hash of the entry before {@link #firstSkipped}; null if the client named a sequence. */
+  private @Nullable Hash hashBeforeSkipped;
+
+  /** The {@link #position} of a reader of messages. */
+  private @Nullable Cursor lastMessage;
+
+  private boolean isPaused;
+
+  /** True if {@link #toNextMessage} has found an entry that {@link #next} has yet to return. */
+  private boolean hasFoundMessage;
+
   /**
    * @param from sequence of the first entry
    * @param readBytes bytes per disk read; a longer frame is read whole
@@ -71,6 +86,7 @@ public final class EntryReader {
     this.readBytes = readBytes;
     cursor = log.cursor(from);
     sequence = from;
+    firstSkipped = from;
   }
 
   /**
@@ -85,17 +101,23 @@ public final class EntryReader {
     entries.cursor.expectPreviousHash(hash);
     entries.hashPrefix = Cursor.of(last, hash).hashPrefix();
     entries.hasHashPrefix = true;
+    entries.hashBeforeSkipped = hash;
+    entries.lastMessage = Cursor.of(last, hash);
     return entries;
   }
 
   /**
    * Returns the position after the current entry. Before the first {@link #next}, that is the
-   * position before the first entry.
+   * position before the first entry. A reader of messages that began at a sequence has none until
+   * its first message, or until a {@link CursorSearch}.
    *
    * @param visibleUpTo last sequence that the client may see
    * @return null if no entry was read and the log has no visible entry before the first one
    */
-  @Nullable Cursor position(long visibleUpTo) {
+  public @Nullable Cursor position(long visibleUpTo) {
+    if (isOnlyMessages) {
+      return lastMessage;
+    }
     long last = sequence - 1;
     if (hasHashPrefix) {
       return new Cursor(last, hashPrefix);
@@ -109,7 +131,7 @@ public final class EntryReader {
    * Makes this reader take the entries before the local log from the {@link MessageHistory}. Such a
    * read counts as a long read, and belongs on {@link #executor}.
    */
-  EntryReader through(WholeLog wholeLog) {
+  public EntryReader through(WholeLog wholeLog) {
     whole = wholeLog;
     return this;
   }
@@ -120,8 +142,14 @@ public final class EntryReader {
     return this;
   }
 
+  /** Makes the reader skip the entries of streams and of compaction, and pass over holes. */
+  public EntryReader onlyMessages() {
+    isOnlyMessages = true;
+    return sparse(true);
+  }
+
   /** Returns the archive's threads, if any, while the reader is in the history, otherwise null. */
-  @Nullable Executor executor() {
+  public @Nullable Executor executor() {
     return isInHistory && whole != null ? whole.archiveReaders() : null;
   }
 
@@ -132,11 +160,11 @@ public final class EntryReader {
 
   /** Returns the sequence of the next entry. */
   public long sequence() {
-    return sequence;
+    return hasFoundMessage ? sequence - 1 : sequence;
   }
 
   /** Returns how many bytes were read from the log so far. */
-  long bytesRead() {
+  public long bytesRead() {
     return bytesRead;
   }
 
@@ -149,6 +177,14 @@ public final class EntryReader {
   /** Returns whether the last call returned null because it may not read a long frame. */
   public boolean needsLongRead() {
     return needsLongRead;
+  }
+
+  /**
+   * Returns whether the last call returned null because it has skipped the rest of its buffer. The
+   * log may have further messages.
+   */
+  public boolean isPaused() {
+    return isPaused;
   }
 
   /** Returns the size of the buffer, in bytes. */
@@ -189,28 +225,95 @@ public final class EntryReader {
    *
    * @param visibleUpTo last sequence that the client may see; the last entry of an append
    * @return the entry, valid until the next call; null if the log has no further visible entry yet
-   *     or {@link #needsLongRead}
+   *     or {@link #needsLongRead} or {@link #isPaused}
    * @throws LogTruncatedException if an entry that was read before has been truncated, or the next
    *     entry has been trimmed
    */
   public @Nullable EntryCursor next(long visibleUpTo) throws IOException {
+    isPaused = false;
     if (!restorePosition(visibleUpTo)) {
       return null;
     }
+    if (hasFoundMessage) {
+      hasFoundMessage = false;
+      return entries;
+    }
+    long before = sequence;
     do {
       while (advance()) {
         if (entries.sequence() >= sequence) {
           sequence = entries.sequence() + 1;
           hashPrefix = entries.hashPrefix();
           hasHashPrefix = true;
-          if (entries.timestamp() >= notBeforeMillis) {
+          if ((!isOnlyMessages || noteMessage()) && entries.timestamp() >= notBeforeMillis) {
             notBeforeMillis = 0;
             return entries;
           }
         }
       }
-    } while (read(visibleUpTo));
+      isPaused = isOnlyMessages && sequence != before;
+    } while (!isPaused && read(visibleUpTo));
     return null;
+  }
+
+  /** Returns a search that ends before the next message, or after the last visible entry. */
+  public Search toNextMessage(long visibleUpTo) {
+    return reach -> {
+      allowLongReads(reach.isLong());
+      hasFoundMessage = hasFoundMessage || next(visibleUpTo) != null;
+      releaseBuffer(hasFoundMessage);
+      return nextReach();
+    };
+  }
+
+  /** Returns whether {@link #toNextMessage} has ended before a message. */
+  public boolean hasFoundMessage() {
+    return hasFoundMessage;
+  }
+
+  /** Returns what the next call has to read if the last one was cut short, and otherwise null. */
+  @Nullable Reach nextReach() {
+    return isPaused || needsLongRead ? reach() : null;
+  }
+
+  /** Returns what the next read probably needs. */
+  Reach reach() {
+    if (executor() != null) {
+      return Reach.LONG_ARCHIVE;
+    }
+    return isInHistory || needsLongRead ? Reach.LONG : Reach.SHORT;
+  }
+
+  long firstSkipped() {
+    return firstSkipped;
+  }
+
+  /** Sets the {@link #position} of a reader of messages. No message may lie between the two. */
+  void setPosition(Cursor message) {
+    lastMessage = message;
+  }
+
+  /** Returns whether the current entry is a message, and if so, moves the position there. */
+  private boolean noteMessage() {
+    if (entries.isMessage()) {
+      firstSkipped = sequence;
+      hashBeforeSkipped = Hash.read(ByteBuffer.wrap(entries.bytes(), entries.hashAt(), Hash.BYTES));
+      lastMessage = new Cursor(entries.sequence(), entries.hashPrefix());
+    }
+    return entries.isMessage();
+  }
+
+  /** Goes back to the first skipped entry. Returns false if the reader has skipped none. */
+  private boolean unskip() {
+    if (!isOnlyMessages || sequence == firstSkipped) {
+      return false;
+    }
+    sequence = firstSkipped;
+    cursor = log.cursor(sequence);
+    if (hashBeforeSkipped != null) {
+      cursor.expectPreviousHash(hashBeforeSkipped);
+    }
+    return true;
   }
 
   /**
@@ -266,20 +369,24 @@ public final class EntryReader {
         yield true;
       }
       case LogRead.AtEnd _, LogRead.TooLong _ -> false;
-      case LogRead.Truncated cut -> throw LogTruncatedException.rolledBack(sequence);
+      case LogRead.Truncated _ when unskip() -> true;
+      case LogRead.Truncated _ -> throw LogTruncatedException.rolledBack(sequence);
       case LogRead.Trimmed(long first) ->
           throw new LogTruncatedException(
               whole == null
-                  ? Problem.trimmed(sequence, first)
-                  : new HistoryProblems(whole.messages()).of(whole.missing(sequence, first)));
+                  ? new Result.GivenUp<>(sequence, first)
+                  : whole.missing(sequence, first));
     };
   }
 
   /** Fills the buffer, or passes over a hole. */
   private void readHistory(MessageHistory history, long upTo) throws LogTruncatedException {
     long wanted = cursor.nextSequence();
+    boolean isCommitted = wanted == afterHistory;
     Result<LogRead.Frames> result =
-        history.read(wanted, cursor.previousHash(), wanted == afterHistory, upTo);
+        isOnlyMessages
+            ? history.readMessages(wanted, cursor.previousHash(), isCommitted, upTo)
+            : history.read(wanted, cursor.previousHash(), isCommitted, upTo);
     if (result instanceof Result.Found<LogRead.Frames>(LogRead.Frames read)) {
       bytesRead += read.bytes().remaining();
       entries.reset(read.bytes());
@@ -293,7 +400,11 @@ public final class EntryReader {
       hasHashPrefix = false;
       cursor = log.cursor(sequence);
     } else {
-      throw new LogTruncatedException(new HistoryProblems(history).of(result));
+      // a step has overtaken the reader, and has dropped the hash of the entry that it skipped last
+      var stop = new LogTruncatedException(result);
+      if (!((result instanceof Result.Hole || stop.isRollback()) && unskip())) {
+        throw stop;
+      }
     }
   }
 

@@ -56,8 +56,9 @@ async function markStreams(id, log, { from, messages, sequences, last }) {
   if (log.query !== QUERIES[0]) {
     await markByKeys(id, log, { from, messages });
   } else if (sequences.at(-1) > last - 3 * ROWS) { // older ones are not kept, and their next message may be far
-    const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}&show=messages`);
-    for (const sequence of sequences) log.ofStreams[body.sequences.includes(sequence) ? 'delete' : 'add'](sequence);
+    // for the cursor of an empty JSON list, the node would search its whole log
+    const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}&show=messages`, { headers: { Accept: 'application/x-ndjson' } });
+    for (const sequence of sequences) log.ofStreams[body.some((one) => one.sequence === sequence) ? 'delete' : 'add'](sequence);
   }
 }
 

@@ -87,12 +87,22 @@ public final class LogReader {
 
   /** See {@link ReplogClient#copyTo(Read, Instant, PrintWriter)}. */
   public void copyTo(Read read, @Nullable Instant since, PrintWriter out) throws ClientException {
+    copy(read.pathAndQuery(since, filter), out);
+  }
+
+  /**
+   * Copies a JSON list that begins with the last entries. The node counts only those that the list
+   * shows, so with {@code replog.messages.show} it may begin before {@link #startOfLast}.
+   */
+  public void copyLastTo(long count, long limit, @Nullable String concern, PrintWriter out)
+      throws ClientException {
+    copy(pathOfLast(count, limit, concern), out);
+  }
+
+  private void copy(String path, PrintWriter out) throws ClientException {
     record Opened(Transport node, HttpResponse<InputStream> response) {}
     Opened opened =
-        retries.send(
-            Kind.READ,
-            node ->
-                new Opened(node, node.get(read.pathAndQuery(since, filter), "application/json")));
+        retries.send(Kind.READ, node -> new Opened(node, node.get(path, "application/json")));
     try (Reader body =
         new InputStreamReader(opened.node.stream(opened.response), StandardCharsets.UTF_8)) {
       char[] part = new char[COPIED_AT_ONCE];
@@ -118,12 +128,7 @@ public final class LogReader {
 
   /** See {@link ReplogClient#startOfLast}. */
   public long startOfLast(long count, @Nullable String concern) throws ClientException {
-    String path =
-        "/messages?last="
-            + count
-            + "&limit=1"
-            + filter.parameters()
-            + (concern == null ? "" : "&concern=" + concern);
+    String path = pathOfLast(count, 1, concern);
     return retries.send(
         Kind.READ,
         node -> {
@@ -132,5 +137,14 @@ public final class LogReader {
             return first == null ? 0L : first.sequence();
           }
         });
+  }
+
+  private String pathOfLast(long count, long limit, @Nullable String concern) {
+    return "/messages?last="
+        + count
+        + "&limit="
+        + limit
+        + filter.parameters()
+        + (concern == null ? "" : "&concern=" + concern);
   }
 }

@@ -317,6 +317,14 @@ public class CommandsTest {
   }
 
   @Test
+  void theNodeCountsTheLastEntriesOfAJsonListAsItsSettingShowsThem() {
+    node.answers(200, JSON, "{\"messages\":[\"a\",\"b\"]}");
+    assertThat(asking("read", "--last", "3", "--limit", "2", "--output", "json")).isZero();
+    assertThat(node.requests().getFirst().line()).isEqualTo("GET /messages?last=3&limit=2");
+    assertThat(out.toString().lines()).containsExactly("{\"messages\":[\"a\",\"b\"]}");
+  }
+
+  @Test
   void showSaysWhichReleaseTheNodeNeeds() {
     String unknown =
         "{\"status\":400,\"detail\":\"unknown parameter \\\"show\\\"; allowed are from\"}";

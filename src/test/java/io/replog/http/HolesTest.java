@@ -131,9 +131,12 @@ class HolesTest {
 
   @Test
   void noReaderPassesGivenUpMessagesAndNoExportPassesALiveStream() throws Exception {
+    String afterBeginning = "after=" + list("").get("cursor");
     compact("- s m", "- - m");
     assertThat(api.get("/cluster").json()).containsEntry("firstSequence", 2);
     assertTrimmed("/messages?from=1", 2);
+    assertTrimmed("/messages?" + afterBeginning, 2);
+    assertThat(list("sparse=true&" + afterBeginning)).containsEntry("sequences", readable);
 
     publish(files.getFirst().end());
     assertTrimmed("/messages?from=1", 2);
@@ -141,6 +144,8 @@ class HolesTest {
     assertTrimmed("/messages?from=3&sparse=true", 6);
     assertTrimmed("/messages?since=1003&sparse=true", 4);
     assertTrimmed("/messages?from=3&show=messages", 6);
+    assertTrimmed("/messages?sparse=true&" + afterBeginning, 2);
+    assertTrimmed("/messages?show=messages&" + afterBeginning, 2);
     assertTrimmed("/messages?show=messages&after=" + cursor(2), 6);
     for (String start : List.of("", "&from=4", "&last=9", "&since=1004", "&after=" + cursor(3))) {
       assertThat(list("sparse=true" + start)).containsEntry("sequences", List.of(6, 7, 8));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micronaut.http.HttpRequest;
+import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.http.Api.Answer;
 import io.replog.http.read.ReadQuery;
@@ -211,7 +212,9 @@ class ReadTest {
   @ParameterizedTest
   @CsvSource({"60000, 45000", "45001, 45000", "44999, 44999", "0, 0"})
   void theLongestPollEndsBeforeProxiesTimeOut(long requestedMs, long waitedMs) {
-    assertThat(ReadQuery.ofList(HttpRequest.GET("/messages?wait=" + requestedMs)).maxWait())
+    assertThat(
+            ReadQuery.ofList(HttpRequest.GET("/messages?wait=" + requestedMs), Show.ENTRIES)
+                .maxWait())
         .hasMillis(waitedMs);
   }
 

@@ -162,6 +162,39 @@ class ShowMessagesTest {
   }
 
   @Test
+  void theCommonCursorOfARollbackNamesAMessage() throws Exception {
+    node.append("a");
+    node.appendToStream(HEADER, HEADER);
+    node.append("lost");
+    String lost = cursor(4);
+    try (var tail =
+        new BufferedReader(
+            new InputStreamReader(
+                api.stream("/messages?show=messages&limit=3", "Accept", EVENTS), UTF_8))) {
+      while (!tail.readLine().equals("id: " + lost)) {}
+      node.cutAfter(3);
+      node.append("b");
+
+      assertThat(tail.lines().filter(line -> line.matches("(id|event): .*")))
+          .containsExactly("event: log-truncated", "id: " + cursor(1), "id: " + cursor(4));
+    }
+    assertThat(list("after=" + lost)).containsEntry("commonCursor", cursor(1));
+    assertThat(list("show=entries&after=" + lost)).containsEntry("commonCursor", cursor(3));
+  }
+
+  /** The dashboard asks this after every append to a stream. */
+  @Test
+  void anEmptyListOfRecordsReadsNoEarlierEntries() {
+    for (int frame = 0; frame < 20; frame++) {
+      node.appendToStream("x".repeat(100_000));
+    }
+    node.appendToStream(HEADER);
+    long before = node.reads.bytes();
+    assertThat(sequences("show=messages&from=21", LINES)).isEmpty();
+    assertThat(node.reads.bytes() - before).isLessThan(500_000);
+  }
+
+  @Test
   void aReadCrossesLongRunsOfStreamEntriesOneBufferAtATime() throws Exception {
     List<Integer> messages = new ArrayList<>();
     for (int i = 0; i < 3; i++) {

@@ -16,6 +16,7 @@ import io.replog.history.Result;
 import io.replog.history.Search;
 import io.replog.history.WholeLog;
 import io.replog.node.api.MasterApi;
+import io.replog.storage.kept.KeptFileException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,7 +97,7 @@ class MessageReadersTest {
       }
       run.converge();
       for (int i = 0; i < clients.size(); i++) {
-        clients.get(i).readPage(run.cluster().nodes().get((round + i) % 4), 1 + i % 3);
+        readWhenAvailable(clients.get(i), run.cluster().nodes().get((round + i) % 4), 1 + i % 3);
       }
     }
     compact();
@@ -141,6 +142,21 @@ class MessageReadersTest {
         .isInstanceOfSatisfying(
             LogTruncatedException.class,
             stop -> assertThat(stop.result()).isInstanceOf(Result.GivenUp.class));
+  }
+
+  /** A node that still fetches a file of compaction answers 503, and the client tries again. */
+  private void readWhenAvailable(Client client, SimNode node, int limit) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        client.readPage(node, limit);
+        return;
+      } catch (KeptFileException unavailable) {
+        if (attempt == 10) {
+          throw unavailable;
+        }
+        run.pass(Duration.ofSeconds(1));
+      }
+    }
   }
 
   /** Writes dead data until compaction has passed all earlier entries on every node. */

@@ -72,6 +72,11 @@ public final class ReadCommand extends ReplogCommand {
       LogReader log = start.reader(client);
       if (last != null) {
         long count = limit == null ? last : Math.min(limit, last);
+        if (output == OutputFormat.json) {
+          log.copyLastTo(last, count, read.concern(), TerminalWriter.escaping(out));
+          out.println();
+          return ExitCodes.DONE;
+        }
         read = new Read(log.startOfLast(last, read.concern()), count, read.concern());
       }
       if (output == OutputFormat.json) {

@@ -251,7 +251,7 @@ final class TailSource implements ChunkSource {
       }
       lastRead = last;
       entries = null;
-      lookUp(() -> cursors.locateSent(last, client));
+      lookUp(() -> cursors.locateSent(last, query, client));
       return out.size() > 0 ? out.take() : resume();
     }
     byte[] chunk = chunker.endChunk(out);
@@ -325,9 +325,9 @@ final class TailSource implements ChunkSource {
     lookUp(
         () ->
             cursor.sequence() <= node.watermarks().lastSequence()
-                ? cursors.locate(cursor, client)
+                ? cursors.locate(cursor, query, client)
                 : CompletableFuture.runAsync(() -> {}, afterPause())
-                    .thenCompose(_ -> cursors.locate(cursor, client)));
+                    .thenCompose(_ -> cursors.locate(cursor, query, client)));
   }
 
   /** Starts a lookup of the client's cursor. The next wake-up of the stream checks the result. */

@@ -127,7 +127,7 @@ final class MessagesController {
       return CompletableFuture.completedFuture(tails.open(query, null, connection));
     }
     return cursors
-        .locate(after, connection)
+        .locate(after, query, connection)
         .thenApplyAsync(
             location ->
                 location instanceof Location.Truncated(Problem problem, Found common)
@@ -185,7 +185,7 @@ final class MessagesController {
   private CompletableFuture<HttpResponse<?>> listAfter(
       Cursor after, ReadQuery query, MessageFormat format, ClientConnection connection) {
     return cursors
-        .locate(after, connection)
+        .locate(after, query, connection)
         .thenComposeAsync(
             location ->
                 switch (location) {
@@ -240,6 +240,7 @@ final class MessagesController {
             log,
             query,
             entries,
+            format == MessageFormat.JSON,
             connection,
             reached -> write(query, entries, format, reached, connection))
         .start(bounds);

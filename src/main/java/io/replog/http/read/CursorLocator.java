@@ -1,7 +1,11 @@
 package io.replog.http.read;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
+import io.replog.history.CursorSearch;
+import io.replog.history.EntryReader;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -68,18 +72,51 @@ public final class CursorLocator {
    * Looks up a cursor on a reader thread. If this node cannot tell, it tries to confirm with a
    * quorum that it is the active master and looks again.
    */
-  public CompletableFuture<Location> locate(Cursor cursor, ClientConnection client) {
+  public CompletableFuture<Location> locate(
+      Cursor cursor, ReadQuery query, ClientConnection client) {
     return lookUp(cursor, false, client)
         .thenCompose(
             location ->
                 location instanceof Location.Unknown
                     ? locateAsMaster(cursor, client)
-                    : CompletableFuture.completedFuture(location));
+                    : CompletableFuture.completedFuture(location))
+        .thenCompose(location -> withCommonMessage(location, query, client));
   }
 
   /** Looks up, on a reader thread, the cursor of an entry that this node has sent to the client. */
-  public CompletableFuture<Location> locateSent(Cursor cursor, ClientConnection client) {
-    return lookUp(cursor, true, client);
+  public CompletableFuture<Location> locateSent(
+      Cursor cursor, ReadQuery query, ClientConnection client) {
+    return lookUp(cursor, true, client)
+        .thenCompose(location -> withCommonMessage(location, query, client));
+  }
+
+  /**
+   * Moves the common position back to a message if the reader skips the entries of streams.
+   * Compaction would make the cursor of such an entry useless.
+   */
+  private CompletableFuture<Location> withCommonMessage(
+      Location location, ReadQuery query, ClientConnection client) {
+    if (!query.showsMessages()
+        || !(location instanceof Location.Truncated(Problem problem, Location.Found common))
+        || common == null) {
+      return CompletableFuture.completedFuture(location);
+    }
+    long upTo = common.sequence();
+    EntryReader reader =
+        entries.entries(upTo + 1, common.hash(), EntryReader.SINGLE_READ_BYTES).onlyMessages();
+    return entries
+        .run(new CursorSearch(node.wholeLog(), reader, upTo), client)
+        .thenCompose(
+            _ -> {
+              Cursor message = requireNonNull(reader.position(upTo));
+              return lookUp(message, true, client)
+                  .thenApply(
+                      found ->
+                          found instanceof Location.Found earlier
+                              ? new Location.Truncated(
+                                  problem.with("commonCursor", message), earlier)
+                              : location);
+            });
   }
 
   private CompletableFuture<Location> locateAsMaster(Cursor cursor, ClientConnection client) {

@@ -36,7 +36,7 @@ public interface EntryListFormat extends EntryFormat {
    * Writes the text after the last entry.
    *
    * @param cursor the position after the last entry; null if it is not known, see {@link
-   *     EntryReader#position}
+   *     io.replog.history.EntryReader#position}
    */
   default void end(Utf8JsonWriter out, @Nullable Cursor cursor) {}
 

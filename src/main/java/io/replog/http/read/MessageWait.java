@@ -27,12 +27,14 @@ public final class MessageWait {
   private final ReadableLog log;
   private final ReadQuery query;
   private final EntryReader entries;
+  private final boolean needsCursor;
   private final ClientConnection client;
   private final Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer;
   private final long deadlineNanos;
   private final CompletableFuture<HttpResponse<?>> response = new CompletableFuture<>();
 
   /**
+   * @param needsCursor whether an empty list has a cursor, whose search may read the whole log
    * @param answer writes the list from the reader, once it has a message or the time is over
    */
   public MessageWait(
@@ -41,6 +43,7 @@ public final class MessageWait {
       ReadableLog log,
       ReadQuery query,
       EntryReader entries,
+      boolean needsCursor,
       ClientConnection client,
       Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer) {
     this.node = node;
@@ -48,6 +51,7 @@ public final class MessageWait {
     this.log = log;
     this.query = query;
     this.entries = entries;
+    this.needsCursor = needsCursor;
     this.client = client;
     this.answer = answer;
     this.deadlineNanos =
@@ -84,6 +88,9 @@ public final class MessageWait {
     }
     Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
     if (!left.isPositive() || barrier.isStopping()) {
+      if (!needsCursor) {
+        return answer.apply(bounds);
+      }
       return log.run(new CursorSearch(node.wholeLog(), entries, bounds.last()), client)
           .thenCompose(_ -> answer.apply(bounds));
     }

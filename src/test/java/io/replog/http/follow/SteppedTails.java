@@ -59,7 +59,8 @@ public final class SteppedTails {
     if (hasSmallBuffers) {
       client.useSmallBuffers();
     }
-    var query = new ReadQuery(1, limit, concern, Duration.ZERO, null, null, null, null, false);
+    var query =
+        new ReadQuery(1, limit, concern, Duration.ZERO, null, null, null, null, false, false);
     var fanOut = new FanOut(client.channel().eventLoop(), node::watermarks);
     var log = new ReadableLog(node, readers::add, readers::add);
     var source =

@@ -2,6 +2,7 @@
 
 import asyncio
 import time
+from unittest import mock
 
 from support import TOKEN, URL, WAIT, Reply, Test, ask_node, background, first_then_node, values_of, wait_for
 
@@ -23,6 +24,11 @@ def tokens(*answers):
 
 def statuses(*numbers):
     return [lambda _, number=number: Reply(number) for number in numbers]
+
+
+def not_master(_):
+    body = b'{"type":"urn:replog:problem:not-master","title":"This node is not the master","status":421}'
+    return Reply(421, {"Content-Type": "application/problem+json"}, body)
 
 
 class Blocking(Test):
@@ -80,6 +86,36 @@ class Blocking(Test):
         self.assertEqual(self.finish_one_job(client), [1])
         self.await_warning("for the claim")
         self.await_warning("for the finish")
+
+    def test_a_worker_with_a_token_function_outlasts_a_401_that_stays(self):
+        bad = self.name + "/bad"
+        self.fill(bad, "bad")
+        relay = self.relay(lambda one: Reply(401) if one.path == f"/v1/readers/pool/{bad}" else one.forward())
+        client, done = self.client(relay.url, tokens()), []
+        with mock.patch("replog._work.pause_after", return_value=0):
+            work = background(client.work, "pool", self.name, lambda job: done.extend(job.values))
+            wait_for(lambda: done)
+            self.fill(self.name + "/good", "good")
+            wait_for(lambda: work.done() or "good" in done)
+            client.close()
+            work.result(WAIT)
+        self.assertIn("good", done)
+        self.assertRegex(self.await_warning("attempt 1 has failed"), f"{bad}.*HTTP 401")
+
+    def test_a_follower_and_a_worker_outlast_a_421_once_the_url_has_served(self):
+        self.fill(self.name, 1, closes=True)
+        errors, relay = [], self.relay(not_master)
+        client = self.client(relay.url)
+        self.raised(replog.UnavailableError, list, client.follow(self.name, on_error=self.fail))
+        self.raised(replog.UnavailableError, client.work, "pool", self.name, self.fail)
+        relay.answer = first_then_node(not_master, not_master, path="/poll")
+        client.read(self.name)
+        self.raised(replog.UnavailableError, list, client.follow(self.name))
+        self.assertEqual(values_of(client.follow(self.name, on_error=errors.append)), [1])
+        self.assertEqual([error.status for error in errors], [421])
+        relay.answer = first_then_node(not_master, path="/claims/")
+        self.assertEqual(self.finish_one_job(client), [1])
+        self.await_warning("HTTP 421")
 
     def test_a_worker_outlasts_a_proxy(self):
         self.fill(self.name, 1)

@@ -118,6 +118,16 @@ class Blocking(Test):
                 page = self.client(self.relay(first_then_node(cut)).url).read(self.name + "/json")
                 self.assertEqual(page.values, list(range(5)))
 
+    def test_a_list_of_messages_that_is_cut_after_its_head_stays_whole(self):
+        def cut(request):
+            reply = replace(request.forward(), framing="none")
+            return replace(reply, body=b"") if "ndjson" in request.headers["Accept"] else reply
+
+        first, second = self.node.append_message("a"), self.node.append_message("b")
+        messages = self.client(self.relay(cut).url).read_messages(first)
+        own = [(one.sequence, one.text) for one in messages if one.text in ("a", "b")]
+        self.assertEqual(own, [(first, "a"), (second, "b")])
+
     def test_a_proxy_without_lengths_serves_reads(self):
         self.node.append(self.name, b"abc", create=True)
         client = self.client(self.relay(lambda request: replace(request.forward(), framing="none")).url)

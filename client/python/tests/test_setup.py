@@ -125,6 +125,11 @@ class Blocking(Test):
             error = self.raised(ValueError, self.with_variables, {**variables, "NO_PROXY": entry}, "replog.test")
             self.assertIn("ALL_PROXY", str(error))
 
+    def test_an_empty_entry_of_no_proxy_exempts_no_host_with_a_trailing_dot(self):
+        for exceptions in {}, {"NO_PROXY": "a, ,b,"}:
+            variables = {"ALL_PROXY": "socks4://127.0.0.1:1", **exceptions}
+            self.assertIn("ALL_PROXY", str(self.raised(ValueError, self.with_variables, variables, "replog.test.")))
+
     def test_tunnels_reach_the_node(self):
         def connect(request):
             request.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")

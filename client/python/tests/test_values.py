@@ -20,12 +20,10 @@ class Blocking(Test):
         for value in {"total": float("nan")}, [float("inf")], {1: "a", "1": "b"}, [{None: 1, "null": 2}]:
             self.raised(ValueError, client.append, self.name, value)
         self.raised(TypeError, client.append, self.name, {1, 2})
-        for values in "abc", b"abc", {"a": 1}:
-            self.raised(TypeError, client.append_all, self.name, values)
-        for key in False, 1.5, []:
+        for key in True, 1.5, []:
             self.assertIn("key", str(self.raised(TypeError, client.append, self.name, 1, key=key)))
         self.raised(ValueError, client.append, self.name, 1, key=b"")
-        self.raised(ValueError, client.append_message, "text", key="")
+        self.raised(ValueError, client.append, self.name, 1, key="")
         self.assertEqual(self.values(), [])
 
     def test_what_release_0_5_0_stored_correctly_is_stored(self):
@@ -33,6 +31,19 @@ class Blocking(Test):
         client.append(self.name, {1: "a", None: (2**70, "👋")}, create=True, key=b"bytes")
         client.append_all(self.name, (number for number in (1, 2)))
         self.assertEqual(self.values(), [{"1": "a", "null": [2**70, "👋"]}, 1, 2])
+
+    def test_append_all_takes_any_iterable_as_in_release_0_5_0(self):
+        client = self.client()
+        for values in "ab", b"ab", {"key": 1}:
+            client.append_all(self.name, values, create=True)
+        self.assertEqual(self.values(), ["a", "b", 97, 98, "key"])
+
+    def test_what_meant_no_key_in_release_0_5_0_means_no_key(self):
+        client = self.client()
+        for _ in range(2):
+            client.append(self.name, 1, key=False, create=True)
+        self.assertEqual(self.values(), [1, 1])
+        self.assertEqual(len({client.append_message("a", key=key) for key in ("", "", False, False)}), 4)
 
     def test_an_encoder_converts_other_types(self):
         class Encoder(json.JSONEncoder):

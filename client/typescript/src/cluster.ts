@@ -31,7 +31,7 @@ export interface Call {
   takesTurns?: boolean;
   /** Ends the repetitions, but not the attempt in progress. */
   givesUp?: () => boolean;
-  /** Learns of a failure of the token function or of a proxy, which would otherwise end the call. The call goes on after a pause. */
+  /** Learns of a failure of the token function or of a proxy, or of a 421, which would otherwise end the call. The call goes on after a pause. */
   onMishap?: (error: ReplogError) => void | Promise<void>;
   signal?: AbortSignal;
 }
@@ -140,10 +140,10 @@ export class Cluster {
     return error instanceof UnavailableError || (error.status === 500 && call.patienceMs === Infinity);
   }
 
-  /** The next token may be valid, and a proxy that has once led to a node may do so again. A 403 is somebody's decision. */
+  /** The next token may be valid, and a URL that has once led to the master may do so again. A 403 is somebody's decision. */
   #isMishap({ error, isForeign }: Failure): boolean {
     if (error.status === 401) return this.tokens.isRenewable;
-    return isForeign === true && this.#hasBeenServed && error.status !== 403;
+    return (isForeign === true || error.status === 421) && this.#hasBeenServed && error.status !== 403;
   }
 
   async #token(request: Request<unknown>): Promise<string | undefined> {

@@ -7,7 +7,7 @@ import { onAbort } from "./waits.js";
 export interface FollowOptions {
   /**
    * Gets the error of a stream that cannot be read, while the others go on. Without it, the loop throws the error.
-   * An error without a `stream` comes from the token function or a proxy, and the follower tries again after a pause.
+   * An error without a `stream` comes from the token function, a proxy or a node that is not the master, and the follower tries again after a pause.
    */
   onError?: (error: ReplogError) => void | Promise<void>;
   /** Ends the loop, without an error. */

@@ -1,6 +1,6 @@
 // One worker of a pool: it claims a page, renews the lease while the handler runs, and reports the result.
 import type { Call, Cluster } from "./cluster.js";
-import { LoggedOutError, ReplogError, hasStatus, isRefusal, textOf } from "./errors.js";
+import { LoggedOutError, ReplogError, TokenError, hasStatus, isRefusal, textOf } from "./errors.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
 import { JSON_TYPE, type Page, type WirePage, pageOf, pathOf } from "./pages.js";
 import { onAbort } from "./waits.js";
@@ -40,6 +40,8 @@ const CLAIM_WAIT_MS = 2000;
 const PATIENCE_TO_END_MS = 2000;
 /** After the grace period and this time, the worker ends the requests that are still open. */
 const LAST_WAIT_MS = 5000;
+/** After these, the job runs again. */
+const MISHAPS_TO_STORE = 5;
 const TICK_MS = 50;
 
 export async function work<T>(worker: Worker<T>): Promise<void> {
@@ -119,8 +121,9 @@ class Attempt<T> {
   }
 
   async endLease(action: string, error?: string): Promise<void> {
+    const signal = AbortSignal.timeout(LAST_WAIT_MS + PATIENCE_TO_END_MS); // a slow handler may return after the halt
     try {
-      await this.#tell({ action, error }, { patienceMs: PATIENCE_TO_END_MS, timeoutMs: 5000, signal: this.#halt });
+      await this.#tell({ action, error }, { patienceMs: PATIENCE_TO_END_MS, timeoutMs: 5000, signal });
     } catch (cause) {
       if (!isRefusal(cause, 409)) this.#warn(`the master did not get the ${action}: ${textOf(cause)}`); // 409: the lease has ended already
     }
@@ -202,7 +205,13 @@ class Attempt<T> {
     const givesUp = () => performance.now() > this.#worker.endOfGrace() + PATIENCE_TO_END_MS;
     const headers = { "Content-Type": "text/plain", "If-Match": from };
     const warn = (error: unknown) => this.#warn(`the position was not stored: ${textOf(error)}`);
-    const call = { headers, body: next, patienceMs: Infinity, givesUp, onMishap: warn, signal: this.#halt };
+    let mishaps = 0;
+    const onMishap = (error: ReplogError) => {
+      const stopsAllStreams = error instanceof TokenError || error.status === 401;
+      if (!stopsAllStreams && ++mishaps > MISHAPS_TO_STORE) throw error;
+      warn(error);
+    };
+    const call = { headers, body: next, patienceMs: Infinity, givesUp, onMishap, signal: this.#halt };
     try {
       await this.#worker.cluster.send("PUT", `/v1/readers/${this.#path}`, call, requireNoContent);
     } catch (error) {

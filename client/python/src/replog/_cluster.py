@@ -103,13 +103,14 @@ class Cluster:
         return self._token_source is not None
 
     def is_mishap(self, error: ReplogError) -> bool:
-        """Returns whether a follower or a worker can hope that the error passes: a token's, or a proxy's."""
+        """Returns whether a follower or a worker can hope that the error passes: a token's, a proxy's, or a 421."""
         if isinstance(error, TokenError):
             return True
         if error.status == 401:
             return self.forget_token()
         is_final = isinstance(error, LoggedOutError | ClientClosedError) or error.status == 403
-        return self._has_been_served and not is_final and not is_from_node(error.problem)  # or else the URL is wrong
+        is_misdirected = error.status == 421 or not is_from_node(error.problem)
+        return self._has_been_served and is_misdirected and not is_final  # or else the URL is wrong
 
     @asynccontextmanager
     async def queue(self, request: Request, name: Hashable, width: int) -> AsyncIterator[None]:

@@ -11,6 +11,7 @@ import httpx
 from ._cluster import Cluster, Request, until
 from ._errors import OutcomeUnknownError
 from ._json import to_json
+from ._outcomes import is_framed
 from ._pages import JSON
 from ._producers import Key, text_of_key
 
@@ -34,7 +35,7 @@ async def append_message(
 
     Raises OutcomeUnknownError if they do not exist after `timeout`. With the same `key`, a call is safe to repeat.
     """
-    key = str(uuid.uuid4()) if key is None else text_of_key(key)
+    key = str(uuid.uuid4()) if key is None or key is False or key == "" else text_of_key(key)
     body = to_json({"message": text, "w": w, "timeoutMs": round(timeout * 1000), "key": key})
     request = Request("POST", "/messages", {}, {"Content-Type": JSON}, body, is_write=True, timeout=timeout + 20)
     request.until, request.lane = until(deadline), "messages"  # one slow secondary must not hold up the streams
@@ -56,7 +57,11 @@ async def read_messages(
     while True:
         query = {"from": start, "concern": concern, "limit": 256, "sparse": "true"}
         request = Request("GET", "/messages", query, {"Accept": "application/x-ndjson"}, until=end)
-        if not (messages := await cluster.send(request, _messages)):
+        messages, is_whole = await cluster.send(request, lambda one: (_messages(one), is_framed(one)))
+        if not messages and not is_whole:  # a proxy may have cut the response after its head; JSON shows its end
+            request = Request("GET", "/messages", {**query, "limit": 1}, {"Accept": JSON}, until=end)
+            messages = await cluster.send(request, _messages_in_json)
+        if not messages:
             return
         for message in messages:
             yield message
@@ -67,3 +72,8 @@ def _messages(response: httpx.Response) -> list[Message]:
     if not response.headers["Content-Type"].startswith("application/x-ndjson"):
         raise ValueError("a node sends lines of JSON")
     return [Message(one["sequence"], one["message"]) for one in map(json.loads, response.content.splitlines())]
+
+
+def _messages_in_json(response: httpx.Response) -> list[Message]:
+    page = response.json()
+    return [Message(*one) for one in zip(page["sequences"], page["messages"], strict=True)] if page["messages"] else []

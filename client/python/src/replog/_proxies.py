@@ -71,7 +71,7 @@ def proxy_for(node: httpx.URL) -> Proxy | None:
     """Follows HTTP_PROXY, HTTPS_PROXY, ALL_PROXY and NO_PROXY. No proxy can reach this machine's loopback."""
     settings = urllib.request.getproxies()
     kind = node.scheme if settings.get(node.scheme) else "all"
-    exceptions = [entry.strip().lower() for entry in settings.get("no", "").split(",")]
+    exceptions = [entry.strip().lower() for entry in settings.get("no", "").split(",") if entry.strip()]
     if not settings.get(kind) or _is_loopback(node.host) or any(_matches(entry, node) for entry in exceptions):
         return None
     text, variable = settings[kind], f"{kind.upper()}_PROXY"

@@ -1,7 +1,7 @@
 """The requests to one stream, and the list of streams."""
 
 import math
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncIterator, Iterable
 from contextlib import AsyncExitStack
 from dataclasses import dataclass
 from functools import partial
@@ -73,8 +73,6 @@ def encode(value: object, content_type: str | None, encoder: Encoder | None) -> 
 
 
 def encode_all(values: Iterable[object], encoder: Encoder | None) -> tuple[bytes, str]:
-    if isinstance(values, str | bytes | bytearray | memoryview | Mapping):
-        raise TypeError(f"append_all would take a {type(values).__name__} apart; pass a list, or call append")
     return values_to_json(list(values), encoder), JSON
 
 
@@ -89,7 +87,7 @@ async def append(
 ) -> str:
     if at == "":
         raise ValueError("at must not be empty")
-    producer = None if key is None else producer_of_key(key, name)
+    producer = None if key is None or key is False else producer_of_key(key, name)
     request = _request("POST", name, until(deadline), is_write=True)
     request.body, request.headers = content[0], {"Content-Type": content[1], "If-Match": at}
     async with AsyncExitStack() as turn:

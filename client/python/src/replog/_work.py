@@ -226,9 +226,10 @@ class _Attempt:
                     if error.problem.get("offset") != self._claimed["next"]:  # or else an earlier try has stored it
                         self._warn(text)
                     return
-                if self._cluster.is_mishap(error) and (mishaps := mishaps + 1) <= _MISHAPS_TO_STORE:
+                is_mishap = self._cluster.is_mishap(error)
+                if is_mishap and (mishaps := mishaps + 1) <= _MISHAPS_TO_STORE:
                     self._warn(f"{text}; the worker will try again")
-                elif error.status in (401, 403):
+                elif error.status in (401, 403) and not is_mishap:
                     raise
                 else:  # for example, the master has no room for the position
                     return await self._fail(text)

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LoggedOutError, TokenError } from "replog";
-import { NODE, TOKEN, connect, direct, eventually, html, never, relay, streamOf, valuesOf } from "./support.js";
+import { NODE, TOKEN, connect, direct, eventually, html, never, problem, relay, streamOf, valuesOf } from "./support.js";
 
 const call = (method, path, body, type = "application/json") => fetch(NODE + path, { method, body, headers: { Authorization: `Bearer ${TOKEN}`, "Content-Type": type } });
 const isDone = async (name) => (await (await call("GET", `/v1/readers/r/${name}`)).text()).trim() === (await direct.read(name)).offset;
@@ -72,6 +72,41 @@ test("a follower and a worker outlast the errors of a proxy", async (t) => {
   const { url } = await relay(t, (_, count) => [...script, undefined, html(404), html(522)][count - 1]);
   await workOff(connect({ urls: url }), name, (job) => handled.push(...job.values));
   assert.deepEqual(handled, [1, 2]);
+});
+
+test("a worker goes on with other streams if a proxy keeps refusing one position", async (t) => {
+  const bad = await streamOf("bad");
+  const good = `${bad}/good`;
+  const { url } = await relay(t, ({ method, url }) => (method === "PUT" && url === `/v1/readers/r/${bad}` ? html(400) : undefined));
+  const client = connect({ urls: url });
+  const [end, done] = [new AbortController(), []];
+  const work = client.work("r", bad, ({ values }) => done.push(...values), { signal: end.signal });
+  t.after(() => end.abort());
+  await eventually(() => done.length > 0);
+  await direct.append(good, "good", { create: true });
+  await Promise.race([work, eventually(() => end.signal.aborted || done.includes("good"))]);
+  end.abort();
+  await work;
+  assert.ok(await isDone(good));
+  assert.equal(client.warnings.findIndex((text) => text.includes(bad) && /attempt 1 has failed: .*HTTP 400/.test(text)), 5);
+});
+
+test("a follower and a worker outlast a 421 once the URL has served", async (t) => {
+  const [name, errors] = [await closedStreamOf(1), []];
+  let isMaster = false;
+  const { url } = await relay(t, () => (isMaster ? undefined : problem(421, "not-master")));
+  const note = (status) => (errors.push(status), void (isMaster = true));
+  const client = connect({ urls: url, onWarning: (text) => note(Number(text.match(/HTTP (\d+)/)?.[1])) });
+  await assert.rejects(followAll(client, name, { onError: assert.fail }), { status: 421 });
+  await assert.rejects(client.work("r", name, assert.fail), { status: 421 });
+  isMaster = true;
+  await client.read(name);
+  isMaster = false;
+  await assert.rejects(followAll(client, name), { status: 421 });
+  assert.deepEqual(await followAll(client, name, { onError: (error) => note(error.status) }), [1]);
+  isMaster = false;
+  await workOff(client, name, () => {});
+  assert.deepEqual(errors, [421, 421]);
 });
 
 test("an invalid name or offset fails only its stream", async () => {
@@ -154,6 +189,21 @@ test("drain works with and without await, also in a handler", async () => {
     await client.work("r", name, () => drain(client));
     assert.ok(await isDone(name));
   }
+});
+
+test("a handler that returns long after the grace period still releases its job", async (t) => {
+  const [name, now] = [await streamOf(1), performance.now.bind(performance)];
+  const { url, requests } = await relay(t);
+  const client = connect({ urls: url });
+  await client.work("r", name, async () => {
+    client.drain(0);
+    t.mock.method(performance, "now", () => now() + 6500);
+    await sleep(600); // the worker looks at the clock twice a second
+  }, { leaseMs: 3_600_000 });
+  assert.deepEqual(requests.filter(({ url }) => url.startsWith("/v1/leases/")).map(({ body }) => JSON.parse(body).action), ["release"]);
+  const attempts = [];
+  await workOff(connect(), name, ({ attempt }) => attempts.push(attempt));
+  assert.deepEqual(attempts, [1]);
 });
 
 test("drain ends a worker whose token or whose last request never comes", async (t) => {

@@ -18,6 +18,9 @@ public final class PeerRelease {
     /** From 0.4.0. The master gives a secondary a read index over the replication link. */
     CONFIRMS_READS,
 
+    /** From 0.4.0. The secondary tells the master how much room its disk has. */
+    REPORTS_FREE_SPACE,
+
     /**
      * From 0.5.0. The master counts a store only with its kept files. A master of 0.4.0 believes
      * that every seat has them, so it could remove the only seat that does.
@@ -64,6 +67,7 @@ public final class PeerRelease {
     return switch (capability) {
       case KEEPS_FILES -> features.contains(PeerFeature.KEPT_FILES);
       case CONFIRMS_READS -> features.contains(PeerFeature.READ_INDEX);
+      case REPORTS_FREE_SPACE -> features.contains(PeerFeature.FREE_SPACE);
       case COUNTS_ONLY_COMPLETE_STORES, REPORTS_EARLIER_MASTERS ->
           features.contains(PeerFeature.ABSENCE);
       case READS_KEPT_KEYS -> answersCensus || features.contains(PeerFeature.ABSENCE);

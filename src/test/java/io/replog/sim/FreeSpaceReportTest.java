@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.replog.core.NodeStatus;
 import io.replog.node.NodeProbe;
 import io.replog.node.replicator.PeerSession;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage.FreeSpace;
+import io.replog.replication.PeerRelease.Capability;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,13 +28,13 @@ class FreeSpaceReportTest {
 
   @Test
   void theMasterKnowsTheRoomOfEachConnectedSecondaryWithTheFeature() {
-    assertThat(session(current).has(PeerFeature.FREE_SPACE)).isTrue();
+    assertThat(session(current).can(Capability.REPORTS_FREE_SPACE)).isTrue();
     assertThat(session(current).freeSpace())
         .isEqualTo(
             new FreeSpace(
                 current.directory().usableBytes(), 0, current.node().log().segmentBytes()));
     assertThat(session(released).status()).isEqualTo(NodeStatus.HEALTHY);
-    assertThat(session(released).has(PeerFeature.FREE_SPACE)).isFalse();
+    assertThat(session(released).can(Capability.REPORTS_FREE_SPACE)).isFalse();
     assertThat(session(released).freeSpace()).isNull();
 
     current.kill();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import io.replog.core.LogStart;
 import io.replog.core.ReplicationState;
+import io.replog.node.api.ClusterView;
 import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.ReplicaStatus;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 @Tag("simulated")
 class LeftBehindTest {
   private boolean contradicts;
+  private boolean beginsLater;
   private final Scenario run =
       new Scenario(
           new SimCluster.Shape(2, 2, true, 1, NetworkConditions.FINE, 1_000_000, 3000L)
@@ -31,7 +33,7 @@ class LeftBehindTest {
                 SimCluster cluster, String from, String to, PeerMessage message) {
               return List.of(
                   contradicts && from.equals("secondary-0") && message instanceof StatusResponse it
-                      ? new StatusResponse(withOtherLastHash(it.status()))
+                      ? new StatusResponse(withOtherLastHash(it.status(), beginsLater))
                       : message);
             }
           },
@@ -54,6 +56,23 @@ class LeftBehindTest {
 
     assertThat(stateOfBehind()).isEqualTo(ReplicationState.DIVERGED);
     assertThat(run.log(behind)).containsExactly("first");
+  }
+
+  /** As a former secondary does after `recover` on an older copy. */
+  @Test
+  void theForecastNamesNoEntriesThatOnlyADivergedSecondaryKnows() {
+    run.cluster().masters().forEach(node -> node.setCompacts(true));
+    start();
+    fillSegments();
+    run.await("the trim", () -> master.node().log().firstSequence() > 2);
+    behind.kill();
+    contradicts = true;
+    beginsLater = true;
+    behind.start();
+    run.await("the divergence", () -> stateOfBehind() == ReplicationState.DIVERGED);
+
+    ClusterView view = run.answer(master.node()::cluster);
+    assertThat(view.lossForecast().kept().last()).isLessThanOrEqualTo(view.lastSequence());
   }
 
   @Test
@@ -96,7 +115,7 @@ class LeftBehindTest {
     return master.node().cluster().nodes().getFirst().state();
   }
 
-  private static ReplicaStatus withOtherLastHash(ReplicaStatus status) {
+  private static ReplicaStatus withOtherLastHash(ReplicaStatus status, boolean beginsLater) {
     return new ReplicaStatus(
         status.node(),
         status.store(),
@@ -105,8 +124,10 @@ class LeftBehindTest {
         status.promisedTo(),
         status.logEpoch(),
         status.logEpochStore(),
-        status.start(),
-        status.lastSequence(),
+        beginsLater
+            ? new LogStart(10_000, status.lastHash(), status.logEpoch(), 0)
+            : status.start(),
+        beginsLater ? 10_001 : status.lastSequence(),
         LogStart.ORIGIN.hashBefore(),
         status.durableSequence(),
         status.committedSequence(),

@@ -153,7 +153,11 @@ public final class KeptCopies {
       return null;
     }
     long ownFirst = localLog.log().firstSequence();
-    long latestFirst = logs.stream().mapToLong(this::firstOf).reduce(ownFirst, Math::max);
+    // a diverged secondary's log may begin after the end of the master's
+    long latestFirst =
+        Math.min(
+            localLog.lastSequence() + 1,
+            logs.stream().mapToLong(this::firstOf).reduce(ownFirst, Math::max));
     long first = firstKept();
     // a log that begins after the boundary tells of a keep that the master has yet to replay
     long last =

@@ -350,11 +350,12 @@ public final class KeptDirectory {
    */
   public void setAsideIntact(List<Hash> lost) {
     for (Hash name : lost) {
-      if (size(name) == 0) {
-        continue;
-      }
       try {
-        new KeptFile(name, size(name), source(name)).verify();
+        long bytes = size(name);
+        if (bytes == 0) {
+          continue;
+        }
+        new KeptFile(name, bytes, source(name)).verify();
       } catch (StorageException e) {
         if (!(e.getCause() instanceof IOException)) {
           markDamaged(name, e);

@@ -83,7 +83,7 @@ class FileDiskTest extends DiskContract {
   @ParameterizedTest
   @ValueSource(strings = {"lock", "mark", "state", "log", "log/00000000000000000001.log"})
   void aSymbolicLinkInsideIsRejectedAndNotFollowed(String path) throws IOException {
-    Path data = directory.resolve("data");
+    Path data = directory.toRealPath().resolve("data");
     DataDirectory.open(new FileDisk(data), "a", UUID::randomUUID, LogOptions.DEFAULT).close();
     Path file = data.resolve(path);
     Path outside = directory.resolve("outside");
@@ -98,9 +98,7 @@ class FileDiskTest extends DiskContract {
     assertThatThrownBy(
             () -> DataDirectory.open(new FileDisk(data), "a", UUID::randomUUID, LogOptions.DEFAULT))
         .isInstanceOf(StorageException.class)
-        .hasMessage(
-            data.toRealPath().resolve(data.relativize(file))
-                + " is a symbolic link; only the data directory itself may be one");
+        .hasMessage(file + " is a symbolic link; only the data directory itself may be one");
 
     assertThat(Files.isDirectory(outside) ? new byte[0] : Files.readAllBytes(outside))
         .isEqualTo(before);

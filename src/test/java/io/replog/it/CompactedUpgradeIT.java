@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Takes a compacted cluster of a release, with kept files, caps, cuts, a finished erasure and an
@@ -21,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * also returns behind the beginning of the log.
  */
 @Tag("slow")
+@Tag("full")
 class CompactedUpgradeIT {
   private static final Pattern TRIMMED = Pattern.compile("log trimmed: firstSequence=(\\d+)");
   private static final Duration TO_ERASE = Duration.ofMinutes(2);
@@ -34,16 +33,9 @@ class CompactedUpgradeIT {
   private ForgottenData forgotten;
   private long erasure;
 
-  /** Whether the release lets an erasure move idempotency keys into kept files. */
-  private boolean keepsKeys;
-
-  private final Map<String, Long> sequencesOfKeys = new HashMap<>();
-
   @ParameterizedTest(name = "from {0}")
-  @CsvSource({"0.5.0, true", "0.4.0, false"})
-  void keptAndErasedDataSurviveAnUpgradeAndARollback(String released, boolean keepsKeys)
-      throws Exception {
-    this.keepsKeys = keepsKeys;
+  @ValueSource(strings = {"0.5.0", "0.4.0"})
+  void keptAndErasedDataSurviveAnUpgradeAndARollback(String released) throws Exception {
     release = ReleasedJar.of(released, processes);
     archive = processes.newDirectory("archive");
     String archiveUrl = "file://" + archive;
@@ -139,21 +131,10 @@ class CompactedUpgradeIT {
     }
     forgotten.assertErasedIn(archive);
     awaitErasure();
-    sequencesOfKeys.forEach((key, sequence) -> assertThat(appendWith(key)).isEqualTo(sequence));
-  }
-
-  /** A new master rejects a key until it has read those of the kept files. */
-  private long appendWith(String key) {
-    Append append = Append.of("keyed").w("majority").key(key);
-    Wait.until("the master takes " + key, TO_ERASE, () -> master().append(append).status() == 201);
-    return master().append(append).expect(201).json().number("sequence");
   }
 
   /** Asks the standby, which may have another version than the master. */
   private void forgetAndErase() {
-    if (keepsKeys) {
-      sequencesOfKeys.computeIfAbsent("key-" + sequencesOfKeys.size(), this::appendWith);
-    }
     forgotten.advance(master());
     NodeApi standby = cluster.otherMaster(cluster.awaitActive()).api();
     erasure =

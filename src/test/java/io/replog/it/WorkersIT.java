@@ -50,6 +50,7 @@ import picocli.CommandLine;
 @Tag("slow")
 @Timeout(600)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("full")
 class WorkersIT {
   private static final String JSON = "application/json";
   private static final int STREAMS = 1000;

@@ -158,12 +158,14 @@ class CompactedUpgradeIT {
   private void assertReleasedProgramsWork() throws Exception {
     TestNode standby = cluster.otherMaster(cluster.awaitActive());
     String url = "--url=" + standby.url();
+    // since 0.5.0, a worker reports its failure, and then gets one append at a time
+    boolean reportsFailures = !release.path().endsWith("0.4.0.jar");
     assertThat(release.call(ReleasedPoolClient.class, standby.url()))
         .isEqualTo(
             List.of(
                 "capped [2,3,4]",
-                "worked [3,4] after 2",
-                "stored true",
+                reportsFailures ? "worked [3] after 2" : "worked [3,4] after 2",
+                reportsFailures ? "stored 3" : "stored 4",
                 "erased true",
                 "kept true"));
 

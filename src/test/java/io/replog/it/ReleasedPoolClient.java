@@ -39,7 +39,7 @@ public record ReleasedPoolClient(URI url) implements Callable<List<String>> {
             seen.add("worked " + claim.page().text() + " after " + claim.skipped());
             return Claim.Result.DONE_AND_STOP;
           });
-      seen.add("stored " + stream.position("worker").equals(ends.getLast()));
+      seen.add("stored " + (ends.indexOf(stream.position("worker")) + 1));
       seen.add("erased " + (client.erasure().erasedBefore() > 0));
       seen.add("kept " + (client.keptFiles() != null));
       return seen;

@@ -266,6 +266,7 @@ class ClusterTest {
         v.deduplication(),
         List.of(new ClusterView.Master("master-1", "http://m1:8080", NodeStatus.UNHEALTHY, null)),
         null,
-        forecast);
+        forecast,
+        List.of());
   }
 }

@@ -160,7 +160,8 @@ final class FakeNode implements Node, AutoCloseable {
         new ClusterView.Deduplication(1000, 4096, 60_000),
         List.of(),
         null,
-        null);
+        null,
+        List.of());
   }
 
   /** Appends and commits messages as one batch. */

@@ -101,7 +101,8 @@ class AppendStepsTest {
   void aSecondaryHoldsBackWhatOvertakesAndDropsWhatItHas() {
     late.node().setFaults(Faults.delayed(Duration.ofSeconds(1)));
     run.commit(master, "a");
-    late.node().setFaults(new Faults(Duration.ofSeconds(1), 0, false, 1, Set.of(), false));
+    late.node()
+        .setFaults(new Faults(Duration.ofSeconds(1), 0, false, 1, Set.of(), false, Duration.ZERO));
     run.commit(master, "lost");
     late.node().setFaults(Faults.delayed(Duration.ofSeconds(1)));
     run.commit(master, "early");
@@ -181,7 +182,7 @@ class AppendStepsTest {
   }
 
   private static Faults failing(boolean afterWrite) {
-    return new Faults(Duration.ZERO, 1, afterWrite, 0, Set.of(), false);
+    return new Faults(Duration.ZERO, 1, afterWrite, 0, Set.of(), false, Duration.ZERO);
   }
 
   private List<String> starting(String word) {

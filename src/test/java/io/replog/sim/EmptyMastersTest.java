@@ -111,7 +111,7 @@ class EmptyMastersTest {
     beginCopy(NANOS_PER_BYTE);
     startEmpty(second, 0);
 
-    first.switchFaults(new Faults(Duration.ZERO, 0, false, 0, Set.of(), true));
+    first.switchFaults(new Faults(Duration.ZERO, 0, false, 0, Set.of(), true, Duration.ZERO));
 
     assertThat(run.becomes(Duration.ofSeconds(12), () -> leads(second))).isTrue();
   }

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 class FullDiskTest {
   private static final Duration SOON = Duration.ofSeconds(10);
   private static final String LONG = "x".repeat(400);
-  private static final Faults FULL = new Faults(Duration.ZERO, 0, false, 0, Set.of(), true);
+  private static final Faults FULL =
+      new Faults(Duration.ZERO, 0, false, 0, Set.of(), true, Duration.ZERO);
 
   private final Scenario scenario = new Scenario(2, 2);
   private final SimNode master = scenario.node("master-0");

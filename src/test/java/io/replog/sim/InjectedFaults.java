@@ -33,10 +33,12 @@ final class InjectedFaults extends RecurringFault {
     RandomGenerator dice = random();
     return switch (dice.nextInt(6)) {
       case 0 -> Faults.delayed(Duration.ofMillis(1 + dice.nextInt(3000)));
-      case 1 -> new Faults(Duration.ZERO, rate(), false, 0, Set.of(), false);
-      case 2 -> new Faults(Duration.ZERO, rate(), true, 0, Set.of(), false);
-      case 3 -> new Faults(Duration.ZERO, 0, false, 0.5 * dice.nextDouble(), Set.of(), false);
-      case 4 -> new Faults(Duration.ZERO, 0, false, 0, others(node), false);
+      case 1 -> new Faults(Duration.ZERO, rate(), false, 0, Set.of(), false, Duration.ZERO);
+      case 2 -> new Faults(Duration.ZERO, rate(), true, 0, Set.of(), false, Duration.ZERO);
+      case 3 ->
+          new Faults(
+              Duration.ZERO, 0, false, 0.5 * dice.nextDouble(), Set.of(), false, Duration.ZERO);
+      case 4 -> new Faults(Duration.ZERO, 0, false, 0, others(node), false, Duration.ZERO);
       default ->
           new Faults(
               Duration.ofMillis(dice.nextInt(200)),
@@ -44,7 +46,8 @@ final class InjectedFaults extends RecurringFault {
               dice.nextBoolean(),
               0.2 * dice.nextDouble(),
               Set.of(),
-              dice.nextBoolean());
+              dice.nextBoolean(),
+              Duration.ZERO);
     };
   }
 

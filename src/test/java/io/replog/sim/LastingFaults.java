@@ -63,7 +63,8 @@ final class LastingFaults {
       case PAUSED -> node.pause();
       case CUT_OFF -> cluster.partition(List.of(node));
       case FULL -> fill(node, 0);
-      case OVER_QUOTA -> node.switchFaults(new Faults(Duration.ZERO, 0, false, 0, Set.of(), true));
+      case OVER_QUOTA ->
+          node.switchFaults(new Faults(Duration.ZERO, 0, false, 0, Set.of(), true, Duration.ZERO));
       // the reserve has two segments and more, and a disk with less than one counts as full
       case AT_RESERVE -> fill(node, node.directory().log().segmentBytes() * 7L / 4);
       case HANGING_FSYNC -> node.diskWaits().hang();

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 /** A secondary stores an entry, and loses it in a power failure before the fsync. */
 class LostCopyTest {
-  private static final Faults FAILING = new Faults(Duration.ZERO, 1, false, 0, Set.of(), false);
+  private static final Faults FAILING =
+      new Faults(Duration.ZERO, 1, false, 0, Set.of(), false, Duration.ZERO);
 
   private final SimClock clock = new SimClock(Trace.off());
   private final SimCluster cluster = SimCluster.ofThree(clock, 11, PlantedPortBug.NONE);

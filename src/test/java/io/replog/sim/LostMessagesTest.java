@@ -173,7 +173,8 @@ class LostMessagesTest {
   void aLostReportOfAFullDiskDoesNotLoseTheEntry() {
     start();
     SimNode secondary = cluster.node("secondary-1");
-    secondary.switchFaults(new Faults(Duration.ofMillis(400), 0, false, 0, Set.of(), true));
+    secondary.switchFaults(
+        new Faults(Duration.ofMillis(400), 0, false, 0, Set.of(), true, Duration.ZERO));
     loss.type = DeliveryFailed.class;
     var outcome = appendToAll();
     assertThat(clock.until(SOON, () -> loss.type == null)).isTrue();

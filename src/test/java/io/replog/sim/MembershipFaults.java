@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Sequences of {@link TriggeredFaults} that change the members and their stores. */
 final class MembershipFaults {
-  private static final Faults DEAF = new Faults(Duration.ZERO, 1, false, 0, Set.of(), false);
+  private static final Faults DEAF =
+      new Faults(Duration.ZERO, 1, false, 0, Set.of(), false, Duration.ZERO);
 
   private final SimClock clock;
   private final SimCluster cluster;

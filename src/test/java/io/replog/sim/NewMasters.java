@@ -23,7 +23,8 @@ public final class NewMasters {
     run.pass(Duration.ofSeconds(3));
     SimNode first = run.node("master-0");
     if (stepsDown) {
-      first.switchFaults(new Faults(Duration.ZERO, 0, false, 0, Set.of(), true)); // a full disk
+      first.switchFaults(
+          new Faults(Duration.ZERO, 0, false, 0, Set.of(), true, Duration.ZERO)); // a full disk
     } else {
       run.partition(first);
     }

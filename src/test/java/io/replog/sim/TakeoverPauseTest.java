@@ -67,7 +67,8 @@ class TakeoverPauseTest {
   @Test
   void aMasterThatStepsDownIsNotSilent() {
     start(2, 7);
-    first.switchFaults(new Faults(Duration.ZERO, 0, false, 0, Set.of(), true)); // a full disk
+    first.switchFaults(
+        new Faults(Duration.ZERO, 0, false, 0, Set.of(), true, Duration.ZERO)); // a full disk
     scenario.awaitMaster(second);
     assertThat(silentPredecessor()).isNull();
   }

@@ -41,7 +41,8 @@ public final class FaultsBody {
         member(members, "errorPhase", defaults.errorAfterWrite()),
         member(members, "drop", defaults.dropRate()),
         member(members, "partitionedFrom", defaults.partitionedFrom()),
-        member(members, "diskFull", defaults.diskFull()));
+        member(members, "diskFull", defaults.diskFull()),
+        Duration.ZERO);
   }
 
   @SuppressWarnings("unchecked") // value() returns the type of the default

@@ -1,5 +1,6 @@
 package io.replog.node.api;
 
+import io.replog.core.Condition;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.NodeRole;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param discovery state of the source that lists the secondaries, null if there is no such source
  * @param lossForecast which entries would be lost if nodes failed for good; null unless this node
  *     is the active master
+ * @param conditions those of this node, and on a master also of all nodes that it hears; ordered by
+ *     node id
  */
 public record ClusterView(
     @Nullable UUID clusterId,
@@ -47,7 +50,8 @@ public record ClusterView(
     Deduplication deduplication,
     List<Master> masters,
     @Nullable Discovery discovery,
-    @Nullable LossForecast lossForecast) {
+    @Nullable LossForecast lossForecast,
+    List<Condition> conditions) {
 
   /** Returns whether this node is the active master and accepts appends. */
   public boolean readWrite() {
@@ -65,17 +69,23 @@ public record ClusterView(
         committedSequence,
         nodes.stream().map(Secondary::withoutContact).toList(),
         masters.stream().map(Master::withoutContact).toList(),
-        discovery == null ? null : discovery.withoutContact());
+        discovery == null ? null : discovery.withoutContact(),
+        conditions.stream().map(Condition::withoutMeasurements).toList());
   }
 
   /** The same view with newer watermarks. */
   public ClusterView withWatermarks(long newLast, long newCommitted) {
-    return copy(newLast, newCommitted, nodes, masters, discovery);
+    return copy(newLast, newCommitted, nodes, masters, discovery, conditions);
+  }
+
+  /** The same view with other conditions. */
+  public ClusterView withConditions(List<Condition> newConditions) {
+    return copy(lastSequence, committedSequence, nodes, masters, discovery, newConditions);
   }
 
   /** The same view with another state of the member discovery, and with other masters. */
   public ClusterView with(@Nullable Discovery newDiscovery, List<Master> newMasters) {
-    return copy(lastSequence, committedSequence, nodes, newMasters, newDiscovery);
+    return copy(lastSequence, committedSequence, nodes, newMasters, newDiscovery, conditions);
   }
 
   private ClusterView copy(
@@ -83,7 +93,8 @@ public record ClusterView(
       long newCommitted,
       List<Secondary> newNodes,
       List<Master> newMasters,
-      @Nullable Discovery newDiscovery) {
+      @Nullable Discovery newDiscovery,
+      List<Condition> newConditions) {
     return new ClusterView(
         clusterId,
         node,
@@ -101,7 +112,8 @@ public record ClusterView(
         deduplication,
         newMasters,
         newDiscovery,
-        lossForecast);
+        lossForecast,
+        newConditions);
   }
 
   /** Reason why a node accepts no appends. */

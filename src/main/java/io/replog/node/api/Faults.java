@@ -14,6 +14,7 @@ import java.util.Set;
  * @param partitionedFrom ids of nodes with which this node exchanges no messages in either
  *     direction
  * @param diskFull whether the disk behaves as if it were full
+ * @param fsyncDelay time that each fsync of the data directory takes in addition
  */
 public record Faults(
     Duration delay,
@@ -21,11 +22,13 @@ public record Faults(
     boolean errorAfterWrite,
     double dropRate,
     Set<String> partitionedFrom,
-    boolean diskFull) {
-  public static final Faults NONE = new Faults(Duration.ZERO, 0, false, 0, Set.of(), false);
+    boolean diskFull,
+    Duration fsyncDelay) {
+  public static final Faults NONE =
+      new Faults(Duration.ZERO, 0, false, 0, Set.of(), false, Duration.ZERO);
 
   /** Faults that consist of a delay only. */
   public static Faults delayed(Duration delay) {
-    return new Faults(delay, 0, false, 0, Set.of(), false);
+    return new Faults(delay, 0, false, 0, Set.of(), false, Duration.ZERO);
   }
 }

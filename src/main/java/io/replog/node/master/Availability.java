@@ -190,7 +190,8 @@ final class Availability {
         context.config().deduplicationWindow(),
         List.of(),
         null,
-        lossForecast(reason == null));
+        lossForecast(reason == null),
+        List.of());
   }
 
   private void logChange(@Nullable ReadOnlyReason reason, int available, int majority) {

@@ -197,7 +197,8 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
         context.config().deduplicationWindow(),
         List.of(),
         null,
-        null);
+        null,
+        List.of());
   }
 
   /**

@@ -138,7 +138,8 @@ final class ReplicaStatusReporter {
         config.deduplicationWindow(),
         List.of(),
         null,
-        null);
+        null,
+        List.of());
   }
 
   private ClusterView.ReadOnlyReason readOnlyReason(boolean withdrawn) {

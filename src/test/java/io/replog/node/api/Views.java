@@ -36,7 +36,8 @@ public final class Views {
         new ClusterView.Deduplication(1, 1, 1),
         List.of(),
         null,
-        null);
+        null,
+        List.of());
   }
 
   public static ClusterView.Secondary secondary(String id, ReplicationState state, long last) {

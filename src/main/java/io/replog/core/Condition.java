@@ -1,0 +1,33 @@
+package io.replog.core;
+
+/**
+ * A reason why a node that answers cannot do its work. No safety rule depends on a condition.
+ *
+ * @param sinceMs milliseconds for which the node has had the condition
+ * @param detail the measurement, as a text for users
+ */
+public record Condition(String node, Kind condition, long sinceMs, String detail) {
+  /** The names are part of the HTTP API and of the protocol between nodes. */
+  public enum Kind {
+    /** The disk takes no entries, or has reached its reserve. */
+    DISK_FULL,
+    /** An fsync has failed. */
+    DISK_FAILED,
+    /** An fsync does not return. */
+    DISK_STALLED,
+    /** Fsyncs have been slow for some seconds. */
+    DISK_SLOW,
+    /** A master hears the secondaries late again and again, while another master does not. */
+    SLOW;
+
+    /** Returns whether the node stores nothing durably, instead of only being slow. */
+    public boolean stopsWork() {
+      return this != DISK_SLOW && this != SLOW;
+    }
+  }
+
+  /** Returns the same condition without the members that change while it lasts. */
+  public Condition withoutMeasurements() {
+    return new Condition(node, condition, 0, "");
+  }
+}

@@ -1384,6 +1384,7 @@ paths:
                     drop: 0.0
                     partitionedFrom: []
                     diskFull: false
+                    fsyncDelayMs: 0
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
     put:
@@ -1412,6 +1413,7 @@ paths:
                     drop: 0.0
                     partitionedFrom: []
                     diskFull: false
+                    fsyncDelayMs: 0
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
         "413": {$ref: "#/components/responses/TooLarge"}
@@ -2236,6 +2238,17 @@ components:
           description: What the loss of each node would cost; only of the active master
           items: {$ref: "#/components/schemas/AtRisk"}
         archive: {$ref: "#/components/schemas/Archive"}
+        conditions:
+          type: array
+          description: Why nodes that answer cannot do their work. A secondary lists its own, a master also those of all nodes that it hears. Absent on nodes of release 0.5.0 or earlier
+          items:
+            type: object
+            required: [node, condition, sinceMs, detail]
+            properties:
+              node: {type: string}
+              condition: {type: string, description: "DISK_FULL, DISK_FAILED, DISK_STALLED, DISK_SLOW or SLOW. Later releases may add kinds", example: DISK_STALLED}
+              sinceMs: {type: integer, format: int64, description: Milliseconds for which the node has had the condition}
+              detail: {type: string, description: The measurement as a text for operators}
         storage:
           type: object
           description: What fills this node's disk. Absent on nodes before release 0.5.0
@@ -2436,6 +2449,7 @@ components:
         drop: {type: number, minimum: 0, maximum: 1}
         partitionedFrom: {type: array, items: {type: string}}
         diskFull: {type: boolean}
+        fsyncDelayMs: {type: integer, format: int64, minimum: 0, maximum: 3600000, description: Each fsync takes this much longer}
       additionalProperties: false
     Health:
       type: object

@@ -3,6 +3,7 @@ package io.replog.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.Records;
+import io.replog.core.Condition;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.NodeRole;
@@ -94,7 +95,21 @@ class ClusterTest {
                 + "\"status\":\"HEALTHY\",\"voting\":true,\"state\":\"STREAMING\",\"lastSequence\":42,\"lag\":0,"
                 + "\"lastContactMs\":12},{\"node\":\"http://s1:8082\",\"role\":\"SECONDARY\","
                 + "\"url\":\"http://s1:8082\",\"status\":\"UNHEALTHY\",\"voting\":false,\"state\":\"RETRYING\","
-                + "\"lastSequence\":0,\"lag\":42}],\"storage\":{\"logBytes\":0,\"keptBytes\":0}}");
+                + "\"lastSequence\":0,\"lag\":42}],\"conditions\":[],"
+                + "\"storage\":{\"logBytes\":0,\"keptBytes\":0}}");
+  }
+
+  @Test
+  void aSickSecondaryKeepsItsStatusAndHasACondition() {
+    node.view =
+        node.view.withConditions(
+            List.of(new Condition("secondary-0", Condition.Kind.DISK_STALLED, 0, "5 s")));
+
+    assertThat(api.get("/cluster").body())
+        .contains("\"status\":\"HEALTHY\"")
+        .contains(
+            "\"conditions\":[{\"node\":\"secondary-0\",\"condition\":\"DISK_STALLED\","
+                + "\"sinceMs\":0,\"detail\":\"5 s\"}]");
   }
 
   @Test

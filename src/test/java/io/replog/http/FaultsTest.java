@@ -31,16 +31,17 @@ class FaultsTest {
             api.put(
                     "/faults",
                     "{\"errorRate\":0.5,\"errorPhase\":\"after\",\"drop\":1,"
-                        + "\"partitionedFrom\":[\"b\",\"a\"],\"diskFull\":true}")
+                        + "\"partitionedFrom\":[\"b\",\"a\"],\"diskFull\":true,\"fsyncDelayMs\":3600000}")
                 .body())
         .isEqualTo(
             "{\"delayMs\":500,\"errorRate\":0.5,\"errorPhase\":\"after\",\"drop\":1.0,"
-                + "\"partitionedFrom\":[\"a\",\"b\"],\"diskFull\":true}");
+                + "\"partitionedFrom\":[\"a\",\"b\"],\"diskFull\":true,\"fsyncDelayMs\":3600000}");
     assertThat(node.faults.partitionedFrom()).isEqualTo(Set.of("a", "b"));
+    assertThat(node.faults.fsyncDelay()).hasHours(1);
     assertThat(api.put("/faults", "{\"delayMs\":20}").body())
         .isEqualTo(
             "{\"delayMs\":20,\"errorRate\":0.0,\"errorPhase\":\"before\",\"drop\":0.0,"
-                + "\"partitionedFrom\":[],\"diskFull\":false}");
+                + "\"partitionedFrom\":[],\"diskFull\":false,\"fsyncDelayMs\":0}");
     assertThat(api.get("/faults").json()).containsEntry("delayMs", 20);
     Answer deleted = api.delete("/faults");
     assertThat(deleted.status()).isEqualTo(204);
@@ -57,6 +58,9 @@ class FaultsTest {
         "{\"delayMs\":-1}",
         "{\"delayMs\":\"soon\"}",
         "{\"delayMs\":3600001}",
+        "{\"fsyncDelayMs\":-1}",
+        "{\"fsyncDelayMs\":0.5}",
+        "{\"fsyncDelayMs\":3600001}",
         "{\"errorRate\":1.1}",
         "{\"errorRate\":-0.1}",
         "{\"errorRate\":\"NaN\"}",

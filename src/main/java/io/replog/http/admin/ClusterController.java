@@ -10,6 +10,7 @@ import io.micronaut.http.annotation.Produces;
 import io.micronaut.json.JsonMapper;
 import io.micronaut.serde.annotation.SerdeImport;
 import io.replog.config.NodeSettings.Appends;
+import io.replog.core.Condition;
 import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 @SerdeImport(ClusterView.Quorum.class)
 @SerdeImport(ClusterView.Deduplication.class)
 @SerdeImport(ClusterView.Discovery.class)
+@SerdeImport(value = Condition.class, mixin = ClusterController.AllMembers.class)
 @SerdeImport(value = VerifyReport.class, mixin = ClusterController.AllMembers.class)
 @SerdeImport(value = VerifyReport.NodeReport.class, mixin = ClusterController.AllMembers.class)
 final class ClusterController {

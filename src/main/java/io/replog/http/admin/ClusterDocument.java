@@ -7,6 +7,7 @@ import io.micronaut.json.tree.JsonNode;
 import io.micronaut.serde.annotation.Serdeable;
 import io.replog.archive.Archive;
 import io.replog.config.NodeSettings.Appends;
+import io.replog.core.Condition;
 import io.replog.core.Configuration;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
@@ -62,6 +63,7 @@ record ClusterDocument(
     @Nullable ArchiveState archive,
     @Nullable Streams streams,
     @Nullable Compaction compaction,
+    List<Condition> conditions,
     Storage storage) {
 
   /**
@@ -300,6 +302,7 @@ record ClusterDocument(
         ArchiveState.of(node),
         Streams.of(node.streams().stats()),
         Compaction.of(node.compaction()),
+        view.conditions(),
         Storage.of(node.storage()));
   }
 

@@ -19,7 +19,14 @@ import java.util.TreeSet;
  */
 public final class FaultsBody {
   private static final List<String> MEMBERS =
-      List.of("delayMs", "errorRate", "errorPhase", "drop", "partitionedFrom", "diskFull");
+      List.of(
+          "delayMs",
+          "errorRate",
+          "errorPhase",
+          "drop",
+          "partitionedFrom",
+          "diskFull",
+          "fsyncDelayMs");
   private static final Duration MAX_DELAY = Duration.ofHours(1);
 
   private static final int MAX_NODES = 1000;
@@ -42,7 +49,7 @@ public final class FaultsBody {
         member(members, "drop", defaults.dropRate()),
         member(members, "partitionedFrom", defaults.partitionedFrom()),
         member(members, "diskFull", defaults.diskFull()),
-        Duration.ZERO);
+        member(members, "fsyncDelayMs", defaults.fsyncDelay()));
   }
 
   @SuppressWarnings("unchecked") // value() returns the type of the default
@@ -65,13 +72,15 @@ public final class FaultsBody {
           }
           json.writeEndArray();
           json.writeBooleanField("diskFull", faults.diskFull());
+          json.writeNumberField("fsyncDelayMs", faults.fsyncDelay().toMillis());
           json.writeEndObject();
         });
   }
 
   private static Object value(String name, StrictJsonReader value) throws IOException {
     return switch (name) {
-      case "delayMs" -> Duration.ofMillis(value.wholeNumber(0, MAX_DELAY.toMillis()));
+      case "delayMs", "fsyncDelayMs" ->
+          Duration.ofMillis(value.wholeNumber(0, MAX_DELAY.toMillis()));
       case "errorRate", "drop" -> value.fraction();
       case "errorPhase" -> isAfter(value);
       case "partitionedFrom" -> nodes(value);

@@ -84,6 +84,24 @@ groups:
           summary: The disk of node {{ $labels.instance }} takes no entries
           description: The disk is full or has failed. The node stores no copies, and accepts no appends if it is the master.
           runbook: docs/operations.md#a-disk-is-full
+      - alert: ReplogDiskStalled
+        expr: replog_condition{condition="DISK_STALLED"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The disk of node {{ $labels.instance }} is stalled
+          description: The node answers, but its fsyncs take 5 s or longer. Appends that need its copy wait.
+          runbook: docs/operations.md#a-node-is-sick
+      - alert: ReplogNodeSlow
+        expr: max without (condition) (replog_condition{condition=~"DISK_STALLED|DISK_SLOW|SLOW"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Node {{ $labels.instance }} is slow
+          description: Its disk, processor or network delays appends. replog status names the condition and its remedy.
+          runbook: docs/operations.md#a-node-is-sick
       - alert: ReplogDamageFound
         expr: increase(replog_damage_found_total[1h]) > 0
         for: 0m

@@ -29,3 +29,29 @@ tests:
       - {eval_time: 12m, alertname: ReplogPoolVanished, exp_alerts: []}
       - {eval_time: 20m, alertname: ReplogPoolVanished, exp_alerts: []}
       - {eval_time: 60m, alertname: ReplogPoolVanished, exp_alerts: []}
+  - name: a disk is slow, stalls, and recovers
+    interval: 1m
+    input_series:
+      - series: replog_condition{instance="a",condition="DISK_SLOW"}
+        values: 1 1 1 0 0 0 0
+      - series: replog_condition{instance="a",condition="DISK_STALLED"}
+        values: 0 0 0 1 1 1 0
+    alert_rule_test:
+      - {eval_time: 3m, alertname: ReplogDiskStalled, exp_alerts: []}
+      - eval_time: 4m
+        alertname: ReplogDiskStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, condition: DISK_STALLED}
+            exp_annotations:
+              summary: The disk of node a is stalled
+              description: The node answers, but its fsyncs take 5 s or longer. Appends that need its copy wait.
+              runbook: docs/operations.md#a-node-is-sick
+      - eval_time: 5m
+        alertname: ReplogNodeSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: Node a is slow
+              description: Its disk, processor or network delays appends. replog status names the condition and its remedy.
+              runbook: docs/operations.md#a-node-is-sick
+      - {eval_time: 6m, alertname: ReplogNodeSlow, exp_alerts: []}

@@ -98,7 +98,7 @@ export function copiesOf(w) {
 }
 
 /** GET /cluster of each master-capable node that responds. */
-const answers = () => [cluster.own, ...masters.values()].filter((one) => one && one.role !== 'SECONDARY');
+export const answers = () => [cluster.own, ...masters.values()].filter((one) => one && one.role !== 'SECONDARY');
 
 /** The newest epoch decides: a master that was cut off may believe that it still leads. */
 function findLeader() {

@@ -12,11 +12,14 @@
  * @property {{node: string, status: string, state: string}[]} [nodes]
  * @property {{logBytes: number, keptBytes: number, freeBytes?: number, oldest?: Oldest, leftBehind?: {node: string, bytesToCopy: number}[]}} [storage]
  * @property {{retentionHeldBy?: {stream: string, sequence: number}, lowDisks?: LowDisk[]}} [streams]
+ * @property {Condition[]} [conditions]
  * @property {Compaction} [compaction]
  * @property {Archive} [archive]
  */
 
 /** @typedef {{sequence: number, reason: string, heldBy: string, remedy?: string, stuck: boolean}} Oldest */
+
+/** @typedef {{node: string, condition: string, sinceMs: number, detail: string}} Condition */
 
 /** @typedef {{node: string, freeBytes: number, reserveBytes: number}} LowDisk */
 

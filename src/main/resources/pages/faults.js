@@ -13,13 +13,14 @@ let changed = () => {};
 
 /** Names the active faults of a node; empty if there are none, or if the node did not return them. */
 export function activeFaults(id) {
-  const { delayMs, drop, errorRate, partitionedFrom, diskFull } = inForce.get(id) ?? { partitionedFrom: [] };
+  const { delayMs, drop, errorRate, partitionedFrom, diskFull, fsyncDelayMs } = inForce.get(id) ?? { partitionedFrom: [] };
   return [
     delayMs > 0 && `delay ${delayMs / 1000} s`,
     drop > 0 && `${Math.round(drop * 100)} % of messages lost`,
     errorRate > 0 && `${Math.round(errorRate * 100)} % errors`,
     partitionedFrom.length > 0 && `cut off${partitionedFrom.length === nodes().length - 1 ? '' : ` from ${partitionedFrom.join(', ')}`}`,
     diskFull && 'disk full',
+    fsyncDelayMs > 0 && `fsync delay ${fsyncDelayMs / 1000} s`,
   ].filter(Boolean).join(', ');
 }
 
@@ -51,13 +52,15 @@ async function reset(id) {
 
 function read(card) {
   const of = (name) => card.querySelector(`[name=${name}]`);
+  const millis = (name) => Math.max(0, Math.min(3_600_000, Math.round(Number(of(name).value) || 0)));
   return {
-    delayMs: Math.max(0, Math.min(3_600_000, Math.round(Number(of('delayMs').value) || 0))),
+    delayMs: millis('delayMs'),
     errorRate: Number(of('errorRate').value),
     errorPhase: of('errorPhase').value,
     drop: Number(of('drop').value),
     partitionedFrom: [...card.querySelectorAll('[name=partitionedFrom]:checked')].map((box) => box.value),
     diskFull: of('diskFull').checked,
+    fsyncDelayMs: millis('fsyncDelayMs') || undefined, // release 0.5.0 rejects the member, and no node starts with this fault
   };
 }
 
@@ -71,10 +74,10 @@ function fill(id) {
   card.disabled = !faults;
   if (!faults) return;
   byId(`problem-${id}`).replaceChildren();
-  for (const name of ['delayMs', 'errorRate', 'errorPhase', 'drop']) {
+  for (const name of ['delayMs', 'errorRate', 'errorPhase', 'drop', 'fsyncDelayMs']) {
     const field = card.querySelector(`[name=${name}]`);
     if (field === document.activeElement) continue;
-    const value = String(faults[name]);
+    const value = String(faults[name] ?? 0);
     if (field.tagName === 'SELECT' && ![...field.options].some((option) => option.value === value)) {
       field.append(h('option', { value }, name === 'errorPhase' ? value : `${Math.round(faults[name] * 100)} %`));
     }
@@ -92,17 +95,22 @@ function select(name, id, label, options) {
   return h('div', {}, h('label', { for: field }, label), h('select', { id: field, name }, options.map(([value, text]) => h('option', { value }, text))));
 }
 
+function delay(name, id, label) {
+  const field = `${name}-${id}`;
+  return h('div', {}, h('label', { for: field }, label), h('input', { id: field, name, type: 'number', min: 0, max: 3600000, step: 'any', inputmode: 'numeric', value: 0 }));
+}
+
 function cardOf(node, others) {
   const shares = SHARES.map((share) => [String(share), share === 0 ? 'none' : `${share * 100} %`]);
-  const delay = `delayMs-${node.id}`;
   return h('fieldset', { class: 'fault-card', 'data-faults': node.id, 'data-others': others.join(), onchange: (event) => put(node.id, read(event.currentTarget)) },
     h('legend', {}, node.id, ' ', h('span', { class: 'fault-state' })),
     h('div', { class: 'pair' },
-      h('div', {}, h('label', { for: delay }, 'Delay, ms'), h('input', { id: delay, name: 'delayMs', type: 'number', min: 0, max: 3600000, step: 'any', inputmode: 'numeric', value: 0 })),
-      select('drop', node.id, 'Messages lost', shares)),
+      delay('delayMs', node.id, 'Delay, ms'),
+      delay('fsyncDelayMs', node.id, 'Fsync delay, ms')),
     h('div', { class: 'pair' },
       select('errorRate', node.id, 'Errors', shares),
       select('errorPhase', node.id, 'Errors occur', [['before', 'before storing'], ['after', 'after storing']])),
+    select('drop', node.id, 'Messages lost', shares),
     h('div', { class: 'boxes', role: 'group', 'aria-label': `${node.id} is cut off from` },
       h('span', { class: 'boxes-name', 'aria-hidden': 'true' }, 'Cut off from'),
       others.map((other) => h('label', { class: 'check' }, h('input', { type: 'checkbox', name: 'partitionedFrom', value: other }), ` ${other}`))),

@@ -1,7 +1,9 @@
 // Draws the cluster: a card for each node, and a line from each master to each secondary.
 import { byId, calm, h, say, show } from './dom.js';
 import { cluster, nodes } from './cluster.js';
+import { conditions } from './conditions.js';
 import { activeFaults } from './faults.js';
+import { duration } from './format.js';
 import { linkTo } from './nodes.js';
 import { authorization } from './token.js';
 
@@ -70,10 +72,11 @@ function atRisk({ lost, answered, readOnly }) {
     readOnly ? ', appends stop' : ', appends go on with w=majority');
 }
 
-function stateOf(node) {
+function stateOf(node, [worst]) {
   if (node.deposed) return ['✕', 'replaced', 'bad'];
   if (node.role === 'MASTER' && node.reason === 'NO_QUORUM') return ['✕', 'no majority answers it', 'bad'];
   if (node.role === 'STANDBY' && node.status === 'UNHEALTHY' && node.last !== undefined) return ['✕', 'cut off from the secondaries', 'bad'];
+  if (worst && node.status === 'HEALTHY') return ['◐', 'answers, but is sick', worst.tone];
   if (node.state === 'CANNOT_STORE') return ['◐', STATES.CANNOT_STORE, 'warn'];
   return WORDS[node.status] ?? WORDS.UNKNOWN;
 }
@@ -90,7 +93,8 @@ function splitBrain(all) {
 }
 
 function card(node) {
-  const [sign, word, tone] = stateOf(node);
+  const sickness = conditions().filter((one) => one.node === node.id);
+  const [sign, word, tone] = stateOf(node, sickness);
   const role = node.role.toLowerCase();
   const faults = activeFaults(node.id);
   const isUnknown = node.role === 'STANDBY' && node.last === undefined; // it may have been the master
@@ -106,6 +110,8 @@ function card(node) {
     h('p', { class: `node-status ${tone}` }, h('span', { 'aria-hidden': 'true' }, `${sign} `), word,
       node.state && !['STREAMING', 'CANNOT_STORE'].includes(node.state) && node.status === 'HEALTHY' && ` · ${STATES[node.state]}`,
       node.mode === 'READ_ONLY' && !['NOT_ACTIVE', 'NO_QUORUM'].includes(node.reason) && ` · ${REASONS[node.reason] ?? 'read-only'}`),
+    sickness.map((one) => h('p', { class: `condition ${one.tone}` },
+      h('strong', {}, one.word), h('span', {}, ` for ${duration(one.sinceMs)}: ${one.detail}`))),
     h('dl', { class: 'numbers' },
       fact('last', node.last === undefined ? '–' : String(node.last)),
       node.role === 'SECONDARY' ? fact('lag', node.lag === undefined ? '–' : String(node.lag)) : null,

@@ -2,6 +2,7 @@
 // The header's list of what is stuck. Each item links to the view that explains it.
 import { byId, h, say, short } from './dom.js';
 import { cluster, nodes, onCluster } from './cluster.js';
+import { conditions } from './conditions.js';
 import { count, duration } from './format.js';
 import { REASONS, STATES } from './picture.js';
 import { isLate, onPools, pools } from './pools.js';
@@ -26,12 +27,20 @@ function ofReplication(lead) {
   const place = { view: 'replication' };
   if (lead === null) return [['bad', 'No master leads', place]];
   const absent = nodes().filter((node) => node.status === 'UNHEALTHY' && !node.deposed);
-  const blocked = (lead.nodes ?? []).filter((node) => node.status !== 'UNHEALTHY' && BLOCKED.includes(node.state));
+  const explained = conditions().filter(({ tone }) => tone === 'bad').map(({ node }) => node);
+  const blocked = (lead.nodes ?? []).filter((node) => node.status !== 'UNHEALTHY' && BLOCKED.includes(node.state) && !explained.includes(node.node));
   return [
     lead.mode !== 'READ_WRITE' && ['bad', `Appends have stopped: ${wordFor(REASONS, lead.modeReason)}`, place],
     absent.length > 0 && ['warn', absent.length === 1 ? `${absent[0].id} does not answer` : `${absent.length} nodes do not answer`, place],
     blocked.length > 0 && ['warn', blocked.length === 1 ? `${blocked[0].node}: ${wordFor(STATES, blocked[0].state)}` : `${blocked.length} nodes store nothing`, place],
   ];
+}
+
+/** @returns {Finding} */
+function ofSickNodes() {
+  const all = conditions();
+  const sick = new Set(all.map(({ node }) => node)).size;
+  return sick > 0 && [all[0].tone, sick === 1 ? `${all[0].node}: ${all[0].word}` : `${sick} nodes are sick`, { view: 'replication' }];
 }
 
 /** @returns {Finding[]} */
@@ -66,7 +75,7 @@ function ofStorage() {
 
 function draw() {
   const isKnown = cluster.connected && cluster.isSettled;
-  const all = isKnown ? [...ofReplication(cluster.lead), ...ofWorkers(), ...ofStorage()] : cluster.denied === null ? [] : ofWorkers();
+  const all = isKnown ? [...ofReplication(cluster.lead), ofSickNodes(), ...ofWorkers(), ...ofStorage()] : cluster.denied === null ? [] : ofWorkers();
   const found = all.filter((finding) => Array.isArray(finding)).toSorted(([one], [other]) => one.localeCompare(other));
   update(byId('stuck'),
     found.map(([tone, text, place]) => h('li', { class: tone }, link(place, {}, h('span', { 'aria-hidden': 'true' }, `${SIGNS[tone]} `), text))),

@@ -1,5 +1,7 @@
 package io.replog.client;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -51,6 +53,31 @@ public record ClusterView(
       @Nullable Long lag,
       @Nullable Long lastContactMs) {}
 
+  /**
+   * Why a node that answers cannot do its work.
+   *
+   * @param condition the kind, such as {@code DISK_STALLED}; later releases may add kinds
+   * @param sinceMs milliseconds for which the node has had the condition
+   * @param detail the measurement, as a text for users
+   */
+  public record Condition(String node, String condition, long sinceMs, String detail) {}
+
+  /**
+   * Returns the conditions of this node, and on a master or standby also those of the nodes that it
+   * hears. Nodes of release 0.5.0 or earlier report none.
+   */
+  public List<Condition> conditions() {
+    return parsed().objects("conditions").stream()
+        .map(
+            one ->
+                new Condition(
+                    requireNonNullElse(one.text("node"), "?"),
+                    requireNonNullElse(one.text("condition"), "?"),
+                    requireNonNullElse(one.number("sinceMs"), 0L),
+                    requireNonNullElse(one.text("detail"), "")))
+        .toList();
+  }
+
   /** Returns the state of the archive; null if the response names none. */
   public @Nullable ArchiveStatus archive() {
     return ArchiveStatus.in(json);
@@ -71,8 +98,12 @@ public record ClusterView(
 
   /** Returns an object in the response; null if there is none with this name. */
   @Nullable Json member(String name) {
+    return parsed().object(name);
+  }
+
+  private Json parsed() {
     try {
-      return json.isEmpty() ? null : Json.read(json).object(name);
+      return Json.read(json.isEmpty() ? "{}" : json);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

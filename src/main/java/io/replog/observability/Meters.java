@@ -14,6 +14,7 @@ public final class Meters {
   public static final String ROLE = "replog.role";
   public static final String WRITABLE = "replog.writable";
   public static final String DISK_WRITABLE = "replog.disk.writable";
+  public static final String CONDITION = "replog.condition";
   public static final String READY = "replog.ready";
   public static final String COPIES = "replog.copies";
   public static final String COPIES_MAJORITY = "replog.copies.majority";
@@ -99,6 +100,9 @@ public final class Meters {
    * Tag: {@code MASTER}, {@code STANDBY} or {@code SECONDARY}. The current role has the value 1.
    */
   public static final String ROLE_TAG = "role";
+
+  /** Tag: the kind of a condition, such as {@code DISK_STALLED}. */
+  public static final String CONDITION_TAG = "condition";
 
   /**
    * Tag: {@code HEALTHY}, {@code SUSPECTED} or {@code UNHEALTHY}. The current status has the value

@@ -1,6 +1,7 @@
 package io.replog.server;
 
 import io.replog.cluster.kubernetes.ClusterObjects.Event;
+import io.replog.core.Condition;
 import io.replog.core.NodeRole;
 import io.replog.core.ReplicationState;
 import io.replog.core.Seat;
@@ -24,6 +25,11 @@ final class ViewEvents {
     if (begins(ReadOnlyReason.DISK_FAILED, before, now)) {
       events.add(new Event(true, "DiskFailed", "the disk of " + self + " has failed"));
     }
+    List<Condition> known = reported(before).map(Condition::withoutMeasurements).toList();
+    reported(now)
+        .filter(one -> !known.contains(one.withoutMeasurements()))
+        .map(one -> "%s has %s: %s".formatted(one.node(), one.condition(), one.detail()))
+        .forEach(message -> events.add(new Event(true, "NodeSick", message)));
     if (now.role() != NodeRole.MASTER) {
       return events;
     }
@@ -45,6 +51,17 @@ final class ViewEvents {
         .map(node -> "the disk of " + node + " is full or has failed")
         .forEach(message -> events.add(new Event(true, "CannotStore", message)));
     return events;
+  }
+
+  /** Returns the master's own conditions, and those of the secondaries if it is active. */
+  private static Stream<Condition> reported(ClusterView view) {
+    return view.conditions().stream()
+        .filter(one -> one.node().equals(view.node()) || leads(view, one.node()));
+  }
+
+  private static boolean leads(ClusterView view, String secondary) {
+    return view.role() == NodeRole.MASTER
+        && view.nodes().stream().anyMatch(node -> node.node().equals(secondary));
   }
 
   private static boolean begins(ReadOnlyReason reason, ClusterView before, ClusterView now) {

@@ -142,6 +142,43 @@ class StatusTest {
   }
 
   @Test
+  void statusPrintsEachConditionOnceWithItsRemedy() {
+    node.answers(
+            200,
+            JSON,
+            """
+            {"node":"m0","role":"MASTER","masters":[{"node":"m1","status":"HEALTHY"}],"nodes":[
+             {"node":"s0","status":"HEALTHY"},{"node":"s1","status":"HEALTHY"},
+             {"node":"s2","status":"SUSPECTED"}],"conditions":[
+             {"node":"m0","condition":"DISK_SLOW","sinceMs":180000,"detail":"300 ms"},
+             {"node":"s0","condition":"DISK_STALLED","sinceMs":7100,"detail":"12 s"},
+             {"node":"s2","condition":"LATER","sinceMs":0,"detail":"a\\nb"}]}\
+            """)
+        .answersTo(
+            "/nodes/m1/cluster",
+            200,
+            JSON,
+            """
+            {"node":"m1","role":"STANDBY","conditions":[
+             {"node":"m1","condition":"DISK_FULL","sinceMs":1000,"detail":"no room"},
+             {"node":"s0","condition":"DISK_STALLED","sinceMs":8000,"detail":"13 s"}]}\
+            """);
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString().lines().skip(3).limit(5).map(row -> row.split(" +", -1)[2]))
+        .containsExactly("SICK", "SICK", "SICK", "HEALTHY", "SUSPECTED");
+    assertThat(out.toString().lines().skip(8))
+        .containsExactly(
+            "m0 has had DISK_SLOW for 3 min: 300 ms.",
+            "  Remedy: stop other users of the disk, or give the volume more IOPS.",
+            "m1 has had DISK_FULL for 1 s: no room.",
+            "  Remedy: enlarge the disk, or delete streams and trim the log.",
+            "s0 has had DISK_STALLED for 7 s: 12 s.",
+            "  Remedy: check the volume and the kernel's log; w=majority can avoid this disk.",
+            "s2 has had LATER for 0 s: a" + '\\' + "u000ab.",
+            "  Remedy: see docs/troubleshooting.md#a-node-is-sick of that node's release.");
+  }
+
+  @Test
   void statusWarnsOfTwoActiveMasters() {
     node.answers(
             200,

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.internal.ThreadExecutorMap;
 import io.replog.core.AppendOutcome.Refused;
 import io.replog.core.AppendOutcome.Unknown;
+import io.replog.core.Condition;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.Refusal;
@@ -191,6 +192,19 @@ class PrometheusTest {
             "storage":{"logBytes":150,"keptBytes":7,"freeBytes":900,"oldest":{"sequence":4,\
             "reason":"STREAM","heldBy":"a \\"b\\"","remedy":"delete it","stuck":true}}\
             """);
+  }
+
+  @Test
+  void aNodeExportsOnlyItsOwnConditions() {
+    api.node.view =
+        FakeNode.view(NodeRole.MASTER, List.of())
+            .withConditions(
+                List.of(
+                    new Condition("master-0", Condition.Kind.DISK_STALLED, 0, ""),
+                    new Condition("secondary-0", Condition.Kind.DISK_SLOW, 0, "")));
+    assertThat(scrape())
+        .containsPattern("replog_condition\\S*\"DISK_STALLED\"\\S* 1.0")
+        .containsPattern("replog_condition\\S*\"DISK_SLOW\"\\S* 0.0");
   }
 
   @Test

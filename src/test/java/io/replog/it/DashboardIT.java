@@ -210,6 +210,23 @@ class DashboardIT {
   }
 
   @Test
+  void theHeaderAndTheCardShowAStalledDisk() {
+    Locator delay = faults("secondary-1").locator("[name=fsyncDelayMs]");
+    delay.fill("600000");
+    delay.blur();
+    assertThat(node("secondary-1")).containsText("Fault: fsync delay 600 s");
+    choose("majority");
+    page.locator("#example").click();
+
+    assertThat(page.locator("#stuck")).containsText("secondary-1: disk stalled");
+    assertThat(node("secondary-1")).containsText("disk stalled for");
+    assertThat(node("secondary-1")).not().containsText("healthy");
+    faults("secondary-1").getByText("End faults").click();
+    assertThat(delay).hasValue("0");
+    assertThat(node("secondary-1")).containsText("healthy");
+  }
+
+  @Test
   void eachNodeShowsTheEffectOfItsLoss() {
     assertThat(node("master-0")).containsText("no entry gone, appends stop");
     assertThat(node("secondary-0")).containsText("no entry gone, appends go on");

@@ -61,6 +61,12 @@ class ScenarioIT {
     assertScenarioHolds("lost-write", 4);
   }
 
+  @Test
+  @Tag("full")
+  void theSickDiskScenarioRunsOnItsOwnCluster() {
+    assertScenarioHolds("sick-disk", 4);
+  }
+
   /** The first play ends with master-1 as the active master. */
   @Test
   void theSplitBrainScenarioCutsOffTheActiveMasterOfARunningCluster() {

@@ -51,6 +51,9 @@ final class StatusTable {
                 .findFirst()
                 .orElseGet(() -> viewOf(client, activeNode));
     boolean activeAnswers = activeView != null;
+    ClusterView best = activeView == null ? view : activeView;
+    List<ClusterView> answers = Stream.concat(Stream.of(view, best), masters.stream()).toList();
+    SickNodes sick = new SickNodes(answers);
     out.printf(
         "cluster %s%n%s  committed %s%s%n",
         TerminalWriter.escapeLine(out, or(view.clusterId())),
@@ -68,7 +71,7 @@ final class StatusTable {
     table.row(
         view.node(),
         view.role(),
-        "HEALTHY",
+        sick.status(view.node(), "HEALTHY"),
         or(view.lastSequence()),
         view.role().equals("MASTER") ? "0" : "-",
         or(view.epoch()),
@@ -80,7 +83,7 @@ final class StatusTable {
       table.row(
           or(active.node()),
           "MASTER",
-          activeAnswers ? "HEALTHY" : "no answer",
+          activeAnswers ? sick.status(best.node(), "HEALTHY") : "no answer",
           "-",
           "-",
           "-",
@@ -88,7 +91,7 @@ final class StatusTable {
           or(active.url()));
     }
     for (ClusterView.NodeView master : view.masters()) {
-      masterRow(view, master, masters, table);
+      masterRow(view, master, masters, sick, table);
     }
     for (ClusterView.NodeView other : view.nodes()) {
       if (!other.node().equals(view.node())) {
@@ -97,7 +100,7 @@ final class StatusTable {
             other.node(),
             or(other.role())
                 + (known && Boolean.FALSE.equals(other.voting()) ? " (not voting)" : ""),
-            or(other.status()),
+            sick.status(other.node(), or(other.status())),
             known ? or(other.lastSequence()) : "-",
             known ? or(other.lag()) : "-",
             // a secondary that streams has reconciled its log with the master's, so it is in its
@@ -108,6 +111,7 @@ final class StatusTable {
       }
     }
     table.print(out);
+    sick.print(out);
     if (view.modeDetail() != null) {
       out.println(
           TerminalWriter.escapeLine(
@@ -129,22 +133,20 @@ final class StatusTable {
       leading = leading(now == null ? view : now, otherMasters(client, view));
     }
     printSplitBrain(leading, out);
-    MachineWarning.of(activeView == null ? view : activeView)
+    MachineWarning.of(best)
         .ifPresent(warning -> out.println(TerminalWriter.escapeLine(out, warning)));
-    printAtRisk(activeView == null ? view.atRisk() : activeView.atRisk(), out);
-    ClusterView best = activeView == null ? view : activeView;
+    printAtRisk(best.atRisk(), out);
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
     printStreams(StreamsStatus.of(best), out);
     printCompaction(CompactionStatus.of(best), out);
     Map<String, LowDisk> lowDisks = new TreeMap<>();
-    Stream.concat(Stream.of(view, best), masters.stream())
+    answers.stream()
         .flatMap(one -> StreamsStatus.lowDisks(one).stream())
         .forEach(disk -> lowDisks.put(disk.node(), disk));
     lowDisks.values().forEach(disk -> printLowDisk(disk, out));
     if (StorageStatus.of(best) != null) {
       out.flush(); // a secondary that has just stopped takes seconds
-      List<ClusterView> views = new ArrayList<>(List.of(view, best));
-      views.addAll(masters);
+      List<ClusterView> views = new ArrayList<>(answers);
       views.addAll(
           viewsOf(client, view.nodes().stream().filter(node -> "HEALTHY".equals(node.status()))));
       StorageLines.print(views, best, wantsRemedy, out);
@@ -266,7 +268,11 @@ final class StatusTable {
   }
 
   private static void masterRow(
-      ClusterView view, ClusterView.NodeView master, List<ClusterView> answers, Table table) {
+      ClusterView view,
+      ClusterView.NodeView master,
+      List<ClusterView> answers,
+      SickNodes sick,
+      Table table) {
     ClusterView own =
         answers.stream()
             .filter(answer -> answer.node().equals(master.node()))
@@ -275,7 +281,10 @@ final class StatusTable {
     table.row(
         master.node(),
         own != null ? own.role() : isActive(view, master.node()) ? "MASTER" : "STANDBY",
-        own == null ? "UNHEALTHY" : own.role().equals("MASTER") ? "HEALTHY" : or(master.status()),
+        own == null
+            ? "UNHEALTHY"
+            : sick.status(
+                own.node(), own.role().equals("MASTER") ? "HEALTHY" : or(master.status())),
         own != null ? or(own.lastSequence()) : "-",
         "-",
         own != null ? or(own.epoch()) : "-",

@@ -24,7 +24,8 @@ public final class ScenarioFiles {
           "quorum",
           "failover",
           "split-brain",
-          "lost-write");
+          "lost-write",
+          "sick-disk");
 
   private ScenarioFiles() {}
 

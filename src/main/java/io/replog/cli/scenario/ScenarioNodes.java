@@ -132,6 +132,7 @@ final class ScenarioNodes implements AutoCloseable {
           case Step.Errors errors -> before.withErrors(errors.share(), errors.after());
           case Step.Drop drop -> before.withDrop(drop.share());
           case Step.DiskFull() -> before.withDiskFull(true);
+          case Step.FsyncDelay delay -> before.withFsyncDelay(delay.length());
           case Step.Partition partition -> before.withPartitionedFrom(cutFrom(member, partition));
         };
     broken.put(member.id(), after); // before the request, because its response may be lost

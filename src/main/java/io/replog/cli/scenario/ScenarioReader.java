@@ -41,6 +41,7 @@ public final class ScenarioReader {
           "errors",
           "drop",
           "diskFull",
+          "fsyncDelay",
           "partition",
           "heal",
           "wait",
@@ -214,6 +215,11 @@ public final class ScenarioReader {
           new Step.InjectFault(
               line, new Step.Drop(needed(map, "share", map.share("share"))), nodes(map, action));
       case "diskFull" -> new Step.InjectFault(line, new Step.DiskFull(), nodes(map, action));
+      case "fsyncDelay" ->
+          new Step.InjectFault(
+              line,
+              new Step.FsyncDelay(needed(map, "length", map.duration("length"))),
+              nodes(map, action));
       case "partition" ->
           new Step.InjectFault(
               line,

@@ -15,7 +15,9 @@ enum StatusFact {
   EPOCH("epoch"),
   AVAILABLE("available"),
   /** Number of healthy secondaries that vote, counted in the list of nodes. */
-  VOTING("voting");
+  VOTING("voting"),
+  /** The first condition of the node itself, or {@code NONE}. */
+  CONDITION("condition");
 
   final String word;
 
@@ -30,6 +32,8 @@ enum StatusFact {
       case MODE -> List.of("READ_WRITE", "READ_ONLY");
       case MODE_REASON ->
           List.of("NO_QUORUM", "NOT_ACTIVE", "DISK_FULL", "DISK_FAILED", "LOG_DAMAGED");
+      case CONDITION ->
+          List.of("NONE", "DISK_FULL", "DISK_FAILED", "DISK_STALLED", "DISK_SLOW", "SLOW");
       case ACTIVE, EPOCH, AVAILABLE, VOTING -> List.of();
     };
   }
@@ -51,6 +55,12 @@ enum StatusFact {
       case EPOCH -> view.epoch();
       case AVAILABLE -> quorum == null ? null : quorum.available();
       case VOTING -> view.nodes().stream().filter(StatusFact::isHealthyVoter).count();
+      case CONDITION ->
+          view.conditions().stream()
+              .filter(one -> one.node().equals(view.node()))
+              .map(ClusterView.Condition::condition)
+              .findFirst()
+              .orElse("NONE");
     };
   }
 

@@ -76,6 +76,9 @@ public sealed interface Step {
   /** Lets writes to the log fail as if the disk were full. */
   record DiskFull() implements Fault {}
 
+  /** Lengthens each fsync. The pace does not apply, because conditions have fixed limits. */
+  record FsyncDelay(Duration length) implements Fault {}
+
   /**
    * Cuts the connections to other nodes in both directions. An empty list means all other nodes.
    */

@@ -44,6 +44,8 @@ final class StepText {
                   errors.after() ? "after storing the entries" : "before storing the entries");
       case Step.Drop drop -> "drops messages with probability " + drop.share();
       case Step.DiskFull() -> "has a full disk";
+      case Step.FsyncDelay delay ->
+          "takes " + ScenarioReporter.seconds(delay.length()) + " for each fsync";
       case Step.Partition partition ->
           "is partitioned from "
               + (partition.from().isEmpty()

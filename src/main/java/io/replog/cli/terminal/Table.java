@@ -16,17 +16,18 @@ import picocli.CommandLine.Help.Ansi.Style;
  */
 public final class Table {
   private static final Map<String, IStyle> COLORS =
-      Map.of(
-          "HEALTHY", Style.fg_green,
-          "READ_WRITE", Style.fg_green,
-          "yes", Style.fg_green,
-          "SUSPECTED", Style.fg_yellow,
-          "READ_ONLY", Style.fg_yellow,
-          "no answer", Style.fg_yellow,
-          "UNHEALTHY", Style.fg_red,
-          "DIVERGED", Style.fg_red,
-          "OTHER_CLUSTER", Style.fg_red,
-          "no", Style.fg_red);
+      Map.ofEntries(
+          Map.entry("HEALTHY", Style.fg_green),
+          Map.entry("READ_WRITE", Style.fg_green),
+          Map.entry("yes", Style.fg_green),
+          Map.entry("SUSPECTED", Style.fg_yellow),
+          Map.entry("READ_ONLY", Style.fg_yellow),
+          Map.entry("no answer", Style.fg_yellow),
+          Map.entry("UNHEALTHY", Style.fg_red),
+          Map.entry("SICK", Style.fg_red),
+          Map.entry("DIVERGED", Style.fg_red),
+          Map.entry("OTHER_CLUSTER", Style.fg_red),
+          Map.entry("no", Style.fg_red));
   private static final int TERMINAL_WIDTH = 80;
 
   private final List<List<String>> rows = new ArrayList<>();

@@ -12,8 +12,10 @@ import io.micronaut.runtime.server.event.ServerStartupEvent;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.replog.archive.Archive;
+import io.replog.core.Condition;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
+import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.Quorum;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.ClusterView.Secondary;
@@ -90,6 +92,12 @@ final class NodeMetrics {
     gauge(
         Meters.COPIES_MAJORITY, "Copies that form a majority", n -> ofQuorum(n, Quorum::majority));
     gauge(Meters.COPIES_AVAILABLE, "Copies that respond", n -> ofQuorum(n, Quorum::available));
+    for (Condition.Kind kind : Condition.Kind.values()) {
+      Gauge.builder(Meters.CONDITION, node, n -> toNumber(hasOwn(n.cluster(), kind)))
+          .description("1 while this node has the condition")
+          .tag(Meters.CONDITION_TAG, kind.name())
+          .register(registry);
+    }
     for (NodeRole role : NodeRole.values()) {
       Gauge.builder(Meters.ROLE, node, n -> toNumber(n.role() == role))
           .description("1 for the current role of this node")
@@ -264,6 +272,11 @@ final class NodeMetrics {
     return reason == null
         || reason == ReadOnlyReason.NO_QUORUM
         || reason == ReadOnlyReason.NOT_ACTIVE;
+  }
+
+  private static boolean hasOwn(ClusterView view, Condition.Kind kind) {
+    return view.conditions().stream()
+        .anyMatch(one -> one.condition() == kind && one.node().equals(view.node()));
   }
 
   private static boolean hasArchiveError(Node node) {

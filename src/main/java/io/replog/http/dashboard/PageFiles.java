@@ -48,6 +48,7 @@ final class PageFiles {
           "append.js",
           "chart.umd.min.js",
           "cluster.js",
+          "conditions.js",
           "confirm.js",
           "dashboard.js",
           "documents.js",

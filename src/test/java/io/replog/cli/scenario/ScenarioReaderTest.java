@@ -117,6 +117,8 @@ class ScenarioReaderTest {
           - waits: m                    | s, line 3: 'waits' refers to the unknown name 'm'; defined by earlier steps: none
           - {errors: sub1, share: 2}    | s, line 3: 'share' is '2'; it must be a share from 0 to 1
           - {status: master, expect: {}} | s, line 3: 'expect' must contain at least one of role, mode,
+          - fsyncDelay: sub1            | s, line 3: this step requires 'length'
+          - {status: sub1, expect: {condition: ill}} | s, line 3: 'condition' is 'ill'
           - {wait: 1s, wait: 2s}        | s, line 3: 'wait' is defined twice
           - {append: [a                 | s, line 4: invalid YAML
           """)
@@ -131,6 +133,14 @@ class ScenarioReaderTest {
     assertThatThrownBy(
             () -> read("- wait: 1s\n- append: a\n  w: 1\n  expect:\n    status: [201]\n    x: 1\n"))
         .hasMessageStartingWith("s, line 8: unknown member 'x' in 'expect'");
+  }
+
+  @Test
+  void paceLeavesTheDelayOfFsyncs() throws BadScriptException {
+    String script = "title: t\nsteps:\n- {fsyncDelay: sub1, length: 6s}";
+    assertThat(ScenarioReader.read("s", script, 0.2).steps())
+        .containsExactly(
+            new Step.InjectFault(3, new Step.FsyncDelay(Duration.ofSeconds(6)), List.of("sub1")));
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -121,6 +122,11 @@ final class FailingDisk implements Disk {
   @Override
   public Closeable lock(String path, boolean shared) throws IOException {
     return disk.lock(path, shared);
+  }
+
+  @Override
+  public void delayFsyncs(Duration delay) {
+    disk.delayFsyncs(delay);
   }
 
   @Override

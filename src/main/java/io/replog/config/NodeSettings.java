@@ -172,7 +172,13 @@ public record NodeSettings(
               "How long the secondaries must not have heard from the master before a standby can"
                   + " take over. Each secondary adds a random time of up to the same length. Must"
                   + " be above `heartbeat`.")
-          Duration electionTimeout) {}
+          Duration electionTimeout,
+      @Setting(name = "handover.when-slow", byDefault = "true")
+          @Doc(
+              "An active master with the condition `DISK_SLOW` or `SLOW` hands over to a standby"
+                  + " that is better off. A master whose disk is full or stalled does so in any"
+                  + " case.")
+          boolean handsOverWhenSlow) {}
 
   /** Limits and retries of the replication to one secondary. */
   public record Replication(

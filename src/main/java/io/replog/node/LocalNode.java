@@ -13,6 +13,7 @@ import io.replog.node.api.StreamApi;
 import io.replog.node.evidence.EquivocationDetector;
 import io.replog.node.evidence.EquivocationProofs;
 import io.replog.node.evidence.EvidenceKeys;
+import io.replog.node.health.Health;
 import io.replog.node.local.CatalogEntries;
 import io.replog.node.local.DiskGuard;
 import io.replog.node.local.FaultGate;
@@ -60,6 +61,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
 
   final LocalLog localLog;
   final LocalHistory history;
+  final Health health;
   final FaultGate faultGate;
   final EvidenceKeys keys;
   final EquivocationDetector detector;
@@ -89,6 +91,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
     CatalogEntries catalogEntries = new CatalogEntries(directory);
     this.localLog = new LocalLog(directory, this.loop, syncThread, catalogEntries);
     this.history = new LocalHistory(directory, this.loop, localLog, catalogEntries);
+    this.health = new Health(config.id(), config.detection(), loop::nanoTime, localLog::fsyncs);
     this.faultGate = new FaultGate(initialFaults, random);
     this.keys = keys;
     this.detector =
@@ -174,7 +177,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
       lastFailure = reason;
       LOG.warn("leaving the role after a disk error node={} reason={}", config.id(), reason);
     }
-    localLog.standBack();
+    health.onDiskError();
     restartRole();
     return true;
   }
@@ -320,6 +323,8 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
   public final void setFaults(Faults newFaults) {
     boolean shorterDelay = newFaults.delay().compareTo(faultGate.faults().delay()) < 0;
     faultGate.set(newFaults);
+    localLog.disk().delayFsyncs(newFaults.fsyncDelay()); // the node's thread may wait for it
+
     loop.execute(
         () -> {
           localLog.setFull(newFaults.diskFull());

@@ -41,6 +41,7 @@ import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
+import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusRequest;
@@ -91,6 +92,9 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   private volatile ClusterView view;
   private volatile Load load = new Load(0, Map.of(), 0);
   private volatile boolean stopped;
+  private volatile boolean mayHandOver;
+  private volatile boolean isSickStandby;
+  private volatile boolean isReady;
   private StreamApi.@Nullable Hold streamHold;
   private CompactionApi.@Nullable Status shownCompaction;
 
@@ -117,7 +121,16 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     super(config, directory, loop, syncThread, random, initialFaults, keys);
     this.context =
         new MasterContext(
-            config, this.loop, localLog, history, faultGate, random, environment, keys, detector);
+            config,
+            this.loop,
+            localLog,
+            history,
+            health,
+            faultGate,
+            random,
+            environment,
+            keys,
+            detector);
     if (!config.streams().enabled()) {
       localLog.streams().undescribed().watch();
     }
@@ -187,7 +200,18 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     localLog.checkDisk();
     localLog.tickStreams();
     history.tick();
-    context.secondaries().all().forEach(PeerSession::tick);
+    context
+        .secondaries()
+        .all()
+        .forEach(session -> session.tick(health.allowanceFor(session.node())));
+    health.examine(
+        localLog.symptoms(),
+        context.secondaries().all().stream()
+            .filter(PeerSession::hasReported)
+            .mapToLong(PeerSession::lateMillis)
+            .min()
+            .orElse(0));
+    context.reportHealth(phases.phase().copiedSequence());
     phases.phase().tick();
     context.kept().tick();
     detector.tick();
@@ -200,6 +224,13 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     StreamApi.Hold hold = streams().stats().hold();
     boolean changed = !now.equalsIgnoringContact(view) || !Objects.equals(hold, streamHold);
     view = now;
+    mayHandOver = phases.phase() instanceof ActiveMaster active && active.mayHandOver();
+    isSickStandby = now.active() != null && health.shouldLeaveClientsTo(now.active().node());
+    isReady =
+        now.active() != null
+            && (now.role() == NodeRole.MASTER
+                ? now.readOnlyReason() != ClusterView.ReadOnlyReason.NOT_ACTIVE || mayHandOver
+                : now.membership().committed().version() > 0 && !isSickStandby);
     streamHold = hold;
     changed |= !Objects.equals(compaction(), shownCompaction);
     shownCompaction = compaction();
@@ -213,7 +244,10 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     if (discovery != null && phase instanceof BootstrapPhase founding) {
       discovery = discovery.withWaitReason(founding.notLeadingReason());
     }
-    return phase.view().with(discovery, context.otherMasters().view());
+    return phase
+        .view()
+        .with(discovery, context.otherMasters().view())
+        .withConditions(health.conditions());
   }
 
   private Load currentLoad() {
@@ -328,6 +362,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         context.otherMasters().heard(node, url, store);
         context.kept().onMasterHeard(node);
       }
+      case HealthReport report -> health.onReport(report, !report.node().equals(session.node()));
       case ArchiveReport report -> history.archiveNote().learn(report.state());
       case WrongCluster(UUID cluster) ->
           LOG.warn(
@@ -339,9 +374,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
           when !detector.isValidAttestation(session.node(), attestation) -> {}
       default -> {
         long takeovers = phases.takeovers();
+        boolean led = phases.phase() instanceof ActiveMaster;
         phases.phase().onMessage(session, message);
-        if (phases.takeovers() > takeovers) {
-          refresh(); // a master that has just taken over is ready at once
+        if (phases.takeovers() > takeovers || (led && !(phases.phase() instanceof ActiveMaster))) {
+          refresh(); // a master that has just taken over is ready at once, and a fenced one
+          // forwards
         }
       }
     }
@@ -596,11 +633,17 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
    */
   @Override
   public boolean isReady() {
-    ClusterView now = view;
-    return now.active() != null
-        && (now.role() == NodeRole.MASTER
-            ? now.readOnlyReason() != ClusterView.ReadOnlyReason.NOT_ACTIVE
-            : now.membership().committed().version() > 0 && context.kept().isReady());
+    return isReady && (role() == NodeRole.MASTER || context.kept().isReady());
+  }
+
+  @Override
+  public boolean isSickStandby() {
+    return isSickStandby;
+  }
+
+  @Override
+  public boolean mayHandOver() {
+    return mayHandOver;
   }
 
   /**

@@ -74,6 +74,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
             this.loop,
             localLog,
             history,
+            health,
             faultGate,
             manualEntryStore,
             random,
@@ -102,6 +103,8 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     localLog.checkDisk();
     role.reportFreeSpace();
     localLog.tickStreams();
+    health.examine(localLog.symptoms(), 0);
+    role.reportHealth();
     history.tick();
     role.kept().tick();
     role.steps().tick();

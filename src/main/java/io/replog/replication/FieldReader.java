@@ -1,6 +1,7 @@
 package io.replog.replication;
 
 import io.replog.core.ArchiveState;
+import io.replog.core.Condition;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
@@ -13,6 +14,7 @@ import io.replog.evidence.Signature;
 import io.replog.evidence.Signed;
 import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.Heads;
+import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.nio.ByteBuffer;
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * java.nio.BufferUnderflowException} if a field extends beyond the buffer.
  */
 final class FieldReader {
+  private static final int MAX_CONDITIONS = 32;
+
   private final ByteBuffer in;
 
   FieldReader(ByteBuffer in) {
@@ -140,6 +144,25 @@ final class FieldReader {
       heads.add(head());
     }
     return heads;
+  }
+
+  /** Omits the conditions that only a later release knows. */
+  HealthReport health() throws MalformedMessageException {
+    String node = text();
+    long serial = number();
+    List<Condition> conditions = new ArrayList<>();
+    for (int left = count(MAX_CONDITIONS, "conditions"); left > 0; left--) {
+      String name = text();
+      long sinceMs = number();
+      String detail = text();
+      for (Condition.Kind kind : Condition.Kind.values()) {
+        if (kind.name().equals(name)) {
+          conditions.add(new Condition(node, kind, sinceMs, detail));
+        }
+      }
+    }
+    return new HealthReport(
+        node, serial, conditions, number(), number(), number(), flag(), number());
   }
 
   DiskReport disk() throws MalformedMessageException {

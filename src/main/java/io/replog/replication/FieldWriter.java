@@ -1,6 +1,7 @@
 package io.replog.replication;
 
 import io.replog.core.ArchiveState;
+import io.replog.core.Condition;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
@@ -184,6 +185,11 @@ final class FieldWriter {
 
   FieldWriter disks(List<DiskReport> values) {
     return list(values, this::disk);
+  }
+
+  FieldWriter conditions(List<Condition> values) {
+    return list(
+        values, one -> text(one.condition().name()).number(one.sinceMs()).text(one.detail()));
   }
 
   private <T> FieldWriter list(List<T> values, Consumer<T> write) {

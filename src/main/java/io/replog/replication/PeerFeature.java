@@ -21,6 +21,9 @@ public enum PeerFeature {
   /** {@link PeerMessage.FreeSpace} */
   FREE_SPACE("free-space"),
 
+  /** {@link PeerMessage.HealthReport} */
+  HEALTH("health"),
+
   /** {@link PeerMessage.KeptMessage}. A node that has used compaction requires it of its peers. */
   KEPT_FILES("kept-files"),
 

@@ -1,6 +1,7 @@
 package io.replog.replication;
 
 import io.replog.core.ArchiveState;
+import io.replog.core.Condition;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.Membership;
@@ -149,8 +150,8 @@ public sealed interface PeerMessage {
   record FetchRequest(long fromSequence) implements ToSecondary {}
 
   /**
-   * The master is shutting down. The receivers may elect a new master without waiting for the
-   * election timeout.
+   * The master is shutting down, or is sick. The receivers may elect a new master without waiting
+   * for the election timeout.
    */
   record StepDown(Mastership mastership) implements ToSecondary {}
 
@@ -381,6 +382,35 @@ public sealed interface PeerMessage {
     @Override
     public PeerFeature feature() {
       return PeerFeature.READ_INDEX;
+    }
+  }
+
+  /**
+   * Whether a node can work. A node sends it at every heartbeat while it has something to report,
+   * and a master also while another master has. A secondary forwards the reports of masters to the
+   * other masters.
+   *
+   * @param serial rises while the node's process runs, because reports take several ways
+   * @param fsyncMillis how long its next fsync is likely to take
+   * @param lateMillis for how much of the last seconds this master has missed its best secondary
+   * @param copiedSequence how far this standby has the committed log on disk; -1 unless the node
+   *     could take over
+   * @param isLow whether its disk is low on space
+   * @param slowHandovers how many handovers for slowness this master knows of
+   */
+  record HealthReport(
+      String node,
+      long serial,
+      List<Condition> conditions,
+      long fsyncMillis,
+      long lateMillis,
+      long copiedSequence,
+      boolean isLow,
+      long slowHandovers)
+      implements ToSecondary, FromSecondary {
+    @Override
+    public PeerFeature feature() {
+      return PeerFeature.HEALTH;
     }
   }
 

@@ -14,6 +14,7 @@ import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.Heads;
+import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.Heartbeat;
 import io.replog.replication.PeerMessage.KeptChunk;
 import io.replog.replication.PeerMessage.KeptRequest;
@@ -89,6 +90,7 @@ public final class PeerMessageCodec {
   private static final int KEPT_STATUS = 36;
   private static final int KEPT_REQUEST = 37;
   private static final int KEPT_CHUNK = 38;
+  private static final int HEALTH_REPORT = 39;
   private static final int STATUS_RESPONSE = 65;
   private static final int VOTE_RESPONSE = 66;
   private static final int ACKNOWLEDGE = 67;
@@ -262,6 +264,16 @@ public final class PeerMessageCodec {
       case KeptChunk m ->
           out.type(KEPT_CHUNK).hash(m.name()).number(m.position()).number(m.fileBytes());
       case ArchiveReport m -> out.type(ARCHIVE_REPORT).archiveState(m.state());
+      case HealthReport m ->
+          out.type(HEALTH_REPORT)
+              .text(m.node())
+              .number(m.serial())
+              .conditions(m.conditions())
+              .number(m.fsyncMillis())
+              .number(m.lateMillis())
+              .number(m.copiedSequence())
+              .flag(m.isLow())
+              .number(m.slowHandovers());
       case FreeSpace m ->
           out.type(FREE_SPACE)
               .number(m.usableBytes())
@@ -373,6 +385,7 @@ public final class PeerMessageCodec {
       case KEPT_CHUNK ->
           new KeptChunk(fields.hash(), fields.number(), fields.number(), frames(in, owned));
       case ARCHIVE_REPORT -> new ArchiveReport(fields.archiveState());
+      case HEALTH_REPORT -> fields.health();
       case FREE_SPACE -> new FreeSpace(fields.number(), fields.number(), fields.number());
       default -> throw new MalformedMessageException("unknown message type " + type);
     };

@@ -14,6 +14,7 @@ import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
+import io.replog.storage.log.FsyncTimes;
 import io.replog.storage.log.GroupCommit;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
@@ -384,10 +385,16 @@ public final class DataDirectory implements Closeable {
    * @param listener receives the result of each round, on that thread
    */
   public GroupCommit groupCommit(Executor syncThread, Consumer<SyncResult> listener) {
+    return groupCommit(syncThread, new FsyncTimes(System::nanoTime), listener);
+  }
+
+  /** Like {@link #groupCommit(Executor, Consumer)}, for a caller that watches the fsyncs. */
+  public GroupCommit groupCommit(
+      Executor syncThread, FsyncTimes times, Consumer<SyncResult> listener) {
     if (groupCommit != null) {
       throw new IllegalStateException("the group commit exists already");
     }
-    groupCommit = new GroupCommit(log, syncThread, listener);
+    groupCommit = new GroupCommit(log, syncThread, times, listener);
     return groupCommit;
   }
 
@@ -404,8 +411,7 @@ public final class DataDirectory implements Closeable {
     kept.directory().close();
     try {
       if (log.failure() == null) {
-        GroupCommit last =
-            groupCommit == null ? new GroupCommit(log, Runnable::run, r -> {}) : groupCommit;
+        GroupCommit last = groupCommit == null ? groupCommit(Runnable::run, r -> {}) : groupCommit;
         last.close();
       }
       log.close();

@@ -70,7 +70,8 @@ class SettingsTest {
                 Duration.ofMillis(250),
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(3),
-                Duration.ofMillis(800)));
+                Duration.ofMillis(800),
+                true));
     assertThat(node.replication())
         .isEqualTo(
             new NodeSettings.Replication(

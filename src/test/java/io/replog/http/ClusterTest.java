@@ -263,6 +263,7 @@ class ClusterTest {
             List.of(
                 new LossForecast.Copy("secondary-0", null, 811, 2),
                 new LossForecast.Copy("secondary-1", null, 815, 0)),
+            null,
             null);
     return new ClusterView(
         v.clusterId(),

@@ -55,6 +55,6 @@ class KubernetesReporterTest {
     return Records.with(
         Records.with(plain, "kubernetes", names),
         "detection",
-        new NodeSettings.Detection(LONG, LONG, LONG, LONG));
+        new NodeSettings.Detection(LONG, LONG, LONG, LONG, true));
   }
 }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -340,6 +341,13 @@ public final class SimDisk implements Disk {
     Lock taken = new Lock(boot, path, files.get(path), shared);
     lock = taken;
     return () -> lock = taken.equals(lock) ? null : lock;
+  }
+
+  @Override
+  public void delayFsyncs(Duration delay) {
+    if (!delay.isZero()) {
+      throw new UnsupportedOperationException("DiskWaits slows a simulated disk down");
+    }
   }
 
   @Override

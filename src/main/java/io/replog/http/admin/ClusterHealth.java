@@ -56,7 +56,10 @@ final class ClusterHealth implements HealthIndicator {
     if (view.discovery() != null) {
       details.put("discovery", view.discovery());
     }
-    boolean isReady = service == null ? takesRequests : service.isReady(view, takesRequests);
+    boolean isReady =
+        service == null
+            ? takesRequests
+            : service.isReady(view, takesRequests) && !node.isSickStandby();
     return Publishers.just(
         HealthResult.builder("cluster", isReady ? HealthStatus.UP : HealthStatus.DOWN)
             .details(details)

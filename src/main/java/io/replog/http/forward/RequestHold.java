@@ -40,7 +40,7 @@ public final class RequestHold {
 
   /** Returns whether this node is a standby, or is about to step down and then has to forward. */
   public boolean mayNeedAnotherMaster() {
-    return node.role() == NodeRole.STANDBY || drain.hasBegun();
+    return node.mayHandOver() || node.role() == NodeRole.STANDBY || drain.hasBegun();
   }
 
   /**

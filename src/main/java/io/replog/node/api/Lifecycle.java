@@ -13,6 +13,16 @@ public interface Lifecycle {
   /** Readiness probe: returns whether this node may get requests. */
   boolean isReady();
 
+  /** Returns whether this standby's disk is stalled or full, and the active master's is not. */
+  default boolean isSickStandby() {
+    return false;
+  }
+
+  /** Returns whether this master is sick, and has found a standby to take its place. */
+  default boolean mayHandOver() {
+    return false;
+  }
+
   /**
    * Steps down before {@link #stop}: answers waiting appends, refuses new ones, and lets a standby
    * take over at once. The log can still be read. Blocks until this is done.

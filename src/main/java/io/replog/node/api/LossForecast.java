@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param confirmed maximum number of these entries that the master has confirmed to a client: the
  *     response said that the write concern is met
  * @param copies the logs of the secondaries, ordered by node id
+ * @param stalledMaster the master's log if its disk is stalled, else null. It then counts only as
+ *     far as it is on disk
  * @param kept null unless the disks should have kept files
  */
 public record LossForecast(
@@ -36,6 +39,7 @@ public record LossForecast(
     long lastSequence,
     long confirmed,
     List<Copy> copies,
+    @Nullable Copy stalledMaster,
     @Nullable KeptForecast kept) {
 
   /**
@@ -75,12 +79,15 @@ public record LossForecast(
   /** Forecasts what is lost if these nodes fail together. */
   public Loss ifLost(Set<String> lost) {
     List<String> without = lost.stream().sorted().toList();
-    List<Copy> remaining = copies.stream().filter(copy -> !lost.contains(copy.node())).toList();
+    List<Copy> remaining =
+        Stream.concat(copies.stream(), Stream.ofNullable(stalledMaster))
+            .filter(copy -> !lost.contains(copy.node()))
+            .toList();
     boolean readOnly = !acceptsAppends(lost, remaining);
     Copy best =
         remaining.stream().max(Comparator.comparingLong(Copy::durableSequence)).orElse(null);
     long firstLost = Math.max(firstSequence, best == null ? 0 : best.durableSequence() + 1);
-    return !lost.contains(master) || firstLost > lastSequence
+    return (!lost.contains(master) && stalledMaster == null) || firstLost > lastSequence
         ? new Loss(without, 0, 0, 0, readOnly)
         : new Loss(
             without,
@@ -97,8 +104,14 @@ public record LossForecast(
             .filter(Objects::nonNull)
             .collect(Collectors.toSet());
     boolean hasQuorum = !quorumAppend || membership.writeQuorum(stores::contains);
-    return lost.contains(master)
-        ? hasQuorum && membership.takeoverQuorum(stores::contains) && !lost.containsAll(standbys)
-        : hasQuorum && readWrite;
+    boolean hasSuccessor =
+        hasQuorum && membership.takeoverQuorum(stores::contains) && !lost.containsAll(standbys);
+    if (lost.contains(master)) {
+      return hasSuccessor;
+    }
+    boolean canCommit =
+        stalledMaster == null
+            || membership.majoritySequence(0, store -> stores.contains(store) ? 1 : 0) > 0;
+    return hasQuorum && readWrite && (canCommit || hasSuccessor);
   }
 }

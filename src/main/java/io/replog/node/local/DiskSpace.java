@@ -25,6 +25,7 @@ public final class DiskSpace {
   private volatile StorageApi.@Nullable Oldest oldest;
   private volatile List<StorageApi.LeftBehind> leftBehind = List.of();
   private boolean hasFailed;
+  private long owedBytes;
 
   DiskSpace(LocalLog localLog) {
     this.localLog = localLog;
@@ -86,6 +87,28 @@ public final class DiskSpace {
   /** Sets what the secondaries have reported to this node as the active master. */
   public void report(List<Disk> ofSecondaries) {
     secondaries = ofSecondaries;
+  }
+
+  /** Sets the room that the active master keeps beyond the reserve. */
+  public void setOwed(long bytes) {
+    owedBytes = bytes;
+  }
+
+  /** Returns null unless this disk was at its reserve at the last heartbeat. */
+  @Nullable String describeReachedReserve() {
+    Disk disk = own;
+    return disk == null || disk.freeBytes() >= disk.reserveBytes() + owedBytes
+        ? null
+        : "the disk has %d bytes free, and keeps %d for deletions of streams"
+            .formatted(disk.freeBytes(), disk.reserveBytes() + owedBytes);
+  }
+
+  /**
+   * Returns whether this disk was low at the last heartbeat. Without a reserve, it is never low.
+   */
+  boolean isLow() {
+    Disk disk = own;
+    return disk != null && disk.isLow();
   }
 
   /** Returns the disks as of the last heartbeat. */

@@ -9,11 +9,14 @@ import io.replog.core.stream.CatalogEntry.EpochEnd;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
 import io.replog.node.api.NodeStats;
+import io.replog.node.health.Diagnosis;
+import io.replog.node.health.Symptoms;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.FsyncTimes;
 import io.replog.storage.log.GroupCommit;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.RollbackFile;
@@ -45,14 +48,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class LocalLog {
   private static final Logger LOG = LoggerFactory.getLogger(LocalLog.class);
-  private static final long SLOW_FSYNC_MILLIS = 1000;
-
-  /**
-   * Heartbeats for which {@link #shouldStandBack} stays true: enough for other nodes to elect a
-   * master.
-   */
-  private static final int HEARTBEATS_TO_STAND_BACK = 40;
-
   private static final Hash NO_HASH = Hash.of(new byte[Hash.BYTES]);
 
   /** Maximum bytes of the last append that are cached for the replicators: one batch. */
@@ -60,6 +55,7 @@ public final class LocalLog {
 
   private final DataDirectory directory;
   private final NodeLoop loop;
+  private final FsyncTimes fsyncTimes;
   private final GroupCommit groupCommit;
   private final StreamApplier streams;
   private final StreamCheckpoints checkpoints;
@@ -81,8 +77,6 @@ public final class LocalLog {
   /** Unlike {@link #lackOfRoom}, this stays true while only a long frame does not fit. */
   private boolean wasAppendRefused;
 
-  private boolean slowDisk;
-  private int heartbeatsToStandBack;
   private @Nullable String failure;
   private final AtomicLong rolledBack = new AtomicLong();
   private volatile Watermarks watermarks;
@@ -96,8 +90,10 @@ public final class LocalLog {
       DataDirectory directory, NodeLoop loop, Executor syncThread, CatalogEntries catalogEntries) {
     this.directory = directory;
     this.loop = loop;
+    this.fsyncTimes = new FsyncTimes(loop::nanoTime);
     this.groupCommit =
-        directory.groupCommit(syncThread, result -> loop.execute(() -> onSynced(result)));
+        directory.groupCommit(
+            syncThread, fsyncTimes, result -> loop.execute(() -> onSynced(result)));
     this.committed = Math.min(log().mark().committedSequence(), log().lastSequence());
     long seed = state().store().getLeastSignificantBits() ^ loop.nanoTime();
     this.incomplete = new IncompleteMark(directory.disk(), log());
@@ -127,7 +123,9 @@ public final class LocalLog {
     streams.advance();
     space.tick();
     checkpoints.tick();
-    incomplete.tick(durableSequence());
+    if (!postponesUpkeep()) {
+      incomplete.tick(durableSequence());
+    }
   }
 
   /** Deletes a saved table of streams from before a sequence. Returns false to be called again. */
@@ -168,7 +166,9 @@ public final class LocalLog {
 
   /** Changes the durable state. The change is on disk when this method returns. */
   public void saveState(UnaryOperator<NodeState> change) {
+    long began = loop.nanoTime();
     directory.saveState(change.apply(state()));
+    fsyncTimes.add((loop.nanoTime() - began) / 2); // the file and its directory
   }
 
   public Watermarks watermarks() {
@@ -324,17 +324,13 @@ public final class LocalLog {
 
   /**
    * Called at every heartbeat. Checks that this process still holds the directory's lock, whether a
-   * full disk has room again, and whether an fsync takes too long.
+   * full disk has room again, and whether a slow disk is still slow.
    */
   public void checkDisk() {
     directory.checkLock();
-    long fsyncMillis = groupCommit.roundMillis();
-    boolean slow = fsyncMillis > SLOW_FSYNC_MILLIS;
-    if (slow && !slowDisk) {
-      LOG.warn("slow disk node={} fsyncMs={} so far", state().node(), fsyncMillis);
+    if (Diagnosis.needsProbe(fsyncs())) {
+      groupCommit.probe();
     }
-    slowDisk = slow;
-    heartbeatsToStandBack = Math.max(0, heartbeatsToStandBack - 1);
     if (lackOfRoom != null) {
       lackOfRoom = directory.lackOfRoom();
       if (lackOfRoom == null) {
@@ -403,7 +399,8 @@ public final class LocalLog {
 
   /**
    * Trims whole segments before {@code sequence}, if they are committed and durable on this node.
-   * Keeps a segment that a stream needs, that cannot be read, or whose file cannot be deleted.
+   * Keeps a segment that a stream needs, that cannot be read, or whose file cannot be deleted. Does
+   * nothing while the disk stalls.
    *
    * <p>A full disk cannot take the entry that frees an anchor. The master has committed that entry
    * before it trims, so a full node follows it. Until it has caught up, its log is then like one
@@ -412,7 +409,7 @@ public final class LocalLog {
    * @return the first sequence after the trim
    */
   public long trimBefore(long sequence) {
-    if (log().failure() == null) {
+    if (log().failure() == null && !postponesUpkeep()) {
       try {
         long wanted = Math.min(sequence, Math.min(committed + 1, catalogEntries.keepFrom()));
         long limit = streams.hold().limitLocalTrim(wanted, durableSequence());
@@ -529,20 +526,25 @@ public final class LocalLog {
     return lackOfRoom() != null;
   }
 
-  /**
-   * Called when a disk error has ended this node's role. {@link #shouldStandBack} is then true for
-   * a number of heartbeats.
-   */
-  public void standBack() {
-    heartbeatsToStandBack = HEARTBEATS_TO_STAND_BACK;
+  /** Returns what this node knows about its disk. */
+  public Symptoms symptoms() {
+    String lack = fullByFault ? "the disk is full by an injected fault" : lackOfRoom;
+    return new Symptoms(
+        failure(), lack != null ? lack : space.describeReachedReserve(), space.isLow(), fsyncs());
   }
 
-  /**
-   * Returns whether other nodes should lead before this one, because its disk is full or has just
-   * failed. Otherwise the voters could elect this node again and again, and it would never lead.
-   */
-  public boolean shouldStandBack() {
-    return isFull() || heartbeatsToStandBack > 0;
+  public FsyncTimes.Reading fsyncs() {
+    return fsyncTimes.read();
+  }
+
+  /** See {@link Diagnosis#isOverdue}. */
+  public boolean isFsyncOverdue() {
+    return Diagnosis.isOverdue(fsyncs());
+  }
+
+  /** See {@link Diagnosis#postponesUpkeep}. */
+  public boolean postponesUpkeep() {
+    return Diagnosis.postponesUpkeep(fsyncs());
   }
 
   /** Returns whether the disk had no room for the last append. */

@@ -46,7 +46,6 @@ import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReplicaStatus;
-import io.replog.replication.PeerMessage.StepDown;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -71,9 +70,6 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   /** Heartbeats between two rounds of maintenance: compare all logs, and trim old entries. */
   private static final int HEARTBEATS_PER_MAINTENANCE = 40;
 
-  /** Heartbeats between two {@link StepDown} messages while this master's disk is full. */
-  private static final int HEARTBEATS_PER_STEP_DOWN = 4;
-
   private final PhaseMachine phases;
   private final MasterContext context;
   private final Mastership mastership;
@@ -87,6 +83,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   private final LogComparison logComparison;
   private final SecondaryRegistry registry;
   private final LeaveRequests leaveRequests;
+  private final Handover handover;
   private final Availability availability;
   private final Admission admission;
   private final AppendFaults appendFaults;
@@ -153,6 +150,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     this.logComparison = new LogComparison(context, replicators.values());
     this.registry = new SecondaryRegistry(context);
     this.leaveRequests = new LeaveRequests(context);
+    this.handover = new Handover(context, mastership, replicators.values(), appends);
     this.availability =
         new Availability(
             context,
@@ -160,7 +158,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             replicators,
             appends.confirmed(),
             reconfiguration::isLeaving,
-            headroom);
+            headroom,
+            handover);
     this.admission =
         new Admission(context, availability, appends, () -> compactor().admitForgetting());
     this.appendFaults = new AppendFaults(context.faults(), appends);
@@ -261,9 +260,12 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
    * This master stays active until a standby takes over.
    */
   public void inviteTakeover() {
-    for (SecondaryReplicator replicator : replicators.values()) {
-      replicator.session().send(new StepDown(mastership));
-    }
+    handover.invite();
+  }
+
+  /** Returns whether this master is sick, and has found a standby to take its place. */
+  public boolean mayHandOver() {
+    return handover.hasSuccessor();
   }
 
   // ---- appends
@@ -333,6 +335,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     }
     certification.certifyAwaitedEntries();
     appends.answerSatisfied();
+    handover.inviteIfDrained();
   }
 
   // ---- secondaries
@@ -490,7 +493,9 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     logComparison.tick();
     recordUpdater.tick();
     certification.tick();
-    reconfiguration.tick();
+    if (!context.localLog().isFsyncOverdue()) {
+      reconfiguration.tick();
+    }
     compactor.advance();
     tickArchive();
     if (++ticks % HEARTBEATS_PER_MAINTENANCE == 0) {
@@ -499,9 +504,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     }
     retention.explain();
     sendHeartbeats();
-    if (context.localLog().isFull() && ticks % HEARTBEATS_PER_STEP_DOWN == 0) {
-      inviteTakeover();
-    }
+    handover.tick();
     scheduleEvaluation();
   }
 

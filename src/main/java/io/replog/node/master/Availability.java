@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,7 @@ final class Availability {
   private final ConfirmedEntries confirmed;
   private final Predicate<String> isLeaving;
   private final StreamHeadroom headroom;
+  private final Handover handover;
 
   /** The reason that was logged last, null if the master accepted appends then. */
   private @Nullable ReadOnlyReason logged;
@@ -58,7 +60,9 @@ final class Availability {
       Map<PeerSession, SecondaryReplicator> replicators,
       ConfirmedEntries confirmed,
       Predicate<String> isLeaving,
-      StreamHeadroom headroom) {
+      StreamHeadroom headroom,
+      Handover handover) {
+    this.handover = handover;
     this.headroom = headroom;
     this.context = context;
     this.mastership = mastership;
@@ -89,12 +93,16 @@ final class Availability {
       case null -> null;
       case DISK_FAILED -> new Refusal.DiskFailed(String.valueOf(context.localLog().failure()));
       case DISK_FULL -> new Refusal.DiskFull(String.valueOf(context.localLog().lackOfRoom()));
-      case NOT_ACTIVE, LOG_DAMAGED -> new Refusal.NotActive(NO_CONFIGURATION);
+      case NOT_ACTIVE, LOG_DAMAGED -> new Refusal.NotActive(whyNotActive());
       case NO_QUORUM -> {
         Configuration newest = context.state().membership().newest();
         yield new Refusal.NoQuorum(newest.majority(), available(newest) + 1);
       }
     };
+  }
+
+  private String whyNotActive() {
+    return Objects.requireNonNullElse(handover.refusal(), NO_CONFIGURATION);
   }
 
   private @Nullable ReadOnlyReason reason() {
@@ -108,7 +116,7 @@ final class Availability {
   }
 
   private @Nullable ReadOnlyReason reasonOfCluster() {
-    if (awaitsFirstConfiguration()) {
+    if (awaitsFirstConfiguration() || handover.refusal() != null) {
       return ReadOnlyReason.NOT_ACTIVE;
     }
     boolean hasQuorum = context.state().membership().writeQuorum(this::canStoreEntries);
@@ -178,7 +186,7 @@ final class Availability {
         context.config().id(),
         NodeRole.MASTER,
         reason,
-        reason == ReadOnlyReason.NOT_ACTIVE ? NO_CONFIGURATION : null,
+        reason == ReadOnlyReason.NOT_ACTIVE ? whyNotActive() : null,
         mastership.epoch(),
         localLog.log().firstSequence(),
         localLog.lastSequence(),
@@ -226,16 +234,21 @@ final class Availability {
       copies.add(
           new LossForecast.Copy(
               session.node(),
-              replicator != null && session.hasReported() && canStoreEntries(replicator)
+              replicator != null
+                      && session.hasReported()
+                      && canStoreEntries(replicator)
+                      && context.health().canSave(session.node())
                   ? replicator.store()
                   : null,
               durable,
               confirmed.count(Math.max(first, durable + 1), last)));
     }
     copies.sort(Comparator.comparing(LossForecast.Copy::node));
+    String id = context.config().id();
+    long durable = context.localLog().durableSequence();
     return new LossForecast(
         context.config().id(),
-        context.otherMasters().healthy(),
+        context.otherMasters().healthy().stream().filter(context.health()::canWork).toList(),
         readWrite,
         context.state().membership(),
         context.config().appends().quorumNeeded(),
@@ -243,6 +256,10 @@ final class Availability {
         last,
         confirmed.count(first, last),
         copies,
+        context.health().canSave(id)
+            ? null
+            : new LossForecast.Copy(
+                id, null, durable, confirmed.count(Math.max(first, durable + 1), last)),
         context
             .kept()
             .forecast(replicators.values().stream().map(ReplicationTimeline::logOf).toList()));

@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
 final class LogAdoption {
   private static final Logger LOG = LoggerFactory.getLogger(LogAdoption.class);
 
+  /** A source is slow if it sends less than one batch for each of so many heartbeats. */
+  private static final int HEARTBEATS_PER_CHECK = 8;
+
   private sealed interface Step {
     /** Searches for the common prefix with the store that has the best log. */
     record Comparing(PeerSession session, ReplicaStatus best, PrefixSearch search)
@@ -55,9 +58,11 @@ final class LogAdoption {
   private @Nullable Step step;
   private long adoptedEpoch;
   private long partsReceived;
+  private int ticks;
+  private long fetchedBytes;
 
   /**
-   * @param grants all votes that this epoch got; no more arrive
+   * @param grants the first quorum of votes, the earliest first; later votes do not count
    */
   LogAdoption(
       MasterContext context,
@@ -130,6 +135,19 @@ final class LogAdoption {
         takeover.onPartReceived();
       }
     }
+    if (++ticks % HEARTBEATS_PER_CHECK == 0) {
+      checkSource();
+    }
+  }
+
+  private void checkSource() {
+    boolean isSlow = fetchedBytes < (long) HEARTBEATS_PER_CHECK * context.config().batchBytes();
+    fetchedBytes = 0;
+    if (isSlow && step instanceof Step.Comparing comparing) {
+      takeover.onSlowSource(comparing.best());
+    } else if (isSlow && step instanceof Step.Fetching fetching) {
+      takeover.onSlowSource(fetching.best());
+    }
   }
 
   /** Called when a store has answered with the hash of an entry. */
@@ -166,6 +184,7 @@ final class LogAdoption {
         || fetched.fromSequence() != localLog.lastSequence() + 1) {
       return;
     }
+    fetchedBytes += fetched.frames().remaining();
     long lastWanted = fetching.best().lastSequence();
     FrameChecker checker = new FrameChecker(localLog.lastSequence(), localLog.lastHash());
     List<Frame> frames;

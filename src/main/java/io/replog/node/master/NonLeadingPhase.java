@@ -15,6 +15,7 @@ import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.NotMaster;
 import io.replog.node.api.MasterApi.RegistrationResult;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.health.Health;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.membership.SecondaryRegistry;
@@ -101,6 +102,40 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
                 "no majority of the voting secondaries answers; start these with the data that"
                     + " they had: ",
                 ""));
+  }
+
+  /** Answers {@link #copiedSequence} for the phases that lead to a takeover. */
+  long copiedAsCandidate() {
+    LocalLog localLog = context.localLog();
+    boolean couldLead =
+        !phases.isRetired()
+            && !localLog.isFsyncOverdue()
+            && context.kept().isReady()
+            && context.newestMembership().takeoverQuorum(this::canVote);
+    return couldLead
+        ? Math.min(localLog.durableSequence(), localLog.committedSequence())
+        : Health.NO_CANDIDATE;
+  }
+
+  /** Returns whether the secondary with this store answers, and can save a promise. */
+  boolean canVote(UUID store) {
+    return context
+        .secondaries()
+        .byStore(store)
+        .filter(session -> isHeard(session) && context.health().canSave(session.node()))
+        .isPresent();
+  }
+
+  /** Returns whether a secondary has answered within an election timeout, apart from its saves. */
+  boolean isHeard(PeerSession session) {
+    return session.hasReported()
+        && session.lastContactMillis()
+            < context
+                .config()
+                .detection()
+                .electionTimeout()
+                .plus(context.health().allowanceFor(session.node()))
+                .toMillis();
   }
 
   /** Logs the {@link #missingVoters} once, and once more as a warning if they stay away. */

@@ -7,6 +7,7 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.health.Health;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.ReplicaStatus;
@@ -37,6 +38,11 @@ public interface Phase extends MasterApi {
 
   /** Called after each fsync of the local log, even after a failed one. */
   default void onDurableAdvanced() {}
+
+  /** Returns how far this node has the committed log on disk, if it could take over now. */
+  default long copiedSequence() {
+    return Health.NO_CANDIDATE;
+  }
 
   /** Returns the cluster as this node sees it. */
   ClusterView view();

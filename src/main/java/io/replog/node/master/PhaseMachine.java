@@ -9,16 +9,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PhaseMachine {
   private final MasterContext context;
+  private final FailedAttempts attempts;
   private @Nullable Phase phase;
   private long takeovers;
   private boolean isRetired;
 
   public PhaseMachine(MasterContext context) {
     this.context = context;
+    this.attempts = new FailedAttempts(context.loop());
   }
 
   MasterContext context() {
     return context;
+  }
+
+  FailedAttempts attempts() {
+    return attempts;
   }
 
   /** Returns the current phase. */
@@ -52,6 +58,7 @@ public final class PhaseMachine {
     phase = next;
     if (next instanceof ActiveMaster) {
       takeovers++;
+      attempts.reset();
     }
     next.enter();
   }

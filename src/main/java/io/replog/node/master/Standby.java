@@ -10,6 +10,7 @@ import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -113,6 +114,11 @@ public final class Standby extends NonLeadingPhase {
   }
 
   @Override
+  public long copiedSequence() {
+    return copiedAsCandidate();
+  }
+
+  @Override
   String notLeadingReason() {
     return Stream.of(
             idConflict, takeoverObstacle(), context().localLog().lackOfRoom(), missingVoters())
@@ -131,11 +137,10 @@ public final class Standby extends NonLeadingPhase {
    */
   private void updateActiveMaster() {
     ReplicaStatus newest = null;
-    long validMillis = context().config().detection().electionTimeout().toMillis();
+
     for (PeerSession session : context().secondaries().all()) {
       ReplicaStatus status = session.replicaStatus();
-      if (session.hasReported()
-          && session.lastContactMillis() < validMillis
+      if (isHeard(session)
           && status != null
           && status.activeNode() != null
           && (newest == null || status.promisedEpoch() > newest.promisedEpoch())) {
@@ -165,6 +170,7 @@ public final class Standby extends NonLeadingPhase {
         LOG.info("standing by node={} master={} url={}", context().config().id(), node, url);
       }
       context().active(active);
+      phases().attempts().reset();
     }
   }
 
@@ -194,7 +200,7 @@ public final class Standby extends NonLeadingPhase {
 
   /**
    * Schedules the next attempt: after an election timeout if an active master is known, earlier if
-   * not, and later if this node's disk is full or has just failed, so that another node goes first.
+   * not, and later if this node is sick, so that another node goes first.
    *
    * @param mayHaveRival adds a random delay, so that two standbys do not start takeovers at the
    *     same time again and again, and each prevents the other's
@@ -205,7 +211,15 @@ public final class Standby extends NonLeadingPhase {
     }
     long timeout = context().config().detection().electionTimeout().toNanos();
     long minimum = context().active() == null ? timeout / 16 : timeout;
-    minimum += context().localLog().shouldStandBack() ? 4 * timeout : 0;
+    List<String> rivals = context().otherMasters().alive();
+    if (context().localLog().isFull() || context().health().shouldStandBack(rivals)) {
+      minimum +=
+          4 * timeout
+              + rivals.stream()
+                  .mapToLong(node -> context().health().allowanceOf(node).toNanos())
+                  .max()
+                  .orElse(0);
+    }
     long spread = context().active() == null ? timeout / 4 : timeout;
     Duration wait =
         Duration.ofNanos(minimum + (mayHaveRival ? context().random().nextLong(spread + 1) : 0));
@@ -228,7 +242,7 @@ public final class Standby extends NonLeadingPhase {
     if (catchUp.isFetching() && allSecondariesHearAMaster()) {
       // A takeover would get no vote, and would discard the response.
       scheduleAttempt();
-    } else if (rival.isAhead()) {
+    } else if (rival.isAhead() || context().localLog().isFsyncOverdue()) {
       scheduleAttempt();
     } else if (takeoverObstacle == null) {
       logMissingVoters();

@@ -16,6 +16,8 @@ import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.storage.disk.StorageException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +43,14 @@ final class StandbyCatchUp {
     record Fetching(PeerSession source) implements Step {}
   }
 
+  private record Source(PeerSession session, ReplicaStatus status, boolean hasQuickNews) {}
+
+  private static final Comparator<Source> PREFERENCE =
+      Comparator.<Source>comparingLong(one -> one.status().logEpoch())
+          .thenComparing(Source::hasQuickNews)
+          .thenComparingLong(one -> one.status().lastSequence())
+          .thenComparingLong(one -> one.status().committedSequence());
+
   private final MasterContext context;
   private final StoreSteps storeSteps;
   private Step step = new Step.Idle();
@@ -58,6 +68,7 @@ final class StandbyCatchUp {
    * log, no request is pending, and the disk has room.
    */
   void tick() {
+    markLateSource();
     PeerSession source = source();
     ReplicaStatus status = source == null ? null : source.replicaStatus();
     storeSteps.tick();
@@ -90,6 +101,17 @@ final class StandbyCatchUp {
     high = Math.max(low, high);
     // The first request is for the last entry that both logs may have: usually they have it.
     compare(source, status, new PrefixSearch(low, high), high);
+  }
+
+  private void markLateSource() {
+    if (context.loop().nanoTime() - requestedAtNanos
+        >= context.config().detection().heartbeat().toNanos()) {
+      switch (step) {
+        case Step.Idle() -> {}
+        case Step.Comparing comparing -> comparing.source().markSlowSource();
+        case Step.Fetching(PeerSession source) -> source.markSlowSource();
+      }
+    }
   }
 
   /** A full standby that the source's log has left behind makes room by restarting its own. */
@@ -132,11 +154,10 @@ final class StandbyCatchUp {
   /**
    * Returns the secondary with the longest log of the latest log epoch. Considers only secondaries
    * that follow an active master, have reconciled their log with it, and have a later log epoch
-   * than this node. Null if there is none.
+   * than this node. One that has been slow yields to any other with news. Null if there is none.
    */
   private @Nullable PeerSession source() {
-    PeerSession best = null;
-    ReplicaStatus longest = null;
+    List<Source> sources = new ArrayList<>();
     for (PeerSession session : context.secondaries().all()) {
       ReplicaStatus status = session.replicaStatus();
       boolean isReconciled =
@@ -147,17 +168,12 @@ final class StandbyCatchUp {
               && status.clusterId().equals(context.state().clusterId())
               && status.logEpoch() == status.promisedEpoch()
               && status.logEpoch() > context.state().logEpoch();
-      if (isReconciled
-          && status != null
-          && (longest == null
-              || status.logEpoch() > longest.logEpoch()
-              || (status.logEpoch() == longest.logEpoch()
-                  && status.lastSequence() > longest.lastSequence()))) {
-        best = session;
-        longest = status;
+      if (isReconciled && status != null) {
+        boolean hasNews = status.lastSequence() > context.localLog().lastSequence();
+        sources.add(new Source(session, status, hasNews && !session.isSlowSource()));
       }
     }
-    return best;
+    return sources.stream().max(PREFERENCE).map(Source::session).orElse(null);
   }
 
   private void compare(PeerSession source, ReplicaStatus status, PrefixSearch search, long probe) {
@@ -194,6 +210,11 @@ final class StandbyCatchUp {
       // They may still be committed. Only entries of an earlier epoch cannot: the source has all
       // committed entries of the epochs before its own.
       step = new Step.Idle();
+      return;
+    }
+    if (context.localLog().isFsyncOverdue()
+        && (sequence < status.start().before() || sequence < context.localLog().lastSequence())) {
+      step = new Step.Idle(); // a restart or a truncation would block this thread
       return;
     }
     try {
@@ -277,7 +298,13 @@ final class StandbyCatchUp {
       // The frames continue the local hash chain, so the local log is a prefix of the log that this
       // status describes. Under load the two logs are never equal.
       localLog.commit(fetched.status().committedSequence());
-      session.send(new FetchRequest(localLog.lastSequence() + 1));
+      PeerSession better = session.isSlowSource() ? source() : null;
+      if (better != null && !better.isSlowSource()) {
+        step = new Step.Idle();
+        tick();
+      } else {
+        session.send(new FetchRequest(localLog.lastSequence() + 1));
+      }
     }
   }
 

@@ -31,8 +31,9 @@ import org.slf4j.event.Level;
 /**
  * One attempt to become the active master, in one epoch. {@link Standby} starts it. The candidate
  * asks for pre-votes, then for votes, adopts the best log among its own and the voters' logs, and
- * reconciles the voters' logs with it. It becomes active once a quorum is reconciled. Without
- * progress the candidate becomes a standby again; its next attempt uses a higher epoch.
+ * reconciles the log of every seat that answers with it. It becomes active once a quorum is
+ * reconciled. Without progress the candidate becomes a standby again; its next attempt uses a
+ * higher epoch.
  *
  * <p>The numbers in the comments below are the steps in docs/internals/takeover.md, <i>Becoming
  * master</i>.
@@ -50,16 +51,20 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     record Reconciling() implements Step {}
   }
 
-  private final Map<UUID, VoteResponse> votes = new HashMap<>();
+  private final Map<UUID, VoteResponse> votes = new LinkedHashMap<>();
   private final Map<PeerSession, SecondaryReplicator> replicators = new LinkedHashMap<>();
   private final Set<UUID> reconciled = new HashSet<>();
   private final Set<String> refusedBy = new HashSet<>();
+  private final Set<UUID> avoided;
   private Step step = new Step.PreVote();
   private Mastership mastership;
   private Membership membership;
   private boolean incumbent;
   private boolean succeeded;
   private long deadlineNanos;
+
+  /** The sum of the sequences that the seats have copied, at its highest. */
+  private long mostCopied;
 
   /** Null until a quorum is reconciled. */
   private @Nullable DeduplicationWindow window;
@@ -78,6 +83,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     }
     this.mastership = new Mastership(cluster, highestEpoch + 1, state.store());
     this.membership = state.membership();
+    this.avoided = phases.attempts().avoided();
   }
 
   @Override
@@ -96,6 +102,11 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   }
 
   @Override
+  public long copiedSequence() {
+    return copiedAsCandidate();
+  }
+
+  @Override
   String notLeadingReason() {
     String missing = missingVoters();
     return missing != null ? missing : "this master is taking over in epoch " + mastership.epoch();
@@ -107,14 +118,25 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     replicators.values().forEach(SecondaryReplicator::tick);
     if (step instanceof Step.Adopting(LogAdoption adoption)) {
       adoption.tick();
+    }
+    if (!(step instanceof Step.Reconciling)) {
       // keeps the links to idle voters open, and shows this candidate to the other masters
       context().secondaries().all().forEach(PeerSession::requestStatus);
     }
     if (step instanceof Step.Reconciling) {
       Heartbeat heartbeat = nextHeartbeat();
       replicators.values().forEach(replicator -> replicator.heartbeat(heartbeat));
+      long copied =
+          replicators.values().stream().mapToLong(SecondaryReplicator::unneededUpTo).sum();
+      if (copied > mostCopied) {
+        mostCopied = copied;
+        extendDeadline();
+      }
     }
-    if (context().loop().nanoTime() - deadlineNanos >= 0) {
+    if (context().loop().nanoTime() - deadlineNanos >= timeForSaves().toNanos()) {
+      if (step instanceof Step.Voting) {
+        phases().attempts().onVotesLate();
+      }
       giveUp("no progress in step " + step.getClass().getSimpleName());
     }
   }
@@ -126,10 +148,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     if (rivalEpoch > mastership.epoch()) {
       giveUp(session.node() + " has promised a higher epoch");
     } else if (step instanceof Step.Reconciling) {
-      SecondaryReplicator replicator = replicators.get(session);
-      if (replicator != null) {
-        replicator.onStatus(status);
-      }
+      reconcile(session, status);
     } else if (step instanceof Step.PreVote) {
       session.send(new VoteRequest(mastership, true));
     }
@@ -219,6 +238,10 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   private void countVotes() {
     membership = context().newestMembership();
     incumbent = noOtherMasterSince(context().state().incumbentEpoch());
+    if (canDoWithout(avoided) && votes.keySet().removeAll(avoided)) {
+      countVotes();
+      return;
+    }
     if (!quorum(votes::containsKey)) {
       return;
     }
@@ -248,15 +271,20 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     return incumbent ? membership.writeQuorum(store) : membership.takeoverQuorum(store);
   }
 
+  private boolean canDoWithout(Set<UUID> stores) {
+    return quorum(store -> !stores.contains(store) && canVote(store));
+  }
+
   private void startVoting() {
     step = new Step.Voting();
     votes.clear();
     refusedBy.clear();
-    extendDeadline();
     context()
         .localLog()
         .saveState(state -> state.withPromise(mastership.epoch(), mastership.store()));
     LOG.info("taking over node={} epoch={}", context().config().id(), mastership.epoch());
+    extendDeadline();
+    context().reportHealth(copiedSequence()); // the promise has measured the disk
     requestVotes(false);
     countVotes(); // a cluster without secondaries needs no votes
   }
@@ -286,6 +314,16 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     context().secondaries().all().stream()
         .filter(this::granted)
         .forEach(voter -> voter.send(heartbeat));
+  }
+
+  /** Called while the best log arrives slowly. Any other quorum has all committed entries too. */
+  void onSlowSource(ReplicaStatus source) {
+    Set<UUID> slow = new HashSet<>(avoided);
+    slow.add(source.store());
+    if (canDoWithout(slow)) {
+      phases().attempts().onSlowSource(source.store());
+      giveUp(source.node() + " sends its log slowly, and the others are a quorum");
+    }
   }
 
   /** Called if the adoption failed; another takeover may succeed. */
@@ -329,33 +367,41 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
               // step 2).
               return incumbent ? next.withIncumbentEpoch(mastership.epoch()) : next;
             });
-    reconcileVoters();
+    reconcileSeats();
   }
 
   // ---- 4. and 5. reconcile and activate
 
-  private void reconcileVoters() {
+  private void reconcileSeats() {
     step = new Step.Reconciling();
     extendDeadline();
     for (PeerSession session : context().secondaries().all()) {
       ReplicaStatus status = session.replicaStatus();
-      if (status != null && session.hasReported() && votes.containsKey(status.store())) {
-        SecondaryReplicator replicator =
-            new SecondaryReplicator(
-                context().config(),
-                context().loop(),
-                context().localLog(),
-                session,
-                mastership,
-                () -> membership,
-                context().backoff(),
-                this);
-        replicators.put(session, replicator);
-        replicator.onStatus(status);
+      if (status != null && session.hasReported()) {
+        reconcile(session, status);
       }
     }
     giveUpWithoutVoters();
     activateWhenReconciled();
+  }
+
+  /** The votes have fixed the log, so any seat may take it. A sick voter then holds nobody up. */
+  private void reconcile(PeerSession session, ReplicaStatus status) {
+    if (membership.votes(status.store()) || replicators.containsKey(session)) {
+      replicators.computeIfAbsent(session, this::newReplicator).onStatus(status);
+    }
+  }
+
+  private SecondaryReplicator newReplicator(PeerSession session) {
+    return new SecondaryReplicator(
+        context().config(),
+        context().loop(),
+        context().localLog(),
+        session,
+        mastership,
+        () -> membership,
+        context().backoff(),
+        this);
   }
 
   /**
@@ -378,7 +424,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
 
   @Override
   public void onAcknowledged(SecondaryReplicator replicator, Acknowledge acknowledge) {
-    if (votes.containsKey(acknowledge.store()) && reconciled.add(acknowledge.store())) {
+    if (reconciled.add(acknowledge.store())) {
       extendDeadline();
     }
     activateWhenReconciled();
@@ -460,11 +506,33 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   }
 
   private void extendDeadline() {
-    boolean voting = step instanceof Step.PreVote || step instanceof Step.Voting;
-    long timeout =
-        voting
-            ? context().config().detection().electionTimeout().toNanos()
-            : 2 * context().config().replication().requestTimeout().toNanos();
-    deadlineNanos = context().loop().nanoTime() + timeout;
+    Duration election = context().config().detection().electionTimeout();
+    Duration timeout =
+        switch (step) {
+          case Step.PreVote() -> election;
+          case Step.Voting() -> phases().attempts().timeForVotes(election);
+          case Step.Adopting _, Step.Reconciling _ ->
+              context().config().replication().requestTimeout().multipliedBy(2);
+        };
+    deadlineNanos = context().loop().nanoTime() + timeout.toNanos();
+  }
+
+  /** Returns the time beyond the deadline that the quorum with the quickest disks may need. */
+  private Duration timeForSaves() {
+    Map<UUID, Duration> times = new HashMap<>();
+    for (PeerSession session : context().secondaries().all()) {
+      ReplicaStatus status = session.replicaStatus();
+      if (status != null && canVote(status.store()) && !(step instanceof Step.PreVote)) {
+        times.put(status.store(), context().health().allowanceFor(session.node()));
+      }
+    }
+    return times.values().stream()
+        .sorted()
+        .filter(
+            time ->
+                quorum(
+                    store -> times.get(store) instanceof Duration own && own.compareTo(time) <= 0))
+        .findFirst()
+        .orElse(context().health().allowanceOf(context().config().id()));
   }
 }

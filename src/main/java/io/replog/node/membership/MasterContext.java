@@ -10,6 +10,7 @@ import io.replog.core.NodeState;
 import io.replog.node.api.ClusterView;
 import io.replog.node.evidence.EquivocationDetector;
 import io.replog.node.evidence.EvidenceKeys;
+import io.replog.node.health.Health;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.LocalHistory;
@@ -42,6 +43,7 @@ public final class MasterContext {
   private final NodeLoop loop;
   private final LocalLog localLog;
   private final LocalHistory history;
+  private final Health health;
   private final FaultGate faults;
   private final RandomGenerator random;
   private final ClusterEnvironment environment;
@@ -62,6 +64,7 @@ public final class MasterContext {
       NodeLoop loop,
       LocalLog localLog,
       LocalHistory history,
+      Health health,
       FaultGate faults,
       RandomGenerator random,
       ClusterEnvironment environment,
@@ -72,6 +75,7 @@ public final class MasterContext {
     this.withoutMasterSinceNanos = loop.nanoTime();
     this.localLog = localLog;
     this.history = history;
+    this.health = health;
     this.faults = faults;
     this.random = random;
     this.environment = environment;
@@ -121,6 +125,17 @@ public final class MasterContext {
 
   public NodeState state() {
     return localLog.state();
+  }
+
+  public Health health() {
+    return health;
+  }
+
+  /** Sends this node's report, if anybody needs it. */
+  public void reportHealth(long copiedSequence) {
+    health
+        .report(copiedSequence)
+        .ifPresent(report -> secondaries().all().forEach(session -> session.send(report)));
   }
 
   public FaultGate faults() {

@@ -110,6 +110,14 @@ public final class OtherMasters {
         .toList();
   }
 
+  /** Like {@link #healthy}, but also those that may only be saving. */
+  public List<String> alive() {
+    return view().stream()
+        .filter(master -> master.status() != NodeStatus.UNHEALTHY && !master.node().equals(lost))
+        .map(ClusterView.Master::node)
+        .toList();
+  }
+
   /** Returns whether a secondary has recently heard the node with this store. */
   public boolean isHealthy(UUID store) {
     return contacts.values().stream()

@@ -3,6 +3,7 @@ package io.replog.node.replicator;
 import io.replog.core.Backoff;
 import io.replog.core.FailureDetector;
 import io.replog.core.NodeStatus;
+import io.replog.node.health.Silences;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
@@ -11,6 +12,7 @@ import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.FromSecondary;
+import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReplicaStatus;
@@ -45,6 +47,8 @@ public final class PeerSession {
    */
   private static final int FAILURES_BEFORE_WARNING = 10;
 
+  private static final Duration SLOW_SOURCE_FOR = Duration.ofSeconds(30);
+
   /** Receives the events of a session. {@code MasterNode} passes them to its current phase. */
   public interface Listener {
     /**
@@ -66,6 +70,7 @@ public final class PeerSession {
   private final Listener listener;
   private final Supplier<StatusRequest> statusRequest;
   private final FailureDetector detector;
+  private final Silences silences;
 
   /** True from a change of the URL until the secondary responds there. */
   private boolean isUrlUnproven;
@@ -82,6 +87,7 @@ public final class PeerSession {
   private boolean isInOtherCluster;
   private long silentTicks;
   private long partsReceived;
+  private @Nullable Long slowCopyAtNanos;
   private boolean closed;
   private boolean lossLogged;
 
@@ -104,6 +110,7 @@ public final class PeerSession {
     this.backoff = backoff;
     this.statusRequest = statusRequest;
     this.listener = listener;
+    this.silences = new Silences(config.detection(), loop.nanoTime());
     this.detector =
         new FailureDetector(
             config.detection().suspected(), config.detection().unhealthy(), loop.nanoTime());
@@ -172,6 +179,11 @@ public final class PeerSession {
     return isUrlUnproven ? -1 : detector.lastContactMillis(loop.nanoTime());
   }
 
+  /** See {@link Silences#lateMillis}. */
+  public long lateMillis() {
+    return silences.lateMillis(loop.nanoTime());
+  }
+
   /** Bytes that wait in this process to be sent. */
   long queuedBytes() {
     PeerLink current = link;
@@ -235,11 +247,21 @@ public final class PeerSession {
    * while this process was suspended it could not read messages that had already arrived.
    */
   public void tick() {
+    tick(Duration.ZERO);
+  }
+
+  /** Like {@link #tick()}, for a secondary that may need more time for its saves. */
+  public void tick(Duration allowance) {
     PeerLink current = link;
     if (current == null) {
       return;
     }
-    if (++silentTicks > config.detection().unhealthy().dividedBy(config.detection().heartbeat())) {
+    if (++silentTicks
+        > config
+            .detection()
+            .unhealthy()
+            .plus(allowance)
+            .dividedBy(config.detection().heartbeat())) {
       current.close();
       onLinkClosed(attempt, "no answer");
     } else if (!hasReported()) {
@@ -251,12 +273,22 @@ public final class PeerSession {
     if (linkAttempt == attempt) {
       silentTicks = 0;
       partsReceived++;
+      silences.onHeard(loop.nanoTime());
     }
   }
 
   /** Counts the calls of {@link PeerLinkHandler#receiving}: grows while a long message arrives. */
   public long partsReceived() {
     return partsReceived;
+  }
+
+  /** The secondary is late with a part of the log that this standby copies. */
+  public void markSlowSource() {
+    slowCopyAtNanos = loop.nanoTime();
+  }
+
+  public boolean isSlowSource() {
+    return slowCopyAtNanos != null && loop.nanoTime() - slowCopyAtNanos < SLOW_SOURCE_FOR.toNanos();
   }
 
   /** Asks the secondary for its status. */
@@ -325,7 +357,10 @@ public final class PeerSession {
       reopen();
       return;
     }
-    if (fromSecondary instanceof KeptMessage || fromSecondary instanceof ReadIndexRequest) {
+    silences.onHeard(loop.nanoTime());
+    if (fromSecondary instanceof KeptMessage
+        || fromSecondary instanceof HealthReport
+        || fromSecondary instanceof ReadIndexRequest) {
       if (hasReported()) {
         listener.onMessage(this, fromSecondary);
       }

@@ -75,6 +75,9 @@ public sealed interface Obstacle {
     ARCHIVE_NOT_SET(
         Reason.ARCHIVE, "this cluster has an archive; set replog.archive.url again, or to none"),
     UNDELETED(Reason.TRIMMING, "the master has not deleted its segment yet"),
+    DISK_STALLED(
+        Reason.TRIMMING,
+        "an fsync of the master is overdue; the master trims once its disk answers"),
     NO_RETENTION(Reason.NO_RETENTION, "no retention is set"),
     RETAINED(Reason.RETENTION, "the retention still covers its segment"),
     LIVE_DATA(Reason.LIVE_DATA, "compaction finds too little dead data to free"),

@@ -4,6 +4,7 @@ import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.storage.log.SealedSegment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Follows a {@link Plan} by deleting whole segments. Heartbeats carry {@link #keepFrom} to the
@@ -63,7 +64,8 @@ final class SegmentTrimmer {
   void trim(Plan plan, TrimResponse response) {
     Limit limit = plan.limit();
     if (!archive.isUploading()) {
-      response.done(deleteBefore(limit.keepFrom()), limit.heldBy(), null);
+      Obstacle heldBy = obstacleOf(limit);
+      response.done(deleteBefore(limit.keepFrom()), heldBy, null);
       return;
     }
     long floor = Math.max(localLog.log().firstSequence(), limit.keepFrom());
@@ -71,17 +73,22 @@ final class SegmentTrimmer {
     archive.giveUpBefore(
         Math.min(plan.wanted(), Math.min(floor, forStreams)),
         archived -> {
+          Obstacle heldBy = obstacleOf(limit);
           long first =
               hasEnded
                   ? localLog.log().firstSequence()
                   : deleteIfStillAllowed(limit.keepFrom(), Purpose.DELETE);
-          response.done(Math.min(first, archived), limit.heldBy(), archived);
+          response.done(Math.min(first, archived), heldBy, archived);
         },
         response::archiveFailed);
   }
 
   void end() {
     hasEnded = true;
+  }
+
+  private @Nullable Obstacle obstacleOf(Limit limit) {
+    return localLog.postponesUpkeep() ? Obstacle.Plain.DISK_STALLED : limit.heldBy();
   }
 
   /** Returns the sequence after the oldest segments below a limit that one check covers. */

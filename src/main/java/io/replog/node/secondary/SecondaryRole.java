@@ -10,6 +10,7 @@ import io.replog.node.api.ClusterView;
 import io.replog.node.evidence.Attestor;
 import io.replog.node.evidence.EquivocationDetector;
 import io.replog.node.evidence.EvidenceKeys;
+import io.replog.node.health.Health;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.LocalHistory;
@@ -28,6 +29,7 @@ import io.replog.replication.PeerMessage.FetchRequest;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerMessage.HashRequest;
+import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.Heartbeat;
 import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.LeaveRequest;
@@ -52,6 +54,7 @@ import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -75,6 +78,7 @@ public final class SecondaryRole {
   private final NodeLoop loop;
   private final LocalLog localLog;
   private final LocalHistory history;
+  private final Health health;
   private final FaultGate faults;
   private final ManualEntries manualEntries;
   private final RandomGenerator random;
@@ -101,6 +105,7 @@ public final class SecondaryRole {
       NodeLoop loop,
       LocalLog localLog,
       LocalHistory history,
+      Health health,
       FaultGate faults,
       ManualEntries manualEntries,
       RandomGenerator random,
@@ -110,12 +115,13 @@ public final class SecondaryRole {
     this.loop = loop;
     this.localLog = localLog;
     this.history = history;
+    this.health = health;
     this.faults = faults;
     this.manualEntries = manualEntries;
     this.random = random;
     this.readiness = new Readiness(localLog);
     this.readIndexes = new ReadIndexRequests(loop, localLog, faults);
-    this.voteGranter = new VoteGranter(config, loop, localLog, random);
+    this.voteGranter = new VoteGranter(config, loop, localLog, health, random);
     this.gracefulLeave = new GracefulLeave(config, loop);
     this.steps = new StoreSteps(config, loop, localLog);
     this.receiver =
@@ -190,7 +196,9 @@ public final class SecondaryRole {
   }
 
   public ClusterView view() {
-    return statusReporter.view(active, manualEntries.lastSequence(), withdrawn);
+    return statusReporter
+        .view(active, manualEntries.lastSequence(), withdrawn)
+        .withConditions(health.conditionsOf(config.id()));
   }
 
   /** A part of a long message counts as a heartbeat, because the heartbeats wait behind it. */
@@ -264,6 +272,7 @@ public final class SecondaryRole {
       }
       case HashRequest request -> send(peer, statusReporter.hash(request));
       case FetchRequest request -> send(peer, statusReporter.frames(request, replicaStatus()));
+      case HealthReport report -> onHealthReport(peer, report);
       case StepDown stepDown -> onStepDown(peer, stepDown);
       case ResetStoreId reset -> onResetStoreId(peer, reset);
       case LeaveResponse response -> onLeaveResponse(peer, response);
@@ -281,6 +290,7 @@ public final class SecondaryRole {
 
   public void closed(IncomingLink peer) {
     peers.remove(peer);
+    voteGranter.onClosed(peer);
     kept.setMasterWithoutKeptFiles(peers.nodeWithout(Capability.KEEPS_FILES));
     if (master == peer) {
       master = null;
@@ -302,6 +312,16 @@ public final class SecondaryRole {
         kept.onMasterHeard(request.node(), PeerRelease.of(peer.link()));
         peers.except(peer).forEach(other -> send(other, request));
       }
+    }
+  }
+
+  private void onHealthReport(IncomingLink peer, HealthReport report) {
+    StatusRequest sender = peer.statusRequest();
+    if (sender != null
+        && sender.node().equals(report.node())
+        && Objects.equals(sender.clusterId(), localLog.state().clusterId())) {
+      health.onReport(report, false);
+      peers.except(peer).forEach(other -> send(other, report));
     }
   }
 
@@ -359,6 +379,8 @@ public final class SecondaryRole {
       promiseTo(mastership);
       LOG.info("promised node={} epoch={} to={}", config.id(), mastership.epoch(), peer.node());
       voteGranter.onPromised(peer, mastership.epoch());
+      reportHealth(); // the promise has measured the disk
+
       voteWhenDurable();
     }
   }
@@ -394,11 +416,16 @@ public final class SecondaryRole {
       send(peer, new Fenced(state.promisedEpoch(), state.promisedTo()));
       return false;
     }
+    if (mastership.epoch() > state.promisedEpoch() && localLog.isFsyncOverdue()) {
+      send(peer, statusResponse()); // the promise would block this thread
+      return false;
+    }
     if (mastership.epoch() > state.promisedEpoch()) {
       promiseTo(mastership);
     }
     if (master != peer) {
       master = peer;
+      voteGranter.follow(peer);
       receiver.onLinkChanged();
     }
     voteGranter.restartElectionTimeout();
@@ -450,7 +477,8 @@ public final class SecondaryRole {
     if (!localLog.isReconciledWithMaster()) {
       return;
     }
-    if (isNewer(configure.membership(), localLog.state().membership())) {
+    if (isNewer(configure.membership(), localLog.state().membership())
+        && !localLog.isFsyncOverdue()) {
       boolean wasRemoved = readiness.isRemoved();
       localLog.saveState(state -> state.withMembership(configure.membership()));
       if (readiness.isRemoved() && !wasRemoved) {
@@ -564,6 +592,13 @@ public final class SecondaryRole {
   /** Called at every heartbeat. Standbys get the report too, so a new master has it at once. */
   public void reportFreeSpace() {
     statusReporter.freeSpace().ifPresent(report -> peers.all().forEach(peer -> send(peer, report)));
+  }
+
+  /** Called at every heartbeat. */
+  public void reportHealth() {
+    health
+        .report(Health.NO_CANDIDATE)
+        .ifPresent(report -> peers.all().forEach(peer -> send(peer, report)));
   }
 
   private void onDurableAdvanced() {

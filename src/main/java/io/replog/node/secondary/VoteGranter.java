@@ -1,6 +1,7 @@
 package io.replog.node.secondary;
 
 import io.replog.core.NodeState;
+import io.replog.node.health.Health;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
@@ -24,12 +25,21 @@ final class VoteGranter {
   private final NodeConfig config;
   private final NodeLoop loop;
   private final LocalLog localLog;
+  private final Health health;
   private final RandomGenerator random;
   private @Nullable PendingVote pendingVote;
   private long masterHeardAtNanos;
   private Duration electionTimeout;
 
-  VoteGranter(NodeConfig config, NodeLoop loop, LocalLog localLog, RandomGenerator random) {
+  /** The open link of the master or candidate. Without one, its silence is not that of a save. */
+  private @Nullable IncomingLink followed;
+
+  /** When the master last stepped down; null once it leads again, or another one does. */
+  private @Nullable Long steppedDownAtNanos;
+
+  VoteGranter(
+      NodeConfig config, NodeLoop loop, LocalLog localLog, Health health, RandomGenerator random) {
+    this.health = health;
     this.config = config;
     this.loop = loop;
     this.localLog = localLog;
@@ -40,9 +50,15 @@ final class VoteGranter {
 
   /**
    * Restarts the election timeout, since the current master was heard or this node has just
-   * started.
+   * started. A master that has stepped down still confirms reads, so its messages count again only
+   * after an election timeout.
    */
   void restartElectionTimeout() {
+    if (steppedDownAtNanos != null
+        && loop.nanoTime() - steppedDownAtNanos < config.detection().electionTimeout().toNanos()) {
+      return;
+    }
+    steppedDownAtNanos = null;
     masterHeardAtNanos = loop.nanoTime();
     electionTimeout =
         config
@@ -56,12 +72,24 @@ final class VoteGranter {
    * run for that long.
    */
   boolean isMasterSilent() {
-    return loop.nanoTime() - masterHeardAtNanos >= electionTimeout.toNanos();
+    return !timeUntilMasterIsSilent().isPositive();
   }
 
   /** Time until the election timeout ends; negative after that. */
   Duration timeUntilMasterIsSilent() {
-    return electionTimeout.minus(timeSinceMasterHeard());
+    Duration forSaves =
+        followed == null || steppedDownAtNanos != null
+            ? Duration.ZERO
+            : health.allowanceFor(followed.node());
+    return electionTimeout.plus(forSaves).minus(timeSinceMasterHeard());
+  }
+
+  void follow(IncomingLink link) {
+    followed = link;
+  }
+
+  void onClosed(IncomingLink link) {
+    followed = followed == link ? null : followed;
   }
 
   /** Time since the current master was heard last. */
@@ -71,12 +99,14 @@ final class VoteGranter {
 
   /** The current master steps down, so that candidates need not wait for the election timeout. */
   void onStepDown() {
+    steppedDownAtNanos = loop.nanoTime();
     // more than any election timeout: the random timeout is at most twice the configured one
     masterHeardAtNanos = loop.nanoTime() - 3 * config.detection().electionTimeout().toNanos();
   }
 
   /** The promise is on disk. The vote is sent once the log is on disk as well. */
   void onPromised(IncomingLink peer, long epoch) {
+    follow(peer);
     restartElectionTimeout();
     pendingVote = new PendingVote(peer, epoch, localLog.lastSequence());
     localLog.requestFsync();
@@ -84,6 +114,7 @@ final class VoteGranter {
 
   /** Drops the pending vote, since this node has promised another epoch or has withdrawn. */
   void reset() {
+    steppedDownAtNanos = null;
     pendingVote = null;
   }
 
@@ -130,6 +161,6 @@ final class VoteGranter {
     if (localLog.failure() != null) {
       return "the disk failed: " + localLog.failure();
     }
-    return null;
+    return localLog.isFsyncOverdue() ? "an fsync is overdue" : null;
   }
 }

@@ -152,11 +152,13 @@ public final class StreamHeadroom {
       }
     }
     space.report(disks);
+    space.setOwed(owedBytes);
   }
 
   /** Called when the master loses its role. */
   public void end() {
     localLog.space().report(List.of());
+    localLog.space().setOwed(0);
   }
 
   /** With kept files, even a trim has to write before it frees anything. */

@@ -2,6 +2,7 @@ package io.replog.storage.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -76,6 +77,9 @@ public interface Disk {
 
   /** Returns the free space that the file system reports, in bytes. */
   long usableBytes() throws IOException;
+
+  /** Injects a fault: each fsync takes this much longer. From any thread. */
+  void delayFsyncs(Duration delay);
 
   /** Returns the full path of a file, for messages. */
   String describe(String path);

@@ -16,6 +16,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ public final class FileDisk implements Disk {
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
   private final Path root;
+  private final FsyncDelay fsyncDelay = new FsyncDelay();
   private volatile @Nullable DirectoryLock held;
 
   /**
@@ -156,7 +158,13 @@ public final class FileDisk implements Disk {
   }
 
   @Override
+  public void delayFsyncs(Duration delay) {
+    fsyncDelay.set(delay);
+  }
+
+  @Override
   public void syncDirectory(String directory) throws IOException {
+    fsyncDelay.await();
     Path path = root.resolve(directory);
     if (held == null) {
       sync(path);
@@ -293,6 +301,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public void force() throws IOException {
+      fsyncDelay.await();
       writer().force(false);
       checkLock();
     }

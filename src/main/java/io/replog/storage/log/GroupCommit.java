@@ -40,9 +40,10 @@ public final class GroupCommit {
   private final SegmentedLog log;
   private final Executor syncThread;
   private final Consumer<SyncResult> listener;
+  private final FsyncTimes times;
   private final FsyncPace pace = new FsyncPace();
   private State state = State.IDLE;
-  private long roundBeganNanos;
+  private boolean probeRequested;
   private Committed committed = new Committed(0, Mark.NO_HASH);
   private boolean markRequested;
   private final AtomicLong rounds = new AtomicLong();
@@ -50,7 +51,9 @@ public final class GroupCommit {
 
   private record Committed(long sequence, Hash hash) {}
 
-  public GroupCommit(SegmentedLog log, Executor syncThread, Consumer<SyncResult> listener) {
+  public GroupCommit(
+      SegmentedLog log, Executor syncThread, FsyncTimes times, Consumer<SyncResult> listener) {
+    this.times = times;
     this.log = log;
     this.syncThread = syncThread;
     this.listener = listener;
@@ -69,7 +72,7 @@ public final class GroupCommit {
         return;
       }
       state = State.RUNNING;
-      roundBeganNanos = System.nanoTime();
+      times.setRunning(true);
     }
     syncThread.execute(this::round);
   }
@@ -113,11 +116,13 @@ public final class GroupCommit {
     return true;
   }
 
-  /** Returns how long the current round has taken, in ms; 0 if none runs. */
-  public synchronized long roundMillis() {
-    return state == State.RUNNING || state == State.RUNNING_AND_REQUESTED
-        ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - roundBeganNanos)
-        : 0;
+  /** Requests a round that writes the mark even if it is up to date, to measure an idle disk. */
+  public void probe() {
+    synchronized (this) {
+      markRequested = true;
+      probeRequested = true;
+    }
+    request();
   }
 
   /** Returns how many rounds fsynced new data. Callable from any thread. */
@@ -133,21 +138,26 @@ public final class GroupCommit {
   private void round() {
     LockSupport.parkNanos(pace.pauseNanos(System.nanoTime()));
     Committed toSave; // read before the fsync, which therefore includes this entry
+    boolean isProbe;
     synchronized (this) {
       toSave = markRequested ? committed : null;
       markRequested = false;
+      isProbe = probeRequested;
+      probeRequested = false;
     }
     try {
+      long roundsBefore = rounds.get();
       SyncResult result = sync();
       if (result != null) {
         listener.accept(result);
       }
-      if (toSave != null) {
-        writeMark(toSave);
+      if (toSave != null && writeMark(toSave, isProbe) && rounds.get() == roundsBefore) {
+        times.onComplete(); // one sample for a round: its first fsync
       }
     } catch (IOException e) {
       synchronized (this) {
         state = State.FAILED;
+        times.setRunning(false);
         notifyAll();
       }
       listener.accept(new SyncResult.SyncFailed(log.fail(e)));
@@ -157,7 +167,7 @@ public final class GroupCommit {
     synchronized (this) {
       again = state == State.RUNNING_AND_REQUESTED;
       state = again ? State.RUNNING : State.IDLE;
-      roundBeganNanos = System.nanoTime();
+      times.setRunning(again);
       notifyAll();
     }
     if (again) {
@@ -168,7 +178,7 @@ public final class GroupCommit {
   /** Fsyncs all entries and writes the mark. Call it only when no round runs. */
   public void close() throws IOException {
     var _ = sync();
-    writeMark(committed);
+    var _ = writeMark(committed, false);
   }
 
   /**
@@ -188,6 +198,7 @@ public final class GroupCommit {
       pace.synced(view.last() - log.mark().durableSequence(), startNanos, tookNanos);
       roundNanos.addAndGet(tookNanos);
       rounds.incrementAndGet();
+      times.onComplete();
     }
     Hash hash = view.lastHash();
     if (hash == null) {
@@ -204,11 +215,12 @@ public final class GroupCommit {
     return new SyncResult.Durable(view.last(), hash, view.generation());
   }
 
-  private void writeMark(Committed toSave) throws IOException {
+  /** Returns whether the mark needed an fsync. */
+  private boolean writeMark(Committed toSave, boolean evenIfSaved) throws IOException {
     MarkFile mark = log.durableMark();
     mark.update(
         () -> toSave.sequence > log.mark().committedSequence(),
         now -> now.withCommitted(toSave.sequence, toSave.hash));
-    mark.save();
+    return mark.save(evenIfSaved);
   }
 }

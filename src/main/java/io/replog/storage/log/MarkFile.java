@@ -173,9 +173,16 @@ public final class MarkFile {
 
   /** Writes the mark to disk if the file has another one. */
   public synchronized void save() throws IOException {
-    if (!saved.equals(mark)) {
+    var _ = save(false);
+  }
+
+  /** Returns whether it has written the mark. */
+  synchronized boolean save(boolean evenIfSaved) throws IOException {
+    boolean isDue = evenIfSaved || !saved.equals(mark);
+    if (isDue) {
       write(mark);
     }
+    return isDue;
   }
 
   /**

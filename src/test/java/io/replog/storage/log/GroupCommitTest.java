@@ -27,6 +27,7 @@ class GroupCommitTest {
   private final List<SyncResult> results = new ArrayList<>();
   private DataDirectory directory;
   private SegmentedLog log;
+  private final FsyncTimes times = new FsyncTimes(System::nanoTime);
   private GroupCommit commit;
 
   @BeforeEach
@@ -34,7 +35,7 @@ class GroupCommitTest {
     directory = DataDirectory.open(disk, "s", UUID::randomUUID, LogOptions.DEFAULT);
     directory.saveState(directory.state().withCluster(FrameSource.CLUSTER));
     log = directory.log();
-    commit = directory.groupCommit(syncThread::add, results::add);
+    commit = directory.groupCommit(syncThread::add, times, results::add);
   }
 
   private void append(String message) {
@@ -78,11 +79,11 @@ class GroupCommitTest {
   @Test
   void theTimeOfARoundCountsFromItsRequest() {
     append("one");
-    assertThat(commit.roundMillis()).isZero();
+    assertThat(times.read().runningMillis()).isZero();
     commit.request();
-    await().until(() -> commit.roundMillis() > 0);
+    await().until(() -> times.read().runningMillis() > 0);
     round();
-    assertThat(commit.roundMillis()).isZero();
+    assertThat(times.read().runningMillis()).isZero();
   }
 
   @Test
@@ -169,7 +170,7 @@ class GroupCommitTest {
     directory.close();
     directory = DataDirectory.open(disk, "s", UUID::randomUUID, new LogOptions(400, 64, 128, 2));
     log = directory.log();
-    commit = directory.groupCommit(syncThread::add, results::add);
+    commit = directory.groupCommit(syncThread::add, times, results::add);
     disk.failNextForce();
     int appended = 0;
     for (; appended < 20 && log.failure() == null; appended++) {

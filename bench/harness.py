@@ -20,13 +20,16 @@ TIMEOUT_SECONDS = 300
 
 
 def wait_for(what: str, condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + TIMEOUT_SECONDS
+    deadline, cause = time.monotonic() + TIMEOUT_SECONDS, ""
     while time.monotonic() < deadline:
-        with contextlib.suppress(OSError):  # the server does not listen yet
+        try:
             if condition():
                 return
+            cause = ""
+        except OSError as error:  # the server does not serve yet
+            cause = f": {error}"
         time.sleep(0.2)
-    sys.exit(f"timed out while waiting for {what}")
+    sys.exit(f"timed out while waiting for {what}{cause}")
 
 
 def view(port: int) -> Any:

@@ -118,7 +118,7 @@ int hold, order;
   (ORDER(NEWEST(a)) > ORDER(NEWEST(b)) \
    || (ORDER(NEWEST(a)) == ORDER(NEWEST(b)) && proposed[a] == 0 && proposed[b] > 0))
 
-/* A takeover needs this quorum twice: first of votes, then of reconciled logs. */
+/* A takeover needs this quorum twice: first of votes, then of reconciled logs, of any stores. */
 #define TAKEOVER(n, set) \
   ((incumbent && QUORUM(n, WRITE_QUORUM, set, 0)) || QUORUM(n, TAKEOVER_QUORUM, set, 0))
 
@@ -232,16 +232,17 @@ inline sync(s) {
   current[s] = current[master]; proposed[s] = proposed[master]
 }
 
-/* The candidate reconciles any subset of its voters. It becomes active if they are a quorum. */
+/* The votes have fixed the log, the configuration and incumbency. The candidate reconciles any subset
+   of the stores, voters or not. It becomes active if they are a quorum of the same kind. */
 inline syncAndActivate() {
   do
-  :: i < STORES && HAS(votes, i) -> d_step { sync(i); i++ }
+  :: i < STORES && !HAS(lost, i) -> d_step { sync(i); i++ }
   :: i < STORES -> i++
   :: i == STORES -> break
   od;
   i = 0;
   if
-  :: TAKEOVER(master, votes & HOLDERS(0)) ->
+  :: TAKEOVER(master, HOLDERS(0)) ->
        /* the log of a new master contains every committed entry */
        assert(IS_PREFIX(committed, log[master]));
        committed = log[master];
@@ -254,9 +255,9 @@ inline syncAndActivate() {
             :: else
             fi;
             i = 0 }
-       :: proposed[master] > 0 -> endEpoch(votes) /* a crash before it repeats the proposal */
+       :: proposed[master] > 0 -> endEpoch() /* a crash before it repeats the proposal */
        fi
-  :: endEpoch(votes)
+  :: endEpoch()
   fi
 }
 
@@ -328,7 +329,7 @@ inline commit() {
   :: d_step { leads && proposed[master] > 0 && durable >= proposedAt \
        && QUORUM(master, MAJORITY, HOLDERS(proposedAt) & KNOWERS, 1) -> \
        current[master] = proposed[master]; proposed[master] = 0; proposedAt = 0; commit() } \
-  :: atomic { leads -> endEpoch(31) }
+  :: atomic { leads -> endEpoch() }
 
 #define SECONDARY(s) \
   :: d_step { leads && !HAS(lost, s) && logEpoch[s] < epoch -> sync(s); commit() } \
@@ -409,20 +410,20 @@ inline change(vacant, stores) {
 #endif
 
 /* ---- between epochs */
-#define COPIES(n, syncing) \
-  ((n < STORES && HAS(syncing & ~lost, n) && logEpoch[n] < epoch) \
+#define COPIES(n) \
+  ((n < STORES && !HAS(lost, n) && logEpoch[n] < epoch) \
    || (n >= STORES && n != master && HOLDERS(0) > 0))
 
 /* The master stops and may lose entries that are not durable. Stores that it was reconciling, and
    standbys that copied from reconciled stores, may have any part of its log. */
-inline endEpoch(syncing) {
+inline endEpoch() {
   do
   :: durable < LENGTH(log[master]) -> log[master] = PREFIX(log[master], LENGTH(log[master]) - 1)
   :: break
   od;
   i = 0;
   do
-  :: i < NODES && log[i] != log[master] && COPIES(i, syncing) -> copyPart(i, master); i++
+  :: i < NODES && log[i] != log[master] && COPIES(i) -> copyPart(i, master); i++
   :: i < NODES -> i++
   :: i == NODES -> break
   od;

@@ -74,7 +74,7 @@ byte mdur[NM];       /* length of the durable part of the log, while STORING or 
 #define SYNCING   3
 #define ACTIVE    4
 byte phase[NM];
-byte grants[NM];     /* bit mask of the secondaries that voted for it */
+byte grants[NM];     /* bit mask of the secondaries that voted for it, until it adopts a log */
 byte inc[NM];        /* 1 if it takes over as the incumbent */
 byte best[NM];       /* 1 + the voter with the best log, 0 for none */
 byte bestLab[NM];
@@ -85,7 +85,6 @@ byte bestLen[NM];
 byte owner[MAXE + 1];      /* the master that adopted a log in this epoch */
 LOG  elog[MAXE + 1];       /* its log, as sent; 0 when no secondary accepts this epoch any more */
 byte adopted[MAXE + 1];    /* length of the adopted log */
-byte granted[MAXE + 1];    /* bit mask of the voters, until the master is active */
 byte act[MAXE + 1];        /* 1 + length of the log at activation, 0 before the activation */
 byte com[MAXE + 1];        /* committed length, as its master counts it */
 LOG  committed;            /* the longest log that any master counted as committed */
@@ -111,7 +110,7 @@ bool deaf;
 #define NEEDED_SYNCED(m) (inc[m] -> QW : QT)
 #endif
 
-#define SYNCED_1(s, m)   (HAS(grants[m], s) && ack(s, m) > 0)
+#define SYNCED_1(s, m)   (ack(s, m) > 0)
 #define HOLDS_1(s, m, k) (ack(s, m) > (k))
 #if NS == 1
 #define SYNCED(m)     SYNCED_1(0, m)
@@ -141,9 +140,18 @@ bool deaf;
 /* True if the master still accepts acknowledgements of this epoch. */
 #define LISTENS(e) (mprom[owner[e]] == (e) && phase[owner[e]] >= SYNCING)
 
-/* A candidate reconciles only its voters; an active master reconciles every secondary. */
-#define MAY_SYNC(s, e) \
-  (owner[e] != NOBODY && VOTES(s) && OBEYS(s, e) && (act[e] > 0 || HAS(granted[e], s)))
+/* Broken rule: a secondary that did not vote for a candidate obeys it in spite of another promise. */
+#ifdef MUT_NON_VOTER_IGNORES_PROMISE
+#define IGNORES_PROMISE(s, e) (LISTENS(e) && act[e] == 0 && !HAS(grants[owner[e]], s))
+#define FORGET_VOTERS(m) skip
+#else
+#define IGNORES_PROMISE(s, e) 0
+#define FORGET_VOTERS(m) grants[m] = 0
+#endif
+
+/* Once it has adopted a log, a master reconciles every secondary, voter or not. A secondary that did
+   not vote promises the epoch then, unless it has promised a higher one, or this one to another. */
+#define MAY_SYNC(s, e) (owner[e] != NOBODY && VOTES(s) && (OBEYS(s, e) || IGNORES_PROMISE(s, e)))
 
 /* Clears the sent entries of epochs in which no node can send or receive any more. Fewer states. */
 inline tidy() {
@@ -153,7 +161,7 @@ inline tidy() {
          deaf = true;
          for (c : 0 .. NS - 1) { deaf = deaf && !(VOTES(c) && OBEYS(c, i)) }
          if
-         :: deaf -> elog[i] = 0; adopted[i] = 0; granted[i] = 0
+         :: deaf -> elog[i] = 0; adopted[i] = 0
          :: else
          fi;
          deaf = false
@@ -206,6 +214,7 @@ inline adopt(m) {
   :: else -> phase[m] = STORING
   fi;
   best[m] = 0; bestLab[m] = 0; bestLen[m] = 0;
+  FORGET_VOTERS(m);
   if
   :: phase[m] == STANDBY -> grants[m] = 0; inc[m] = 0; mdur[m] = 0
   :: else
@@ -235,7 +244,6 @@ inline store(m) {
   owner[mprom[m]] = m;
   elog[mprom[m]] = mlog[m];
   adopted[mprom[m]] = LEN(mlog[m]);
-  granted[mprom[m]] = grants[m];
   phase[m] = SYNCING
 }
 
@@ -244,7 +252,6 @@ inline activate(m) {
   assert(act[mprom[m]] == 0);                               /* property 1 */
   led[m] = mprom[m];
   act[mprom[m]] = 1 + LEN(mlog[m]);
-  granted[mprom[m]] = 0;
   phase[m] = ACTIVE; grants[m] = 0; inc[m] = 0;
   for (i : 1 .. mprom[m] - 1) { assert(com[i] <= LEN(mlog[m])) } /* property 1 */
   count(m, LEN(mlog[m]))
@@ -331,6 +338,8 @@ inline acknowledge(s, e) {
 #endif
 
 #define SECONDARY(s, e) \
+  /* a secondary that did not vote promises the epoch when the reconciliation begins */ \
+  :: atomic { MAY_SYNC(s, e) && prom[s] < (e) -> d_step { obey(s, e) } } \
   /* reconciling truncates entries that the master's log does not have, but never committed ones */ \
   :: atomic { MAY_SYNC(s, e) && lab[s] < (e) && !IS_PREFIX(slog[s], elog[e]) -> d_step { \
        i = COMMON(slog[s], elog[e]); \

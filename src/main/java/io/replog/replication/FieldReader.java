@@ -14,7 +14,6 @@ import io.replog.evidence.Signature;
 import io.replog.evidence.Signed;
 import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.Heads;
-import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.nio.ByteBuffer;
@@ -147,11 +146,11 @@ final class FieldReader {
   }
 
   /** Omits the conditions that only a later release knows. */
-  HealthReport health() throws MalformedMessageException {
-    String node = text();
-    long serial = number();
+  List<Condition> conditions() throws MalformedMessageException {
+
     List<Condition> conditions = new ArrayList<>();
     for (int left = count(MAX_CONDITIONS, "conditions"); left > 0; left--) {
+      String node = text();
       String name = text();
       long sinceMs = number();
       String detail = text();
@@ -161,8 +160,7 @@ final class FieldReader {
         }
       }
     }
-    return new HealthReport(
-        node, serial, conditions, number(), number(), number(), flag(), number());
+    return conditions;
   }
 
   DiskReport disk() throws MalformedMessageException {

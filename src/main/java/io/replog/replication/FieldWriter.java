@@ -189,7 +189,9 @@ final class FieldWriter {
 
   FieldWriter conditions(List<Condition> values) {
     return list(
-        values, one -> text(one.condition().name()).number(one.sinceMs()).text(one.detail()));
+        values,
+        one ->
+            text(one.node()).text(one.condition().name()).number(one.sinceMs()).text(one.detail()));
   }
 
   private <T> FieldWriter list(List<T> values, Consumer<T> write) {

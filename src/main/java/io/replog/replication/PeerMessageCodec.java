@@ -385,7 +385,16 @@ public final class PeerMessageCodec {
       case KEPT_CHUNK ->
           new KeptChunk(fields.hash(), fields.number(), fields.number(), frames(in, owned));
       case ARCHIVE_REPORT -> new ArchiveReport(fields.archiveState());
-      case HEALTH_REPORT -> fields.health();
+      case HEALTH_REPORT ->
+          new HealthReport(
+              fields.text(),
+              fields.number(),
+              fields.conditions(),
+              fields.number(),
+              fields.number(),
+              fields.number(),
+              fields.flag(),
+              fields.number());
       case FREE_SPACE -> new FreeSpace(fields.number(), fields.number(), fields.number());
       default -> throw new MalformedMessageException("unknown message type " + type);
     };

@@ -2,6 +2,7 @@ package io.replog.replication;
 
 import io.replog.Records;
 import io.replog.core.ArchiveState;
+import io.replog.core.Condition;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.Membership;
@@ -158,6 +159,9 @@ public final class RandomMessages {
           random.nextLong(random.nextBoolean() ? 4 : 1L << 62), random.nextLong(1L << 61));
     } else if (type.isRecord()) {
       return record(type);
+    }
+    if (type == Condition.Kind.class) {
+      return Condition.Kind.values()[random.nextInt(Condition.Kind.values().length)];
     }
     throw new AssertionError("no value of " + type);
   }

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.fail;
 import ch.qos.logback.classic.Level;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A healthy core serves, although the faults of all other nodes never end. */
@@ -29,8 +31,22 @@ class LivenessTest {
   }
 
   @ParameterizedTest
+  @MethodSource("sickProfiles")
+  void theCoreServesBesideNodesThatStaySick(String profile) {
+    assertThat(run(profile)).anyMatch(count -> count.startsWith("served within"));
+  }
+
+  static Stream<String> sickProfiles() {
+    return Profile.LIVENESS.stream().map(Profile::name).filter(name -> !name.startsWith("silent"));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"silent-nodes+streams", "silent-nodes+compaction"})
   void theCoreServesBesideNodesThatStaySilent(String profile) {
+    assertThat(run(profile)).contains("DEAD", "PAUSED", "CUT_OFF");
+  }
+
+  private static Set<String> run(String profile) {
     Set<String> met = new TreeSet<>();
     for (long seed = 1; seed <= SEEDS; seed++) {
       Simulation.Outcome outcome =
@@ -40,6 +56,6 @@ class LivenessTest {
       }
       met.addAll(outcome.streams().keySet());
     }
-    assertThat(met).contains("DEAD", "PAUSED", "CUT_OFF");
+    return met;
   }
 }

@@ -201,13 +201,18 @@ final class Scenario {
 
   /** Starts the append of a batch. */
   AtomicReference<AppendOutcome> appendLater(SimNode master, List<String> messages, String key) {
+    return appendLater(master, messages, key, new WriteConcern.Majority(), true);
+  }
+
+  AtomicReference<AppendOutcome> appendLater(
+      SimNode master, List<String> messages, String key, WriteConcern concern, boolean isDurable) {
     var operation =
         new Operation.Append(
             history.appends().size(),
             messages,
             key,
-            new WriteConcern.Majority(),
-            true,
+            concern,
+            isDurable,
             null,
             null,
             clock.nowNanos());

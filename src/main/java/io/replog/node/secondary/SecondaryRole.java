@@ -54,7 +54,6 @@ import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -316,10 +315,7 @@ public final class SecondaryRole {
   }
 
   private void onHealthReport(IncomingLink peer, HealthReport report) {
-    StatusRequest sender = peer.statusRequest();
-    if (sender != null
-        && sender.node().equals(report.node())
-        && Objects.equals(sender.clusterId(), localLog.state().clusterId())) {
+    if (report.node().equals(peer.node()) && !isOfOtherCluster(peer)) {
       health.onReport(report, false);
       peers.except(peer).forEach(other -> send(other, report));
     }
@@ -358,12 +354,17 @@ public final class SecondaryRole {
   /** A master of another cluster would take the status for that of its own secondary. */
   private void tellStandbys(@Nullable IncomingLink ofMaster) {
     for (IncomingLink other : peers.except(ofMaster)) {
-      StatusRequest request = other.statusRequest();
-      UUID cluster = request == null ? null : request.clusterId();
-      if (cluster == null || cluster.equals(localLog.state().clusterId())) {
+      if (!isOfOtherCluster(other)) {
         send(other, statusResponse());
       }
     }
+  }
+
+  /** A founder has introduced itself before it had a cluster. */
+  private boolean isOfOtherCluster(IncomingLink peer) {
+    StatusRequest request = peer.statusRequest();
+    UUID cluster = request == null ? null : request.clusterId();
+    return cluster != null && !cluster.equals(localLog.state().clusterId());
   }
 
   private void onVoteRequest(IncomingLink peer, VoteRequest request) {

@@ -91,6 +91,12 @@ final class StreamInvariants {
         throw new Violation("S4", read + ", which belongs to other data: " + found);
       }
       int to = Math.min(from + maxAppends, stream.bodies().size());
+      if (!found.isEmpty()
+          && from + found.size() < to
+          && mayBeTrimmed(node, row, stream)
+          && checkPage(node, lookup, stream.offsets().get(from + found.size()), 1) == null) {
+        to = from + found.size(); // a page ends before an append that is gone
+      }
       if (!found.equals(stream.bodies().subList(from, to))
           || !page.next().toString().equals(stream.offsets().get(to))) {
         throw new Violation("S1", read + ": " + found + " up to " + page.next() + " in " + stream);
@@ -105,10 +111,7 @@ final class StreamInvariants {
       boolean right =
           switch (e.reason()) {
             case WRONG_OFFSET -> from < 0;
-            case TRIMMED ->
-                !isStillLive(row)
-                    || (stream.created().trimmedWithLog()
-                        && row.tail().first() < messagesFrom(node));
+            case TRIMMED -> mayBeTrimmed(node, row, stream);
             case WRONG_SUB_OFFSET, BROKEN_LINK -> false;
           };
       if (!right) {
@@ -116,6 +119,11 @@ final class StreamInvariants {
       }
       return null;
     }
+  }
+
+  private boolean mayBeTrimmed(SimNode node, StreamRow row, Plain stream) {
+    return !isStillLive(row)
+        || (stream.created().trimmedWithLog() && row.tail().first() < messagesFrom(node));
   }
 
   private static long messagesFrom(SimNode node) {

@@ -349,9 +349,7 @@ public final class Compactor {
     if (isOpen) {
       return closeOffer(requireNonNull(entry));
     }
-    if (retention.isImporting()
-        && !retention.steps().hasTrims()
-        && !search.isTight(holders.fullest())) {
+    if (retention.isImporting() && !retention.steps().hasTrims() && !search.isTight()) {
       return Obstacle.Plain.IMPORT;
     }
     return beginStep(entry);

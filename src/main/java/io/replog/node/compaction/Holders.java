@@ -231,6 +231,11 @@ final class Holders {
     return fullestOf(absences::needsRoomOn);
   }
 
+  /** Returns the least room on an awaited disk. Early steps may keep that one from filling up. */
+  long leastFreeBytes() {
+    return fullestOf(absences::isAwaited).freeBytes();
+  }
+
   private Fullest fullestOf(Predicate<String> nodes) {
     Fullest fullest =
         new Fullest(

@@ -140,7 +140,7 @@ final class StepSearch {
     moveAnchors();
     Catalog catalog = inForce == null ? Catalog.emptyAt(placeAt(holders.latestStart())) : inForce;
     Holders.Fullest disk = holders.fullest();
-    Inputs inputs = inputs(catalog, disk);
+    Inputs inputs = inputs(catalog);
     boolean isUrgent = inputs.isTight() || seal > 0 || retention.steps().hasTrims();
     if (pacing.isResting(began, inputs.applied()) && !isUrgent) {
       return;
@@ -188,14 +188,14 @@ final class StepSearch {
   }
 
   /** Returns whether a disk nears its reserve, so that steps spare little. */
-  boolean isTight(Holders.Fullest disk) {
+  boolean isTight() {
     long reserve = DiskSpace.reserveBytes(log.segmentBytes(), localLog.streams().memoryBytes());
-    return disk.freeBytes() < 2 * reserve + localLog.space().longFrameBytes();
+    return holders.leastFreeBytes() < 2 * reserve + localLog.space().longFrameBytes();
   }
 
-  private Inputs inputs(Catalog catalog, Holders.Fullest disk) {
+  private Inputs inputs(Catalog catalog) {
     StreamApplier applier = localLog.streams();
-    boolean isTight = isTight(disk);
+    boolean isTight = isTight();
     long limit =
         isTight && awaitsTrim(catalog) ? 0 : retention.planSteps(Long.MAX_VALUE).limit().keepFrom();
     return new Inputs(

@@ -14,6 +14,8 @@ import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.KeptStatus;
+import io.replog.replication.PeerRelease;
+import io.replog.replication.PeerRelease.Capability;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -80,17 +82,24 @@ public final class Absences {
     return patience != null && patience.isLeftBehind();
   }
 
-  /** Returns whether steps need room on a secondary's disk: unless the others are a majority. */
+  /** Returns whether steps wait for a secondary: it is not left behind, or a majority needs it. */
+  public boolean isAwaited(String node) {
+    return !isLeftBehind(node) || !isQuorum(_ -> true);
+  }
+
+  /**
+   * Returns whether appends and steps need room on a secondary's disk. They need none on a low disk
+   * if the roomier ones are a majority: that secondary is left behind once it cannot keep up. Those
+   * may be low too, because a disk that has used up its reserve must not hold their steps.
+   */
   public boolean needsRoomOn(String node) {
-    return !isLeftBehind(node)
-        || !context
-            .state()
-            .membership()
-            .writeQuorum(
-                store ->
-                    replicators.stream()
-                        .anyMatch(
-                            other -> store.equals(other.store()) && !isLeftBehind(other.node())));
+    SecondaryReplicator replicator = replicatorOf(node);
+    boolean mayFillUp =
+        replicator != null
+            && !context.config().retention().absentAfter().equals(NodeSettings.Retention.NEVER)
+            && isLow(replicator)
+            && isQuorum(other -> freeBytes(other) > freeBytes(replicator) && canStandIn(other));
+    return isAwaited(node) && !mayFillUp;
   }
 
   /** Returns the secondaries for which the master keeps no entries. */
@@ -113,16 +122,13 @@ public final class Absences {
 
   private void observe(String node, Patience patience, Patience.Beat beat) {
     boolean wasLeftBehind = patience.isLeftBehind();
-    SecondaryReplicator replicator =
-        replicators.stream().filter(one -> one.node().equals(node)).findFirst().orElse(null);
+    SecondaryReplicator replicator = replicatorOf(node);
     UUID store = replicator == null ? null : replicator.store();
     patience.onLog(
         beat,
         store,
         replicator == null ? 0 : replicator.unneededUpTo(),
-        replicator != null
-            && replicator.isStreaming()
-            && replicator.session().status() != NodeStatus.UNHEALTHY);
+        replicator != null && isFollowing(replicator));
     patience.onSeat(
         beat, seats().stream().anyMatch(seat -> seat.node().equals(node) && !seat.heldBy(store)));
     KeptReplica own = context.kept();
@@ -150,15 +156,49 @@ public final class Absences {
     boolean isLow =
         free != null
             && space.describe(context.config().id(), free, localLog.log().segmentBytes()).isLow();
-    for (SecondaryReplicator replicator : replicators) {
-      FreeSpace report = replicator.session().freeSpace();
-      isLow |=
-          report != null
-              && space
-                  .describe(replicator.node(), report.usableBytes(), report.segmentBytes())
-                  .isLow();
-    }
-    return isLow;
+    return isLow || replicators.stream().anyMatch(this::isLow);
+  }
+
+  private boolean isLow(SecondaryReplicator replicator) {
+    FreeSpace report = replicator.session().freeSpace();
+    return report != null
+        && localLog
+            .space()
+            .describe(replicator.node(), report.usableBytes(), report.segmentBytes())
+            .isLow();
+  }
+
+  private static long freeBytes(SecondaryReplicator replicator) {
+    FreeSpace report = replicator.session().freeSpace();
+    return report == null ? Long.MAX_VALUE : report.usableBytes();
+  }
+
+  private static boolean isFollowing(SecondaryReplicator replicator) {
+    return replicator.isStreaming() && replicator.session().status() != NodeStatus.UNHEALTHY;
+  }
+
+  /** Beside a node of release 0.4.0, a keep waits for every seat. */
+  private boolean canStandIn(SecondaryReplicator replicator) {
+    KeptStatus status = context.kept().statusOf(replicator.node(), replicator.store());
+    return status != null
+        && isFollowing(replicator)
+        && replicator.isWritable()
+        && replicator.session().can(Capability.REPORTS_EARLIER_MASTERS)
+        && PeerRelease.masterWithout(Capability.COUNTS_ONLY_COMPLETE_STORES, status) == null;
+  }
+
+  /** Returns whether such secondaries are a write quorum without those that are left behind. */
+  private boolean isQuorum(Predicate<SecondaryReplicator> condition) {
+    List<UUID> stores =
+        replicators.stream()
+            .filter(one -> !isLeftBehind(one.node()) && condition.test(one))
+            .map(SecondaryReplicator::store)
+            .toList();
+    return context.state().membership().writeQuorum(stores::contains);
+  }
+
+  private @Nullable SecondaryReplicator replicatorOf(String node) {
+    return replicators.stream().filter(one -> one.node().equals(node)).findFirst().orElse(null);
   }
 
   private long bytesToCopy(Patience patience) {

@@ -119,6 +119,13 @@ final class KeptInventory {
     run(() -> directory.retain(needed), () -> {});
   }
 
+  /** Takes a catalog for which the disk has no room before the sweep. Its file stays missing. */
+  void learn(Hash name, Catalog catalog) {
+    catalogs.put(name, catalog);
+    seenChanges = -1;
+    onChange.run();
+  }
+
   void sweepAgain() {
     needsSweep = true;
   }

@@ -135,7 +135,7 @@ public final class KeptReplica {
     inventory.tick();
     fetcher.tick();
     if (role == NodeRole.SECONDARY) {
-      replaced.tick();
+      replaced.tick(fetcher.needsRoom());
     } else {
       copies.tick();
     }

@@ -29,9 +29,13 @@ import org.slf4j.LoggerFactory;
 final class ReplacedFiles {
   private static final Logger LOG = LoggerFactory.getLogger(ReplacedFiles.class);
 
-  /** The master's catalog, which is later than the entry that this node has saved. */
+  /** A catalog of the entry that this node has saved, or of the master's later one. */
   private record Transfer(
-      KeptPeer master, Hash name, CatalogEntry saved, ByteArrayOutputStream bytes) {}
+      KeptPeer master,
+      Hash name,
+      CatalogEntry saved,
+      boolean isLater,
+      ByteArrayOutputStream bytes) {}
 
   private final LocalLog localLog;
   private final CatalogEntries entries;
@@ -58,25 +62,31 @@ final class ReplacedFiles {
     this.peers = peers;
   }
 
-  /** Asks for the master's catalog, if that is due. Called at every heartbeat. */
-  void tick() {
+  /**
+   * Asks the master for a catalog, if that is due. Called at every heartbeat.
+   *
+   * @param needsRoom whether the disk is too full for a missing file, which may be a catalog
+   */
+  void tick(boolean needsRoom) {
     if (transfer != null && loop.nanoTime() - requestedNanos < timeout.toNanos()) {
       return;
     }
     transfer = null;
     CatalogEntry saved = entries.saved();
-    if (saved == null
-        || !inventory.mayHaveReplacedFiles()
-        || Era.of(saved.epoch()) != Era.of(localLog.state().promisedEpoch())) {
+    if (saved == null || Era.of(saved.epoch()) != Era.of(localLog.state().promisedEpoch())) {
       return;
     }
+    Hash unread =
+        saved.catalogs().stream()
+            .filter(name -> needsRoom && inventory.catalog(name) == null)
+            .findFirst()
+            .orElse(null);
     for (KeptPeer peer : peers) {
       KeptStatus status = peer.status();
-      Hash name = status.catalog();
-      if (name != null
-          && status.store().equals(localLog.state().promisedTo())
-          && status.sequence() > saved.sequence()) {
-        request(new Transfer(peer, name, saved, new ByteArrayOutputStream()));
+      boolean isLater = status.sequence() > saved.sequence() && inventory.mayHaveReplacedFiles();
+      Hash name = isLater ? status.catalog() : unread;
+      if (name != null && status.store().equals(localLog.state().promisedTo())) {
+        request(new Transfer(peer, name, saved, isLater, new ByteArrayOutputStream()));
       }
     }
   }
@@ -101,7 +111,12 @@ final class ReplacedFiles {
       return;
     }
     try {
-      inventory.deleteReplaced(now.saved(), Catalog.decode(now.name(), now.bytes().toByteArray()));
+      Catalog catalog = Catalog.decode(now.name(), now.bytes().toByteArray());
+      if (now.isLater()) {
+        inventory.deleteReplaced(now.saved(), catalog);
+      } else {
+        inventory.learn(now.name(), catalog);
+      }
     } catch (KeptFileException e) {
       LOG.warn("cannot use the master's catalog master={} why={}", node, e.getMessage());
       now.master().link().accept(new KeptRequest(now.name(), 0, true));

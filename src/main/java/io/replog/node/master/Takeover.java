@@ -447,6 +447,12 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     extendDeadline();
   }
 
+  /** A full seat deletes its replaced kept files only once this node has the newer ones. */
+  @Override
+  public void onRetry(SecondaryReplicator replicator, String why, Duration wait) {
+    context().kept().postponeFetching(false);
+  }
+
   private void activateWhenReconciled() {
     if (!(step instanceof Step.Reconciling) || phases().phase() != this) {
       return;

@@ -186,6 +186,8 @@ final class MutationMain {
           case ForgettingRun.WITH_ABSENCES ->
               List.of(seed -> ForgettingRun.withAbsences(seed).run());
           case AbsenceRun.NAME -> List.of(seed -> new AbsenceRun(seed).run());
+          case TightDiskRun.AT_RESERVE -> List.of(seed -> new TightDiskRun(seed).atReserve());
+          case TightDiskRun.RETURN -> List.of(seed -> new TightDiskRun(seed).returnToEmptyMaster());
           case "all" -> Profile.ALL.stream().map(MutationMain::runOf).toList();
           default ->
               Stream.of(names.split(",", -1)).map(Profile::named).map(MutationMain::runOf).toList();

@@ -73,6 +73,11 @@ final class StreamHistory {
     isDirected = true;
   }
 
+  /** Undoes {@link #leaveToTest}, for a test that reports each request to {@link #sent}. */
+  void followRequests() {
+    isDirected = false;
+  }
+
   StreamModel now() {
     return versions.getLast().model();
   }

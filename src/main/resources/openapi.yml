@@ -2170,7 +2170,7 @@ components:
         role: {type: string, enum: [MASTER, STANDBY, SECONDARY]}
         mode: {type: string, enum: [READ_WRITE, READ_ONLY]}
         modeReason: {type: string, enum: [NO_QUORUM, NOT_ACTIVE, DISK_FULL, DISK_FAILED, LOG_DAMAGED]}
-        modeDetail: {type: string, description: "Why this master-capable node does not lead, while no other master does."}
+        modeDetail: {type: string, description: "Why this master-capable node does not lead, while no other master does. Or why the active master hands over."}
         epoch: {type: integer, format: int64}
         firstSequence: {type: integer, format: int64}
         lastSequence: {type: integer, format: int64}

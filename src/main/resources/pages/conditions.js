@@ -5,7 +5,7 @@ import { answers, cluster } from './cluster.js';
 /** @import { ClusterDocument, Condition } from './documents.js' */
 /** @typedef {Condition & {word: string, tone: 'bad' | 'warn'}} ShownCondition */
 
-/** A node with one of these stores nothing. With any other, it is only slow. */
+/** A node with one of these stores nothing durably. With any other, it is only slow. */
 const STOPS_WORK = ['DISK_FULL', 'DISK_FAILED', 'DISK_STALLED'];
 
 /**

@@ -1,7 +1,8 @@
 title: "A sick disk: a heartbeat proves no health"
 about: |
   A copy counts once an fsync has forced it to the disk. A heartbeat needs no
-  disk. So a node whose disk hangs answers every heartbeat, and stores nothing.
+  disk. So a node whose disk hangs answers every heartbeat, but its copies
+  never count.
 
   The cluster has two masters and two secondaries. Look at who notices the
   fault, and at which appends wait for it.

@@ -8,13 +8,15 @@ from collections.abc import Callable, Iterable, Mapping
 
 Figures = dict[str, float]
 FEWEST_TURNS = 3  # fewer have no quartiles
+WARM_UP_SECONDS = 90
 failures: list[str] = []
 
 
-def parse(parser: argparse.ArgumentParser, warm_up: float) -> argparse.Namespace:
+def parse(parser: argparse.ArgumentParser) -> argparse.Namespace:
     parser.add_argument("--turns", type=int, default=15, help="of each system with each load")
     parser.add_argument("--seconds", type=float, default=1, help="of a turn")
-    parser.add_argument("--warm-up", type=float, default=warm_up, metavar="SECONDS", help="of each load of replog")
+    parser.add_argument("--warm-up", type=float, default=WARM_UP_SECONDS, metavar="SECONDS",
+                        help="the limit for each system with each load")
     asked = parser.parse_args()
     if asked.turns < FEWEST_TURNS or min(asked.seconds, asked.warm_up) <= 0:
         parser.error(f"--turns must be at least {FEWEST_TURNS}, and --seconds and --warm-up above 0")

@@ -397,6 +397,7 @@ public sealed interface PeerMessage {
    *     could take over
    * @param isLow whether its disk is low on space
    * @param slowHandovers how many handovers for slowness this master knows of
+   * @param restedMillis the time since the last of them
    */
   record HealthReport(
       String node,
@@ -406,7 +407,8 @@ public sealed interface PeerMessage {
       long lateMillis,
       long copiedSequence,
       boolean isLow,
-      long slowHandovers)
+      long slowHandovers,
+      long restedMillis)
       implements ToSecondary, FromSecondary {
     @Override
     public PeerFeature feature() {

@@ -273,7 +273,8 @@ public final class PeerMessageCodec {
               .number(m.lateMillis())
               .number(m.copiedSequence())
               .flag(m.isLow())
-              .number(m.slowHandovers());
+              .number(m.slowHandovers())
+              .number(m.restedMillis());
       case FreeSpace m ->
           out.type(FREE_SPACE)
               .number(m.usableBytes())
@@ -394,6 +395,7 @@ public final class PeerMessageCodec {
               fields.number(),
               fields.number(),
               fields.flag(),
+              fields.number(),
               fields.number());
       case FREE_SPACE -> new FreeSpace(fields.number(), fields.number(), fields.number());
       default -> throw new MalformedMessageException("unknown message type " + type);

@@ -210,9 +210,16 @@ final class KubernetesReporter implements AutoCloseable {
         .filter(
             other ->
                 other.node().equals(predecessor)
-                    || requireNonNullElse(other.lastContactMs(), 0L) >= limit.toMillis())
+                    || (requireNonNullElse(other.lastContactMs(), 0L) >= limit.toMillis()
+                        && !isSlow(view, other.node())))
         .map(ClusterView.Master::node)
         .collect(Collectors.toSet());
+  }
+
+  /** A slow master is silent at times. If it dies, its condition expires. */
+  private static boolean isSlow(ClusterView view, String master) {
+    return view.conditions().stream()
+        .anyMatch(one -> one.node().equals(master) && !one.condition().stopsWork());
   }
 
   private void updateService() throws IOException {

@@ -169,6 +169,15 @@ class HandoverTest {
     LossForecast forecast = master.node().cluster().lossForecast();
     assertThat(forecast.ifLost(Set.of("secondary-0")).readOnly()).isTrue();
     assertThat(forecast.ifLost(Set.of("secondary-1")).readOnly()).isFalse();
+    assertThat(master.node().cluster().quorum().available()).isEqualTo(2);
+  }
+
+  @Test
+  void aSlowMasterKeepsItsRoleWhileANeededSecondaryIsFarBehind() {
+    start();
+    secondary.switchFaults(Faults.delayed(Duration.ofMinutes(1)));
+    master.diskWaits().slowDown(SLOW_NANOS);
+    assertThatTheEpochStays();
   }
 
   @Test

@@ -57,6 +57,7 @@ public final class Health {
   private final Map<String, Heard> others = new TreeMap<>();
   private List<Condition> own = List.of();
   private List<Condition> logged = List.of();
+  private @Nullable HealthReport lastReport;
   private boolean isLow;
   private long lateMillis;
   private int reportsDue;
@@ -127,7 +128,9 @@ public final class Health {
             lateMillis,
             copiedSequence,
             isLow,
-            slowHandovers);
+            slowHandovers,
+            (clock.getAsLong() - slowHandoverNanos) / 1_000_000);
+    lastReport = report;
     boolean isNeeded =
         isUnwell(report) || allowanceFor(id).isPositive() || masters().anyMatch(Health::isUnwell);
     reportsDue = isNeeded ? REPORTS_OF_RECOVERY + 1 : Math.max(0, reportsDue - 1);
@@ -145,7 +148,7 @@ public final class Health {
         known == null ? others.size() < MAX_REPORTS : report.serial() - known.report().serial() > 0;
     if (isNews && !report.node().equals(id)) {
       others.put(report.node(), new Heard(report, isBetweenMasters, clock.getAsLong()));
-      countSlowHandovers(report.slowHandovers());
+      countSlowHandovers(report.slowHandovers(), report.restedMillis());
     }
   }
 
@@ -207,7 +210,11 @@ public final class Health {
    * @param rivals the other masters that are alive
    */
   public boolean shouldStandBack(List<String> rivals) {
+    HealthReport mine = lastReport;
     return heartbeatsToStandBack > 0
+        || (mine != null
+            && masters()
+                .anyMatch(one -> rivals.contains(one.node()) && Succession.shouldYield(mine, one)))
         || (!canWork(id) && !rivals.isEmpty())
         || (!own.isEmpty() && rivals.stream().anyMatch(rival -> conditionsOf(rival).isEmpty()));
   }
@@ -218,7 +225,8 @@ public final class Health {
   }
 
   /** Returns a standby that is better off than this master, and has the log up to a sequence. */
-  public Optional<Successor> successor(List<String> standbys, long neededSequence) {
+  public Optional<Successor> successor(
+      List<String> standbys, long neededSequence, boolean takesNothing) {
     boolean mayBeSlow =
         detection.handsOverWhenSlow()
             && clock.getAsLong() - slowHandoverNanos
@@ -232,7 +240,7 @@ public final class Health {
                     .filter(
                         one ->
                             standbys.contains(one.node()) && one.copiedSequence() >= neededSequence)
-                    .filter(one -> Succession.isBetterOff(one, kind, fsyncs.get()))
+                    .filter(one -> Succession.isBetterOff(one, kind, fsyncs.get(), takesNothing))
                     .map(one -> new Successor(one.node(), kind)))
         .findFirst();
   }
@@ -240,14 +248,14 @@ public final class Health {
   /** This master begins a handover. */
   public void onHandover(Kind reason) {
     if (!reason.stopsWork()) {
-      countSlowHandovers(slowHandovers + 1);
+      countSlowHandovers(slowHandovers + 1, 0);
     }
   }
 
-  private void countSlowHandovers(long count) {
+  private void countSlowHandovers(long count, long ageMillis) {
     if (count > slowHandovers) {
       slowHandovers = count;
-      slowHandoverNanos = clock.getAsLong();
+      slowHandoverNanos = clock.getAsLong() - ageMillis * 1_000_000;
     }
   }
 

@@ -9,24 +9,40 @@ import java.time.Duration;
 public final class Succession {
   private static final Duration FIRST_REST = Duration.ofMinutes(1);
   private static final int MAX_DOUBLINGS = 6;
+  private static final long FAR_BEHIND = 1000;
 
   private Succession() {}
 
-  /** Returns whether a standby is better off than a master with this condition and these fsyncs. */
-  static boolean isBetterOff(HealthReport standby, Kind ofMaster, Reading fsyncs) {
+  /**
+   * Returns whether a standby is better off than a master with this condition and these fsyncs.
+   *
+   * @param takesNothing whether not even the reserve of the master's disk is left
+   */
+  static boolean isBetterOff(
+      HealthReport standby, Kind ofMaster, Reading fsyncs, boolean takesNothing) {
     if (standby.conditions().stream()
         .anyMatch(one -> one.condition().stopsWork() || !ofMaster.stopsWork())) {
       return false;
     }
     return switch (ofMaster) {
       case DISK_FAILED -> true;
-      case DISK_FULL -> !standby.isLow();
+      case DISK_FULL -> takesNothing || !standby.isLow();
       case DISK_STALLED ->
           isClearlyQuicker(standby, Math.max(fsyncs.runningMillis(), fsyncs.latestMillis()));
       case DISK_SLOW ->
           isClearlyQuicker(standby, Math.min(fsyncs.medianMillis(), fsyncs.latestMillis()));
       case SLOW -> standby.lateMillis() < Diagnosis.LATE_MILLIS;
     };
+  }
+
+  /** Returns whether another standby should follow an invitation before this one. */
+  static boolean shouldYield(HealthReport own, HealthReport rival) {
+    return rival.conditions().isEmpty()
+        && rival.copiedSequence() != Health.NO_CANDIDATE
+        && (rival.copiedSequence() - own.copiedSequence() > FAR_BEHIND
+            || (own.isLow()
+                && !rival.isLow()
+                && own.copiedSequence() - rival.copiedSequence() <= FAR_BEHIND));
   }
 
   /** Returns how long the standby must stay better off. Disks on one storage recover together. */

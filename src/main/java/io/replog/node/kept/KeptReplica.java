@@ -262,7 +262,9 @@ public final class KeptReplica {
 
   /** Saves the format that earlier releases refuse. A failure shows in {@link #problem}. */
   public void fence() {
-    if (!isFenced()) {
+    if (!isFenced() && localLog.isFsyncOverdue()) {
+      formatProblem = "an fsync is overdue";
+    } else if (!isFenced()) {
       try {
         localLog.saveState(NodeState::withKeptFiles);
         formatProblem = null;

@@ -493,9 +493,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     logComparison.tick();
     recordUpdater.tick();
     certification.tick();
-    if (!context.localLog().isFsyncOverdue()) {
-      reconfiguration.tick();
-    }
+    reconfiguration.tick();
     compactor.advance();
     tickArchive();
     if (++ticks % HEARTBEATS_PER_MAINTENANCE == 0) {

@@ -7,6 +7,7 @@ import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.Refusal;
 import io.replog.core.ReplicationState;
+import io.replog.core.Seat;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.LossForecast;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -166,6 +168,18 @@ final class Availability {
             .count();
   }
 
+  /** Counts the copies that operators can rely on, so no stalled disk. */
+  private int availableAndSaving(Configuration configuration) {
+    return (int)
+        Stream.concat(
+                Stream.of(context.config().id()),
+                configuration.seats().stream()
+                    .filter(seat -> seat.store() != null && canStoreEntries(seat.store()))
+                    .map(Seat::node))
+            .filter(context.health()::canSave)
+            .count();
+  }
+
   /** Returns the cluster as this master sees it. */
   ClusterView view() {
     LocalLog localLog = context.localLog();
@@ -192,7 +206,7 @@ final class Availability {
         localLog.lastSequence(),
         localLog.committedSequence(),
         context.active(),
-        ClusterView.Quorum.of(newest, context.knownCopies(), available(newest) + 1),
+        ClusterView.Quorum.of(newest, context.knownCopies(), availableAndSaving(newest)),
         membership,
         nodes,
         context.config().deduplicationWindow(),

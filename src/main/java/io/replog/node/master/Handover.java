@@ -98,7 +98,9 @@ final class Handover {
     switch (step) {
       case WATCHING, CONFIRMING -> watch();
       case DRAINING -> {
-        if (hasLasted(request.multipliedBy(2).plus(timeForSaves()))) {
+        if (successor != null && !context.otherMasters().alive().contains(successor.node())) {
+          fail(successor.node() + " no longer answers");
+        } else if (hasLasted(request.multipliedBy(2).plus(timeForSaves()))) {
           fail("no write quorum has stored the last entry");
         } else {
           inviteIfDrained();
@@ -184,7 +186,7 @@ final class Handover {
         context.localLog().isFull()
             && conditions.stream().anyMatch(one -> one.sinceMs() >= REPORT_MILLIS);
     return health
-        .successor(standbys, neededSequence)
+        .successor(standbys, neededSequence, context.localLog().isFull())
         .or(
             () ->
                 standbys.stream()
@@ -203,6 +205,7 @@ final class Handover {
     return secondary.isStreaming()
         && secondary.session().status() != NodeStatus.UNHEALTHY
         && health.canSave(secondary.node())
+        && secondary.progress().stored() >= neededSequence
         && (secondary.isWritable() || hasLastEntry(secondary));
   }
 
@@ -218,6 +221,7 @@ final class Handover {
   /** Returns the additional time that a standby with a slow disk needs. */
   private Duration timeForSaves() {
     return context.otherMasters().alive().stream()
+        .filter(node -> successor == null || node.equals(successor.node()))
         .map(health::allowanceOf)
         .max(Duration::compareTo)
         .orElse(Duration.ZERO);

@@ -9,10 +9,11 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Tells a {@link Standby} with an empty log to leave the takeover to a candidate that is already
- * copying the log. The standby could not lead sooner, and its copy would slow the candidate's down.
- * The wait ends early if the candidate is silent or fails repeatedly. A candidate that is slow, or
- * whose disk has failed, gets the whole {@link #PATIENCE}. No safety rule relies on this class.
+ * Tells a {@link Standby} that is sick, or has an empty log, to leave the takeover to a candidate
+ * that is already copying the log. The standby could not lead sooner, and its copy would slow the
+ * candidate's down. The wait ends early if the candidate is silent or fails repeatedly. A candidate
+ * that is slow, or whose disk has failed, gets the whole {@link #PATIENCE}. No safety rule relies
+ * on this class.
  *
  * <p>On the node's thread only.
  */
@@ -31,7 +32,7 @@ final class RivalCandidate {
   }
 
   boolean isAhead() {
-    if (context.localLog().lastSequence() > 0
+    if ((context.localLog().lastSequence() > 0 && !context.shouldStandBack())
         || context.timeWithoutMaster().compareTo(PATIENCE) >= 0) {
       return false;
     }

@@ -170,7 +170,11 @@ public final class Standby extends NonLeadingPhase {
         LOG.info("standing by node={} master={} url={}", context().config().id(), node, url);
       }
       context().active(active);
-      phases().attempts().reset();
+      if (newest != null
+          && newest.logEpoch() == newest.promisedEpoch()
+          && newest.logEpoch() >= context().state().promisedEpoch()) {
+        phases().attempts().reset(); // not for a late voter, which still names the former master
+      }
     }
   }
 
@@ -212,7 +216,7 @@ public final class Standby extends NonLeadingPhase {
     long timeout = context().config().detection().electionTimeout().toNanos();
     long minimum = context().active() == null ? timeout / 16 : timeout;
     List<String> rivals = context().otherMasters().alive();
-    if (context().localLog().isFull() || context().health().shouldStandBack(rivals)) {
+    if (context().localLog().isFull() || context().shouldStandBack()) {
       minimum +=
           4 * timeout
               + rivals.stream()
@@ -239,7 +243,10 @@ public final class Standby extends NonLeadingPhase {
       return;
     }
     String takeoverObstacle = takeoverObstacle();
-    if (catchUp.isFetching() && allSecondariesHearAMaster()) {
+    if (context().shouldStandBack() && context().active() != null && allSecondariesHearAMaster()) {
+      scheduleAttempt(); // as the incumbent, it would get the votes of seats that its successor
+                         // still reconciles
+    } else if (catchUp.isFetching() && allSecondariesHearAMaster()) {
       // A takeover would get no vote, and would discard the response.
       scheduleAttempt();
     } else if (rival.isAhead() || context().localLog().isFsyncOverdue()) {

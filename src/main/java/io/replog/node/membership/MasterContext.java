@@ -131,6 +131,11 @@ public final class MasterContext {
     return health;
   }
 
+  /** See {@link Health#shouldStandBack}. */
+  public boolean shouldStandBack() {
+    return health.shouldStandBack(otherMasters.alive());
+  }
+
   /** Sends this node's report, if anybody needs it. */
   public void reportHealth(long copiedSequence) {
     health

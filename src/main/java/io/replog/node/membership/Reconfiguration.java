@@ -121,7 +121,7 @@ public final class Reconfiguration {
     }
     boolean acknowledged =
         membership().inForce().stream().allMatch(c -> 1 + holders(c, proposed) >= c.majority());
-    if (acknowledged) {
+    if (acknowledged && !context.localLog().isFsyncOverdue()) {
       context.localLog().saveState(state -> state.withMembership(new Membership(proposed, null)));
       LOG.info(
           "configuration committed epoch={} version={} seats={}",
@@ -176,6 +176,9 @@ public final class Reconfiguration {
   }
 
   private void proposeNextStep() {
+    if (context.localLog().isFsyncOverdue()) {
+      return; // the save would block this thread
+    }
     if (membership().proposed() != null) {
       return;
     }

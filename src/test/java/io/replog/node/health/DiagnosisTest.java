@@ -74,10 +74,10 @@ class DiagnosisTest {
       boolean expected) {
     var conditions =
         Stream.ofNullable(ofStandby).map(kind -> new Condition("b", kind, 0, "")).toList();
-    var standby = new HealthReport("b", 1, conditions, standbyMillis, 0, 0, isLow, 0);
+    var standby = new HealthReport("b", 1, conditions, standbyMillis, 0, 0, isLow, 0, 0);
     assertThat(
             Succession.isBetterOff(
-                standby, ofMaster, new Reading(0, masterMillis, masterMillis, 0)))
+                standby, ofMaster, new Reading(0, masterMillis, masterMillis, 0), false))
         .isEqualTo(expected);
   }
 }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -35,7 +34,7 @@ class CompactionIT {
   private static final String SWITCH = "REPLOG_COMPACTION_ENABLED";
 
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
-  private static final List<Path> mounted = new ArrayList<>();
+  private static final SmallDisks disks = new SmallDisks(processes);
   private static TestCluster cluster;
   private static LongLivedData data;
 
@@ -51,9 +50,7 @@ class CompactionIT {
 
   @AfterAll
   static void unmount() {
-    processes.killAll();
-    mounted.forEach(
-        disk -> processes.shell(Map.of("DISK", disk.toString()), "umount -l \"$DISK\""));
+    disks.unmount();
   }
 
   /** The release watches only the master's disk, so the smaller one ends up inside its reserve. */
@@ -89,7 +86,7 @@ class CompactionIT {
     assertThat(LongLivedData.waste(cluster.active().api())).isEqualTo(507);
     upgrade(cluster.secondary(1));
 
-    for (Path disk : mounted) {
+    for (Path disk : disks.mounted()) {
       Wait.untilAsserted(
           "half of " + disk + " is free",
           TO_HAPPEN,
@@ -220,11 +217,7 @@ class CompactionIT {
   }
 
   private static void mount(TestNode node, String size) throws IOException {
-    Map<String, String> disk = Map.of("DISK", Files.createDirectories(node.data()).toString());
-    int code =
-        processes.shell(disk, "mount -t tmpfs -o size=" + size + " tmpfs \"$DISK\"").exitCode();
-    assumeTrue(code == 0, "mounting a file system is not permitted");
-    mounted.add(node.data());
+    assumeTrue(disks.mount(node, size), SmallDisks.NOT_PERMITTED);
   }
 
   private static void loseDisk(TestNode node) throws IOException {

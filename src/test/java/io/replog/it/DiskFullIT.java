@@ -8,8 +8,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -27,20 +25,17 @@ class DiskFullIT {
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
-  private final List<Path> mounted = new ArrayList<>();
+  private final SmallDisks disks = new SmallDisks(processes);
 
   @AfterEach
-  void unmount() throws Exception {
-    processes.killAll();
-    for (Path directory : mounted) {
-      run("umount", "-l", directory.toString());
-    }
+  void unmount() {
+    disks.unmount();
   }
 
   @Test
   void aMasterWithAFullDiskServesReadsAndAcceptsAppendsWhenThereIsSpace() throws Exception {
     TestCluster cluster = TestCluster.with(processes).make();
-    mount(cluster.master().data());
+    assumeTrue(disks.mount(cluster.master(), "12m"), SmallDisks.NOT_PERMITTED);
     cluster.start();
     cluster.awaitWhole();
     cluster.api().append(Append.of("before").w("all")).expect(201);
@@ -78,7 +73,7 @@ class DiskFullIT {
   void aSecondaryWithAFullDiskDelaysOnlyAppendsThatNeedItAndCatchesUp() throws Exception {
     TestCluster cluster = TestCluster.with(processes).make();
     TestNode small = cluster.secondary(0);
-    mount(small.data());
+    assumeTrue(disks.mount(small, "12m"), SmallDisks.NOT_PERMITTED);
     cluster.start();
     cluster.awaitWhole();
     Path filler = fill(small.data());
@@ -100,19 +95,6 @@ class DiskFullIT {
     all.get(TO_NOTICE.toSeconds(), TimeUnit.SECONDS).expect(201);
     cluster.awaitWhole();
     cluster.assertEqualLogs();
-  }
-
-  private void mount(Path directory) throws Exception {
-    Files.createDirectories(directory);
-    int exit = run("mount", "-t", "tmpfs", "-o", "size=12m", "tmpfs", directory.toString());
-    assumeTrue(exit == 0, "mounting a file system is not permitted");
-    mounted.add(directory);
-  }
-
-  private static int run(String... command) throws Exception {
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    process.getInputStream().readAllBytes();
-    return process.waitFor();
   }
 
   /** Fills the file system with one file. */

@@ -6,6 +6,7 @@
 #   load.bash reads ADDRESS COUNT            reads each append at once, on new connections; prints what is missing
 #   load.bash garbage ADDRESS                writes a stream of 5 MB, and deletes it
 #   load.bash get ADDRESS PATH ACCEPT        prints a response
+#   load.bash send ADDRESS METHOD PATH JSON  sends one request; prints the status and the body
 #
 # A line of "appends" has the time, the message, and its sequence or "failed". After a failure the client repeats the
 # append with the same key. Once /tmp/streams exists, a producer also appends 0, 1, 2, ... to a stream, and a reader at each
@@ -174,7 +175,12 @@ garbage() {
   call garbage new DELETE /v1/stream/garbage '' '' && [ "$status" = 204 ]
 }
 
+send() { # METHOD PATH JSON
+  call "send-$$" new "$1" "$2" 'Content-Type: application/json\r\n' "$3"$'\n' && echo "$status $answer"
+}
+
 case $1 in
+  send) connect_seconds=10 answer_seconds=15 connect_tries=3 send "${@:3}" || { echo "$answer" >&2 && exit 1; } ;;
   garbage) connect_seconds=10 answer_seconds=15 connect_tries=3 garbage || { echo "$answer" >&2 && exit 1; } ;;
   get) printf 'GET %s HTTP/1.0\r\n%sAccept: %s\r\n\r\n' "$3" "$headers" "$4" | connection ;;
   # It repeats no request, only a connection that did not open: after a machine's death, one may still go to a dead pod.

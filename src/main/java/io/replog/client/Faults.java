@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param dropRate the fraction of messages between nodes that are lost, 0 to 1
  * @param partitionedFrom the ids of the nodes that this node cannot communicate with
  * @param diskFull whether writes fail because the disk is full
- * @param fsyncDelay the time that each fsync takes in addition; release 0.5.0 and earlier reject it
  */
 public record Faults(
     @Nullable Duration delay,
@@ -23,8 +22,7 @@ public record Faults(
     @Nullable Boolean errorAfterWrite,
     @Nullable Double dropRate,
     @Nullable Set<String> partitionedFrom,
-    @Nullable Boolean diskFull,
-    @Nullable Duration fsyncDelay) {
+    @Nullable Boolean diskFull) {
   /** Resets all faults to the settings with which the node was started. */
   public static final Faults INITIAL = new Faults(null, null, null, null, null, null);
 
@@ -32,52 +30,32 @@ public record Faults(
     partitionedFrom = partitionedFrom == null ? null : Set.copyOf(partitionedFrom);
   }
 
-  /** Creates faults without a delay of fsyncs. */
-  public Faults(
-      @Nullable Duration delay,
-      @Nullable Double errorRate,
-      @Nullable Boolean errorAfterWrite,
-      @Nullable Double dropRate,
-      @Nullable Set<String> partitionedFrom,
-      @Nullable Boolean diskFull) {
-    this(delay, errorRate, errorAfterWrite, dropRate, partitionedFrom, diskFull, null);
-  }
-
   /** Returns a copy with this latency. */
   public Faults withDelay(Duration length) {
-    return new Faults(
-        length, errorRate, errorAfterWrite, dropRate, partitionedFrom, diskFull, fsyncDelay);
+    return new Faults(length, errorRate, errorAfterWrite, dropRate, partitionedFrom, diskFull);
   }
 
   /** Returns a copy with this fraction of failed deliveries. */
   public Faults withErrors(double share, boolean after) {
-    return new Faults(delay, share, after, dropRate, partitionedFrom, diskFull, fsyncDelay);
+    return new Faults(delay, share, after, dropRate, partitionedFrom, diskFull);
   }
 
   /** Returns a copy with this fraction of lost messages. */
   public Faults withDrop(double share) {
-    return new Faults(
-        delay, errorRate, errorAfterWrite, share, partitionedFrom, diskFull, fsyncDelay);
+    return new Faults(delay, errorRate, errorAfterWrite, share, partitionedFrom, diskFull);
   }
 
   /** Returns a copy with a partition between this node and these nodes. */
   public Faults withPartitionedFrom(Set<String> nodes) {
-    return new Faults(delay, errorRate, errorAfterWrite, dropRate, nodes, diskFull, fsyncDelay);
+    return new Faults(delay, errorRate, errorAfterWrite, dropRate, nodes, diskFull);
   }
 
   /** Returns a copy with a full disk, or without one. */
   public Faults withDiskFull(boolean isFull) {
-    return new Faults(
-        delay, errorRate, errorAfterWrite, dropRate, partitionedFrom, isFull, fsyncDelay);
+    return new Faults(delay, errorRate, errorAfterWrite, dropRate, partitionedFrom, isFull);
   }
 
-  /** Returns a copy in which each fsync takes this much longer. */
-  public Faults withFsyncDelay(Duration length) {
-    return new Faults(
-        delay, errorRate, errorAfterWrite, dropRate, partitionedFrom, diskFull, length);
-  }
-
-  String json() {
+  String json(Duration fsyncDelay) {
     return Json.write(
         out -> {
           if (delay != null) {
@@ -102,7 +80,7 @@ public record Faults(
           if (diskFull != null) {
             out.writeBooleanField("diskFull", diskFull);
           }
-          if (fsyncDelay != null) {
+          if (!fsyncDelay.isZero()) {
             out.writeNumberField("fsyncDelayMs", fsyncDelay.toMillis());
           }
         });

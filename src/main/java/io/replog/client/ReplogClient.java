@@ -508,9 +508,18 @@ public final class ReplogClient implements AutoCloseable {
    * @throws ProblemException with status 404 if faults are not enabled on the node
    */
   public void setFaults(Faults faults) throws ClientException {
+    setFaults(faults, Duration.ZERO);
+  }
+
+  /**
+   * Like {@link #setFaults(Faults)}, and each fsync takes this much longer. Nodes before release
+   * 0.6.0 accept only zero.
+   */
+  public void setFaults(Faults faults, Duration fsyncDelay) throws ClientException {
     ownNode.send(
         Kind.SINGLE_WRITE,
-        node -> node.body(node.expect(200, request(node, "PUT", "/faults", faults.json()))));
+        node ->
+            node.body(node.expect(200, request(node, "PUT", "/faults", faults.json(fsyncDelay)))));
   }
 
   /** Removes all artificial faults. */

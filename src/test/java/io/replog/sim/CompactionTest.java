@@ -492,6 +492,7 @@ class CompactionTest {
   @Test
   void aFrameThatNoStepCouldCopyIsRefusedAndTheAdviceForAFullDiskCoversTheLongestOne() {
     compacted();
+    standby.kill(); // or the full master would hand over
     leaveFree(master, 40_000);
     run.pass(Duration.ofSeconds(1));
     assertThat(

@@ -39,6 +39,8 @@ final class ScenarioNodes implements AutoCloseable {
   /** Injected faults by node id. */
   private final Map<String, Faults> broken = new LinkedHashMap<>();
 
+  private final Map<String, Duration> fsyncDelays = new LinkedHashMap<>();
+
   ScenarioNodes(ScenarioCluster cluster, Credentials credentials) {
     this.cluster = cluster;
     this.credentials = credentials;
@@ -132,11 +134,14 @@ final class ScenarioNodes implements AutoCloseable {
           case Step.Errors errors -> before.withErrors(errors.share(), errors.after());
           case Step.Drop drop -> before.withDrop(drop.share());
           case Step.DiskFull() -> before.withDiskFull(true);
-          case Step.FsyncDelay delay -> before.withFsyncDelay(delay.length());
+          case Step.FsyncDelay delay -> {
+            fsyncDelays.put(member.id(), delay.length());
+            yield before;
+          }
           case Step.Partition partition -> before.withPartitionedFrom(cutFrom(member, partition));
         };
     broken.put(member.id(), after); // before the request, because its response may be lost
-    queryClient(member).setFaults(after);
+    queryClient(member).setFaults(after, fsyncDelays.getOrDefault(member.id(), Duration.ZERO));
   }
 
   private Set<String> cutFrom(ScenarioCluster.Member member, Step.Partition partition)
@@ -156,13 +161,14 @@ final class ScenarioNodes implements AutoCloseable {
   void heal(ScenarioCluster.Member member) throws ClientException {
     if (broken.containsKey(member.id())) {
       queryClient(member).clearFaults();
-      broken.remove(member.id());
+      forgetFaults(member.id());
     }
   }
 
   /** Called when a node's process was replaced; the new process has no faults. */
   void forgetFaults(String id) {
     broken.remove(id);
+    fsyncDelays.remove(id);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.replog.sim;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.NodeState;
+import io.replog.core.ReplicationState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
 record Core(SimNode master, List<SimNode> secondaries) {
   /**
    * Chooses a core, usually without the active master. Returns none while a node is down, or a
-   * member has yet to get its seat, because a further seat could make the core too small.
+   * member has yet to get or lose its seat, because that change could make the core too small.
    */
   static Optional<Core> choose(SimCluster cluster, RandomGenerator random) {
     if (!cluster.nodes().stream().allMatch(Core::hasJoined)) {
@@ -28,6 +29,9 @@ record Core(SimNode master, List<SimNode> secondaries) {
     Membership newest = newestMembership(cluster.nodes());
     List<SimNode> members = new ArrayList<>(cluster.expectedMembers());
     if (!members.stream().allMatch(node -> QuorumOracle.seated(newest, node.state().store()))) {
+      return Optional.empty();
+    }
+    if (cluster.masters().stream().anyMatch(master -> plansRemoval(master, newest))) {
       return Optional.empty();
     }
     List<SimNode> masters = new ArrayList<>(cluster.masters());
@@ -56,6 +60,14 @@ record Core(SimNode master, List<SimNode> secondaries) {
   @Override
   public String toString() {
     return nodes().stream().map(SimNode::id).toList().toString();
+  }
+
+  private static boolean plansRemoval(SimNode master, Membership newest) {
+    return master.node().cluster().nodes().stream()
+        .anyMatch(
+            node ->
+                node.state() == ReplicationState.LEAVING
+                    && newest.newest().seat(node.node()).isPresent());
   }
 
   private static boolean hasJoined(SimNode node) {

@@ -91,6 +91,12 @@ final class StreamHistory {
         .model();
   }
 
+  /** Returns whether a later entry has deleted a stream, even if another one has its name now. */
+  boolean isDeletedAfter(String name, long sequence) {
+    return versions.stream()
+        .anyMatch(version -> version.sequence() > sequence && version.model().live(name) == null);
+  }
+
   /** Returns the sequence of the last committed change. */
   long lastChange() {
     return versions.getLast().sequence();

@@ -93,7 +93,7 @@ final class StreamInvariants {
       int to = Math.min(from + maxAppends, stream.bodies().size());
       if (!found.isEmpty()
           && from + found.size() < to
-          && mayBeTrimmed(node, row, stream)
+          && mayBeTrimmed(node, lookup, stream)
           && checkPage(node, lookup, stream.offsets().get(from + found.size()), 1) == null) {
         to = from + found.size(); // a page ends before an append that is gone
       }
@@ -111,7 +111,7 @@ final class StreamInvariants {
       boolean right =
           switch (e.reason()) {
             case WRONG_OFFSET -> from < 0;
-            case TRIMMED -> mayBeTrimmed(node, row, stream);
+            case TRIMMED -> mayBeTrimmed(node, lookup, stream);
             case WRONG_SUB_OFFSET, BROKEN_LINK -> false;
           };
       if (!right) {
@@ -121,8 +121,9 @@ final class StreamInvariants {
     }
   }
 
-  private boolean mayBeTrimmed(SimNode node, StreamRow row, Plain stream) {
-    return !isStillLive(row)
+  private boolean mayBeTrimmed(SimNode node, Lookup lookup, Plain stream) {
+    StreamRow row = lookup.row();
+    return history.isDeletedAfter(row.name(), lookup.appliedSequence())
         || (stream.created().trimmedWithLog() && row.tail().first() < messagesFrom(node));
   }
 
@@ -157,11 +158,6 @@ final class StreamInvariants {
       next = frame.last().sequence() + 1;
     }
     return table;
-  }
-
-  private boolean isStillLive(StreamRow row) {
-    return history.now().live(row.name()) != null
-        && history.firstOf(row.name()) == row.tail().first();
   }
 
   private void compare(SimNode node, String name, @Nullable StreamRow row, long sequence) {

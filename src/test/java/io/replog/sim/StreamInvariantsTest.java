@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A correct page that random runs hardly ever read. */
+/** Correct pages that random runs hardly ever read. */
 @Tag("slow")
 @Tag("simulated")
 class StreamInvariantsTest {
@@ -25,6 +25,31 @@ class StreamInvariantsTest {
     Lookup lookup =
         run.answer(then -> master.node().streams().lookUp("read", master.committed(), then));
     client.write(new StreamWrite.Delete("read"));
+    client.fill("stays", 10);
+    run.await("the trim", () -> master.node().log().firstSequence() > lookup.appliedSequence());
+
+    String next =
+        new StreamInvariants(run.committedLog().streams())
+            .checkPage(master, lookup, StreamModel.BEGINNING, 3);
+
+    assertThat(Offset.parse(next).n()).isEqualTo(2);
+  }
+
+  @Test
+  void aPageOfADeletedForkEndsEarlyThoughAnotherForkOfItsSourceHasItsName() {
+    TightDiskRun client = new TightDiskRun(1);
+    Scenario run = client.start();
+    SimNode master = run.active();
+    var source = new StreamWrite.ForkAt("source", null, 0);
+    var fork = new StreamWrite.Create("read", false, null, false, null, source, false);
+    client.write(new StreamWrite.Create("source", false, "a", false, null, null, false));
+    client.write(new StreamWrite.Append("source", false, "b", false, null, null, null));
+    client.write(fork);
+    client.write(new StreamWrite.Append("read", false, "c", false, null, null, null));
+    Lookup lookup =
+        run.answer(then -> master.node().streams().lookUp("read", master.committed(), then));
+    client.write(new StreamWrite.Delete("read"));
+    client.write(fork);
     client.fill("stays", 10);
     run.await("the trim", () -> master.node().log().firstSequence() > lookup.appliedSequence());
 

@@ -282,6 +282,10 @@ public final class KeptReplica {
     return stores.statusOf(node, store);
   }
 
+  public List<KeptStatus> peerStatuses() {
+    return peers.values().stream().map(KeptPeer::status).toList();
+  }
+
   public CompleteStores stores() {
     return stores;
   }

@@ -11,6 +11,7 @@ import io.replog.node.api.Node.Watermarks;
 import io.replog.node.api.NodeStats;
 import io.replog.node.health.Diagnosis;
 import io.replog.node.health.Symptoms;
+import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFailedException;
@@ -436,10 +437,11 @@ public final class LocalLog {
    *
    * @param prefix whether this log is known to be a prefix of the trimmed entries; no entry is
    *     rolled back then
+   * @param peers their statuses tell whether this log may be a {@link LastCopy}
    * @throws IllegalStateException if this would discard committed entries, which breaks an
    *     invariant
    */
-  public void restartAt(LogStart start, boolean prefix, String why) {
+  public void restartAt(LogStart start, boolean prefix, List<KeptStatus> peers, String why) {
     if (start.before() <= committed) {
       throw new IllegalStateException(
           "restarting the log at "
@@ -447,6 +449,7 @@ public final class LocalLog {
               + " would remove committed entries up to "
               + committed);
     }
+    LastCopy.saveIfNeeded(this, peers);
     long last = lastSequence();
     // one master writes all entries of an epoch, so its later entry stands for its earlier ones
     boolean precedesStart = last < start.before() && log().lastEpoch() == start.epochBefore();

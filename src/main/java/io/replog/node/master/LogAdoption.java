@@ -280,7 +280,13 @@ final class LogAdoption {
    */
   private void restartAtStartOf(PeerSession session, ReplicaStatus best) {
     try {
-      context.localLog().restartAt(best.start(), false, "adopting the log of " + best.node());
+      context
+          .localLog()
+          .restartAt(
+              best.start(),
+              false,
+              context.kept().peerStatuses(),
+              "adopting the log of " + best.node());
     } catch (StorageException e) {
       takeover.failed("cannot restart the log: " + e.getMessage());
       return;

@@ -6,6 +6,7 @@ import io.replog.core.FrameChecker;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.PrefixSearch;
+import io.replog.node.local.LastCopy;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.StoreSteps;
 import io.replog.node.membership.MasterContext;
@@ -259,7 +260,13 @@ final class StandbyCatchUp {
               .formatted(source.node(), start.sequence()));
       return;
     }
-    localLog.restartAt(start, false, source.node() + " has the log of epoch " + status.logEpoch());
+    var peers = context.kept().peerStatuses();
+    if (LastCopy.awaitsStatus(localLog, peers)) {
+      step = new Step.Idle();
+      return;
+    }
+    localLog.restartAt(
+        start, false, peers, source.node() + " has the log of epoch " + status.logEpoch());
     step = new Step.Fetching(source);
     source.send(new FetchRequest(start.sequence()));
   }

@@ -238,7 +238,11 @@ final class ReplicationReceiver {
             || (request.commonSequence() < start.before()
                 && localLog.log().lastEpoch() == localLog.state().logEpoch());
     try {
-      localLog.restartAt(start, isPrefix, "reconciled with epoch " + mastership.epoch());
+      localLog.restartAt(
+          start,
+          isPrefix,
+          role.kept().peerStatuses(),
+          "reconciled with epoch " + mastership.epoch());
     } catch (StorageException e) {
       onStorageFailure(peer, mastership, e);
       return;

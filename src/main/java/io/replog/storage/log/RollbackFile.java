@@ -27,6 +27,7 @@ public final class RollbackFile {
   public static final Pattern NAME =
       Pattern.compile("rolled-back-([0-9]{1,18})-([0-9]{1,18})-.*\\.ndjson");
 
+  private static final String LAST_COPY = "-last-copy.ndjson";
   private static final int BATCH_BYTES = 1 << 20;
   private static final int READ_BYTES = 8 << 10;
 
@@ -59,10 +60,42 @@ public final class RollbackFile {
       write(disk, name, log, fromSequence);
     } catch (IOException e) {
       throw StorageException.of(disk.describe(name), e);
-    } catch (DamagedFrameException e) {
-      throw new IllegalStateException("the log returned a damaged frame", e);
     }
     return disk.describe(name);
+  }
+
+  /**
+   * Writes the whole log, unless an earlier attempt has. The file is durable on return.
+   *
+   * @return the full path of the file
+   */
+  public static String writeLastCopy(SegmentedLog log, long usableBytes) {
+    Disk disk = log.disk();
+    long first = log.firstSequence();
+    String name =
+        "rolled-back-%d-%d-%d%s".formatted(first, log.lastSequence(), log.lastEpoch(), LAST_COPY);
+    // an estimate, so that not every retry fills the disk
+    long bytes =
+        log.view().end()
+            + log.view().sealed().stream().mapToLong(SealedSegment::end).sum()
+            + (log.lastSequence() - first + 1) * PART_BYTES;
+    try {
+      if (disk.exists(name)) {
+        disk.syncDirectory("");
+      } else if (bytes > usableBytes) {
+        throw new IOException("it needs about " + bytes + " free bytes; enlarge the disk");
+      } else {
+        write(disk, name, log, first);
+      }
+    } catch (IOException e) {
+      throw StorageException.of(disk.describe(name), e);
+    }
+    return disk.describe(name);
+  }
+
+  /** Returns whether a file has a whole log, with committed entries that the cluster may lack. */
+  public static boolean isLastCopy(String name) {
+    return name.endsWith(LAST_COPY);
   }
 
   /**
@@ -79,6 +112,7 @@ public final class RollbackFile {
       for (String name : disk.list("")) {
         Matcher range = NAME.matcher(name);
         if (range.matches()
+            && !isLastCopy(name)
             && Long.parseLong(range.group(1)) <= rolledBack.sequence()
             && rolledBack.sequence() <= Long.parseLong(range.group(2))) {
           Truncation cut = cutOf(disk, name, Long.parseLong(range.group(1)), rolledBack);
@@ -177,7 +211,7 @@ public final class RollbackFile {
   }
 
   private static void write(Disk disk, String name, SegmentedLog log, long fromSequence)
-      throws IOException, DamagedFrameException {
+      throws IOException {
     disk.delete(LogFiles.ROLLED_BACK_TEMPORARY);
     boolean written = false;
     try (DiskFile file = disk.open(LogFiles.ROLLED_BACK_TEMPORARY, Disk.Access.CREATE)) {
@@ -187,6 +221,8 @@ public final class RollbackFile {
       }
       file.force();
       written = true;
+    } catch (DamagedFrameException e) {
+      throw new IllegalStateException("the log returned a damaged frame", e);
     } finally {
       if (!written) {
         disk.delete(LogFiles.ROLLED_BACK_TEMPORARY);

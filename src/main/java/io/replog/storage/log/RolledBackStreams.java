@@ -37,6 +37,7 @@ public final class RolledBackStreams {
   /** Reads a whole file. */
   public static Content in(Disk disk, String name, long era) throws IOException {
     RolledBackStreams found = new RolledBackStreams(era);
+    found.hasOthers = RollbackFile.isLastCopy(name);
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
     try (DiskFile file = disk.open(name, Disk.Access.READ)) {

@@ -1,0 +1,74 @@
+package io.replog.node.local;
+
+import io.replog.replication.PeerMessage.KeptStatus;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.RollbackFile;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Saves a log before its restart, if it may have the last copy of a lost kept file's entries. */
+public final class LastCopy {
+  private static final Logger LOG = LoggerFactory.getLogger(LastCopy.class);
+
+  private LastCopy() {}
+
+  /** Returns whether a restart must wait for a peer's status, which every heartbeat brings. */
+  public static boolean awaitsStatus(LocalLog log, List<KeptStatus> peers) {
+    return peers.isEmpty() && log.state().usesKeptFiles() && hasEntries(log);
+  }
+
+  /**
+   * Returns the status of a peer that has failed to get a file, unless another peer has all files
+   * of that entry or a later one. A peer that merely fetches reports no problem.
+   */
+  public static @Nullable KeptStatus reportOfLoss(List<KeptStatus> peers) {
+    long complete =
+        peers.stream()
+            .filter(peer -> peer.catalog() != null)
+            .mapToLong(KeptStatus::sequence)
+            .max()
+            .orElse(-1);
+    return peers.stream()
+        .filter(peer -> peer.missingFiles() > 0 && peer.problem() != null)
+        .filter(peer -> peer.sequence() > complete)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Saves the whole log if the peers report a loss.
+   *
+   * @throws StorageException if the log must not restart now
+   */
+  static void saveIfNeeded(LocalLog log, List<KeptStatus> peers) {
+    String directory = log.disk().describe("");
+    if (awaitsStatus(log, peers)) {
+      throw new StorageException(
+          directory, "the old log stays until a peer has reported its kept files", null);
+    }
+    KeptStatus loss = reportOfLoss(peers);
+    if (loss == null || !hasEntries(log)) {
+      return;
+    }
+    try {
+      String file = RollbackFile.writeLastCopy(log.log(), log.usableBytes());
+      LOG.warn(
+          "saved the old log, which may have the last copy of entries node={} file={} why={}",
+          log.state().node(),
+          file,
+          loss.problem());
+    } catch (StorageException e) {
+      throw new StorageException(
+          directory,
+          "the old log stays, because it may have entries of a lost kept file and cannot be saved: "
+              + e.getMessage(),
+          e);
+    }
+  }
+
+  private static boolean hasEntries(LocalLog log) {
+    return log.lastSequence() >= log.log().firstSequence();
+  }
+}

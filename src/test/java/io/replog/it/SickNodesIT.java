@@ -101,15 +101,19 @@ class SickNodesIT {
   /** The secondaries confirm the master for each read, and so hear from it without a pause. */
   @Test
   void aFullMasterHandsOverWhileClientsReadAStreamThere() {
+    int printed = master.process().output().length();
     try (var readers =
         new RepeatedRequests(
-            2, _ -> assertThat(master.api().get(STREAM).status()).isIn(200, 503))) {
+            4, _ -> assertThat(master.api().get(STREAM).status()).isIn(200, 503))) {
       readers.awaitMore(20);
 
       fill(master);
 
       awaitServing(standby, "all");
     }
+    assertThat(master.process().output().substring(printed))
+        .as("the first invitation suffices; one of many would meet a gap between the reads")
+        .containsOnlyOnce("handing over");
     awaitCondition(standby, master, "DISK_FULL");
     awaitLiveButNotReady(master);
   }

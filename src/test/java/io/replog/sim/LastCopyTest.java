@@ -66,9 +66,11 @@ class LastCopyTest {
   @ValueSource(strings = {"secondary-1", "master-1"})
   void aNodeWithoutRoomKeepsItsLog(String id) {
     start(id);
+    create("more", "x".repeat(600)); // the saved log exceeds the reserve too
+    run.pass(Duration.ofSeconds(2));
     leaveBehind();
     loseFirstFile();
-    TightDiskRun.leaveFree(absent, 600);
+    TightDiskRun.leaveFree(absent, 300);
     absent.start();
     run.pass(Duration.ofSeconds(15));
     assertThat(absent.node().log().firstSequence()).isEqualTo(1);
@@ -90,6 +92,36 @@ class LastCopyTest {
     assertThat(awaitRestart()).isEmpty();
   }
 
+  @Test
+  void anEmptyMasterPassesTheLossOn() {
+    start("secondary-1");
+    leaveBehind();
+    loseFirstFile();
+    run.loseDisk(master);
+    master.start();
+    absent.start();
+
+    awaitSavedLog();
+    run.awaitMaster(master);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"secondary-1", "master-1"})
+  void theFileThatTheLostOneReplacedIsSetAside(String id) {
+    start(id);
+    create("goes", "x".repeat(350));
+    compact();
+    Hash old = run.kept().catalog().files().getFirst().name();
+    leaveBehind();
+    write(new StreamWrite.Delete("goes"));
+    compact();
+    loseFirstFile();
+    assertThat(lost).isNotEqualTo(old);
+    absent.start();
+
+    run.await("the old file", () -> absent.disk().exists(KeptDirectory.path(old) + ".set-aside"));
+  }
+
   private void start(String id) {
     SimulatorMain.quiet(Level.OFF);
     int masters = id.startsWith("master") ? 2 : 1;
@@ -102,7 +134,7 @@ class LastCopyTest {
     run.cluster().masters().forEach(node -> node.setCompacts(true));
     run.start();
     run.await("compaction", () -> absent.state().usesKeptFiles());
-    create("stays", "precious" + "x".repeat(400));
+    create("stays", "precious" + "x".repeat(100));
     run.pass(Duration.ofSeconds(2));
   }
 

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.replog.core.Hash;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.local.CatalogEntries;
+import io.replog.node.local.LastCopy;
 import io.replog.node.local.LocalHistory;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;
@@ -255,12 +256,13 @@ final class KeptInventory {
     needsSweep = false;
     CatalogEntry entry = requireNonNull(entries.saved());
     Catalog inForce = catalogs.get(entry.catalog());
+    boolean lacksFiles = !isComplete(entry.catalog());
     boolean servesIt = Objects.equals(servedName, entry.catalog());
     run(
         () -> {
           directory.setAsideIntact(entry.lost().stream().filter(directory::has).toList());
           boolean followsRebuild = !directory.hasNotedRebuild(entry.rebuiltAt());
-          if (followsRebuild) {
+          if (followsRebuild || (lacksFiles && LastCopy.isOn(localLog.disk()))) {
             CatalogRebuild.setAsideOthers(directory, names);
           }
           directory.retain(names);

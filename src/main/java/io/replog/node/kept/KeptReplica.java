@@ -8,6 +8,7 @@ import io.replog.core.stream.Erasure;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.KeptForecast;
 import io.replog.node.local.CatalogEntries;
+import io.replog.node.local.LastCopy;
 import io.replog.node.local.LocalHistory;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
@@ -453,6 +454,9 @@ public final class KeptReplica {
         leader != null
             || (role == NodeRole.SECONDARY
                 && localLog.state().membership().votes(localLog.state().store()));
+    // secondaries hear only masters, so a master without all files passes a loss on
+    KeptStatus loss =
+        role != NodeRole.SECONDARY && lacksFiles() ? LastCopy.reportOfLoss(peerStatuses()) : null;
     return new KeptStatus(
         cluster,
         localLog.state().store(),
@@ -464,8 +468,8 @@ public final class KeptReplica {
         entry == null ? 0 : entry.sequence(),
         entry != null && isComplete(entry.catalog()) ? entry.catalog() : null,
         entry != null && isComplete(entry.next()) ? entry.next() : null,
-        inventory.missingInForce().size(),
-        problem(),
+        loss == null ? inventory.missingInForce().size() : loss.missingFiles(),
+        loss == null ? problem() : loss.problem(),
         erasure().erased(),
         eraser.report(),
         masters.reports());

@@ -1,8 +1,10 @@
 package io.replog.node.local;
 
 import io.replog.replication.PeerMessage.KeptStatus;
+import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.RollbackFile;
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,6 +67,15 @@ public final class LastCopy {
           "the old log stays, because it may have entries of a lost kept file and cannot be saved: "
               + e.getMessage(),
           e);
+    }
+  }
+
+  /** Returns whether a disk has a saved log. From any thread. */
+  public static boolean isOn(Disk disk) {
+    try {
+      return disk.list("").stream().anyMatch(RollbackFile::isLastCopy);
+    } catch (IOException e) {
+      throw StorageException.of(disk.describe(""), e);
     }
   }
 

@@ -87,7 +87,7 @@ public final class CatalogRebuild {
     List<Hash> others = directory.stored().stream().filter(name -> !needed.contains(name)).toList();
     for (Catalog.File file : describe(directory, others)) {
       LOG.warn(
-          "set aside a kept file that the rebuilt catalog omits file={} from={} to={}",
+          "set aside a kept file that the catalog omits file={} from={} to={}",
           directory.setAside(file.name()),
           file.first(),
           file.last());

@@ -219,6 +219,12 @@ public final class Health {
         || (!own.isEmpty() && rivals.stream().anyMatch(rival -> conditionsOf(rival).isEmpty()));
   }
 
+  /** Returns whether this node cannot work, while another master can, and could take over now. */
+  public boolean hasAbleRival() {
+    return (heartbeatsToStandBack > 0 || !canWork(id))
+        && masters().anyMatch(one -> one.copiedSequence() != NO_CANDIDATE && canWork(one.node()));
+  }
+
   /** Returns whether this standby cannot work, while the active master has said that it can. */
   public boolean shouldLeaveClientsTo(String active) {
     return !canWork(id) && hasReportOf(active) && canWork(active);

@@ -208,7 +208,7 @@ final class LogAdoption {
     try {
       localLog.append(frames);
     } catch (StorageException e) {
-      takeover.failed("cannot store: " + e.getMessage());
+      takeover.failed("cannot store: ", e);
       return;
     }
     // The local log is a prefix of the log that this status describes. With the commit, the streams
@@ -267,7 +267,7 @@ final class LogAdoption {
       }
       localLog.truncateAfter(common, "adopting the log of " + comparing.best().node());
     } catch (StorageException e) {
-      takeover.failed("cannot truncate: " + e.getMessage());
+      takeover.failed("cannot truncate: ", e);
       return;
     }
     step = new Step.Fetching(comparing.session(), comparing.best());
@@ -288,7 +288,7 @@ final class LogAdoption {
               context.kept().peerStatuses(),
               "adopting the log of " + best.node());
     } catch (StorageException e) {
-      takeover.failed("cannot restart the log: " + e.getMessage());
+      takeover.failed("cannot restart the log: ", e);
       return;
     }
     step = new Step.Fetching(session, best);

@@ -31,6 +31,11 @@ final class RivalCandidate {
     this.createdNanos = context.loop().nanoTime();
   }
 
+  /** A rival with a slow disk would lose every race against a node that is merely full. */
+  boolean isAbler() {
+    return context.health().hasAbleRival() && context.timeWithoutMaster().compareTo(PATIENCE) < 0;
+  }
+
   boolean isAhead() {
     if ((context.localLog().lastSequence() > 0 && !context.shouldStandBack())
         || context.timeWithoutMaster().compareTo(PATIENCE) >= 0) {

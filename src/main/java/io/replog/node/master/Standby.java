@@ -245,11 +245,11 @@ public final class Standby extends NonLeadingPhase {
     String takeoverObstacle = takeoverObstacle();
     if (context().shouldStandBack() && context().active() != null && allSecondariesHearAMaster()) {
       scheduleAttempt(); // as the incumbent, it would get the votes of seats that its successor
-                         // still reconciles
+      // still reconciles
     } else if (catchUp.isFetching() && allSecondariesHearAMaster()) {
       // A takeover would get no vote, and would discard the response.
       scheduleAttempt();
-    } else if (rival.isAhead() || context().localLog().isFsyncOverdue()) {
+    } else if (rival.isAhead() || rival.isAbler() || context().localLog().isFsyncOverdue()) {
       scheduleAttempt();
     } else if (takeoverObstacle == null) {
       logMissingVoters();

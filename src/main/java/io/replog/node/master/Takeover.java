@@ -15,6 +15,8 @@ import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.VoteRequest;
 import io.replog.replication.PeerMessage.VoteResponse;
+import io.replog.storage.disk.DiskFullException;
+import io.replog.storage.disk.StorageException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -329,6 +331,14 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   /** Called if the adoption failed; another takeover may succeed. */
   void failed(String why) {
     giveUp(why);
+  }
+
+  /** Called if this node's disk has ended the adoption. Without room, it would end the next too. */
+  void failed(String what, StorageException cause) {
+    if (cause instanceof DiskFullException) {
+      context().health().onDiskError();
+    }
+    giveUp(what + cause.getMessage());
   }
 
   /** Called if the best log lacks committed entries, so that this node must not adopt it. */

@@ -380,7 +380,7 @@ public final class LocalLog {
     if (sequence >= last) {
       return;
     }
-    String file = RollbackFile.write(directory.log(), sequence + 1, loop.currentTimeMillis());
+    String file = saveRolledBack(sequence + 1);
     LOG.warn(
         "rolled back node={} from={} to={} file={} why={}",
         state().node(),
@@ -454,7 +454,7 @@ public final class LocalLog {
     // one master writes all entries of an epoch, so its later entry stands for its earlier ones
     boolean precedesStart = last < start.before() && log().lastEpoch() == start.epochBefore();
     if (last > committed && !prefix && !precedesStart) {
-      String file = RollbackFile.write(directory.log(), committed + 1, loop.currentTimeMillis());
+      String file = saveRolledBack(committed + 1);
       LOG.warn(
           "rolled back node={} from={} to={} file={} why={}",
           state().node(),
@@ -585,6 +585,15 @@ public final class LocalLog {
     }
     checkpoints.close();
     directory.close();
+  }
+
+  private String saveRolledBack(long from) {
+    try {
+      return RollbackFile.write(log(), from, loop.currentTimeMillis());
+    } catch (StorageException e) {
+      lackOfRoom = directory.lackOfRoom();
+      throw e;
+    }
   }
 
   private void onSynced(SyncResult result) {

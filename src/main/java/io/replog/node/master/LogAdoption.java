@@ -8,6 +8,7 @@ import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
 import io.replog.core.NodeState;
 import io.replog.core.PrefixSearch;
+import io.replog.node.local.LastCopy;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
@@ -279,6 +280,10 @@ final class LogAdoption {
    * committed entry is lost, since every entry before the start of the best log was committed.
    */
   private void restartAtStartOf(PeerSession session, ReplicaStatus best) {
+    if (LastCopy.awaitsStatus(context.localLog(), context.kept().peerStatuses())) {
+      takeover.failed("no peer has reported its kept files yet");
+      return;
+    }
     try {
       context
           .localLog()

@@ -15,7 +15,6 @@ import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.VoteRequest;
 import io.replog.replication.PeerMessage.VoteResponse;
-import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -333,11 +332,9 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     giveUp(why);
   }
 
-  /** Called if this node's disk has ended the adoption. Without room, it would end the next too. */
+  /** Called if this node's disk has ended the adoption. It may end the next too. */
   void failed(String what, StorageException cause) {
-    if (cause instanceof DiskFullException) {
-      context().health().onDiskError();
-    }
+    context().health().onDiskError();
     giveUp(what + cause.getMessage());
   }
 

@@ -156,6 +156,16 @@ class AbsentCopiesTest {
   }
 
   @Test
+  void theForecastStopsCountingOnTheFilesOfARemovedSecondaryAtOnce() {
+    start(1, 3);
+    compact();
+    run.cluster().removeMember(run.node("secondary-2"));
+    run.awaitSeats(master, 2);
+
+    assertThat(lostWithout("master-0", "secondary-0", "secondary-1")).contains(1L);
+  }
+
+  @Test
   void aReturningSecondaryIsNoCopyOfKeptEntriesUntilItHasTheFiles() {
     start(1, 2);
     compact();

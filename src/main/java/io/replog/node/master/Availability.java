@@ -12,6 +12,7 @@ import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.LossForecast;
 import io.replog.node.kept.CompleteStores.Standing;
+import io.replog.node.kept.KeptCopies;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
@@ -242,8 +243,12 @@ final class Availability {
     long first = context.localLog().log().firstSequence();
     long last = context.localLog().lastSequence();
     List<LossForecast.Copy> copies = new ArrayList<>();
+    List<KeptCopies.Log> logs = new ArrayList<>();
     for (PeerSession session : context.secondaries().all()) {
       SecondaryReplicator replicator = replicators.get(session);
+      if (replicator != null) {
+        logs.add(ReplicationTimeline.logOf(replicator));
+      }
       long durable = replicator == null ? 0 : replicator.durableSequence();
       copies.add(
           new LossForecast.Copy(
@@ -274,9 +279,7 @@ final class Availability {
             ? null
             : new LossForecast.Copy(
                 id, null, durable, confirmed.count(Math.max(first, durable + 1), last)),
-        context
-            .kept()
-            .forecast(replicators.values().stream().map(ReplicationTimeline::logOf).toList()));
+        context.kept().forecast(logs));
   }
 
   private ClusterView.Secondary secondary(PeerSession session, Membership membership) {

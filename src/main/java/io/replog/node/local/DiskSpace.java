@@ -18,6 +18,8 @@ import org.slf4j.LoggerFactory;
 public final class DiskSpace {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpace.class);
 
+  private static final int HEARTBEATS_AFTER_REFUSAL = 40;
+
   private final LocalLog localLog;
   private volatile @Nullable Disk own;
   private volatile List<Disk> secondaries = List.of();
@@ -26,6 +28,11 @@ public final class DiskSpace {
   private volatile List<StorageApi.LeftBehind> leftBehind = List.of();
   private boolean hasFailed;
   private long owedBytes;
+
+  /** Like {@link #own}, also while no stream needs a reserve. */
+  private @Nullable Disk measured;
+
+  private int heartbeatsOfWantedReserve;
 
   DiskSpace(LocalLog localLog) {
     this.localLog = localLog;
@@ -94,21 +101,23 @@ public final class DiskSpace {
     owedBytes = bytes;
   }
 
+  /** The master has refused a first stream, so for a while the reserve counts without streams. */
+  public void onFirstStreamRefused() {
+    heartbeatsOfWantedReserve = HEARTBEATS_AFTER_REFUSAL;
+  }
+
   /** Returns null unless this disk was at its reserve at the last heartbeat. */
   @Nullable String describeReachedReserve() {
-    Disk disk = own;
+    Disk disk = heartbeatsOfWantedReserve > 0 ? measured : own;
     return disk == null || disk.freeBytes() >= disk.reserveBytes() + owedBytes
         ? null
         : "the disk has %d bytes free, and keeps %d for deletions of streams"
             .formatted(disk.freeBytes(), disk.reserveBytes() + owedBytes);
   }
 
-  /**
-   * Returns whether this disk was low at the last heartbeat. Without a reserve, it is never low.
-   */
+  /** Returns whether this disk was low at the last heartbeat. */
   boolean isLow() {
-    Disk disk = own;
-    return disk != null && disk.isLow();
+    return measured != null && measured.isLow();
   }
 
   /** Returns the disks as of the last heartbeat. */
@@ -137,9 +146,11 @@ public final class DiskSpace {
   void tick() {
     Long free = measure();
     measuredBytes = free;
-    own =
-        free == null || (localLog.streams().isEmpty() && !localLog.state().usesKeptFiles())
+    measured =
+        free == null
             ? null
             : describe(localLog.state().node(), free, localLog.log().segmentBytes());
+    own = localLog.streams().isEmpty() && !localLog.state().usesKeptFiles() ? null : measured;
+    heartbeatsOfWantedReserve = Math.max(0, heartbeatsOfWantedReserve - 1);
   }
 }

@@ -101,6 +101,9 @@ public final class StreamHeadroom {
     long growth = Math.max(0, ownCopy - longFrameBytes);
     long needed = bytes + growth + DiskSpace.reserveBytes(0, tableBytes) - segmentBytes / 4;
     if (spare < Math.max(0, needed)) {
+      if (!isKept()) {
+        localLog.space().onFirstStreamRefused();
+      }
       return diskFull(growth);
     }
     longFrameBytes += growth;

@@ -2,8 +2,10 @@ package io.replog.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.Records;
 import io.replog.node.MasterNode;
 import io.replog.node.api.Faults;
+import io.replog.node.local.NodeConfig;
 import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerMessage;
@@ -41,7 +43,17 @@ class TakeoverPauseTest {
 
   @Test
   void aMasterThatStallsForLessThanTheElectionTimeoutKeepsItsRole() {
-    start(2, 7);
+    // such a master is SLOW, and would give its role away by itself
+    start(
+        2,
+        7,
+        new PlantedPortBug() {
+          @Override
+          public NodeConfig configured(NodeConfig config, long incarnation) {
+            return Records.with(
+                config, "detection", Records.with(config.detection(), "handsOverWhenSlow", false));
+          }
+        });
     long epoch = first.activeEpoch();
     scenario.keepAppending(Duration.ofMillis(20));
     for (int i = 0; i < 20; i++) {
@@ -127,7 +139,11 @@ class TakeoverPauseTest {
   }
 
   private void start(int secondaries, long seed) {
-    scenario = new Scenario(2, secondaries, seed);
+    start(secondaries, seed, PlantedPortBug.NONE);
+  }
+
+  private void start(int secondaries, long seed, PlantedPortBug ports) {
+    scenario = new Scenario(2, secondaries, seed, ports);
     first = scenario.node("master-0");
     second = scenario.node("master-1");
     scenario.start();

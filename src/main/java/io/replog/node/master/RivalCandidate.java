@@ -11,9 +11,9 @@ import java.util.UUID;
 /**
  * Tells a {@link Standby} that is sick, or has an empty log, to leave the takeover to a candidate
  * that is already copying the log. The standby could not lead sooner, and its copy would slow the
- * candidate's down. The wait ends early if the candidate is silent or fails repeatedly. A candidate
- * that is slow, or whose disk has failed, gets the whole {@link #PATIENCE}. No safety rule relies
- * on this class.
+ * candidate's down. The wait ends early if the candidate is silent, cannot work or fails
+ * repeatedly. A candidate that is slow gets the whole {@link #PATIENCE}. No safety rule relies on
+ * this class.
  *
  * <p>On the node's thread only.
  */
@@ -59,7 +59,8 @@ final class RivalCandidate {
         && attempts <= MAX_ATTEMPTS
         && candidate != null
         && !candidate.equals(context.state().store())
-        && mayBeAlive(candidate);
+        && mayBeAlive(candidate)
+        && context.otherMasters().nodeOf(candidate).map(context.health()::canWork).orElse(true);
   }
 
   /** A node that has just started has heard nobody yet. */

@@ -8,6 +8,7 @@ import io.replog.node.local.NodeLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -125,6 +126,14 @@ public final class OtherMasters {
             contact ->
                 store.equals(contact.store())
                     && contact.detector().status(loop.nanoTime()) == NodeStatus.HEALTHY);
+  }
+
+  /** Returns the id of the node with this store. */
+  public Optional<String> nodeOf(UUID store) {
+    return contacts.entrySet().stream()
+        .filter(one -> store.equals(one.getValue().store()))
+        .map(Map.Entry::getKey)
+        .findFirst();
   }
 
   /** Returns the nodes, ordered by id. */

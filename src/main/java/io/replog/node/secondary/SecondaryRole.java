@@ -95,6 +95,7 @@ public final class SecondaryRole {
   private final MasterLinks peers = new MasterLinks();
   private @Nullable IncomingLink master;
   private ClusterView.@Nullable Active active;
+  private long activeEpoch;
   private long round;
   private boolean acknowledgeDue;
   private boolean withdrawn;
@@ -447,6 +448,7 @@ public final class SecondaryRole {
       return;
     }
     active = new ClusterView.Active(heartbeat.node(), heartbeat.url());
+    activeEpoch = heartbeat.mastership().epoch();
     round = Math.max(round, heartbeat.round());
     readiness.onHeartbeat(heartbeat.committedSequence());
     if (!receiver.isReceiving()) {
@@ -662,7 +664,10 @@ public final class SecondaryRole {
   }
 
   private ReplicaStatus replicaStatus() {
-    return statusReporter.status(voteGranter.isMasterSilent() ? null : active);
+    // a vote restarts the election timeout, but brings no former master back
+    boolean isLed =
+        activeEpoch == localLog.state().promisedEpoch() && !voteGranter.isMasterSilent();
+    return statusReporter.status(isLed ? active : null);
   }
 
   StatusResponse statusResponse() {

@@ -33,8 +33,11 @@ public final class Diagnosis {
    *
    * @param lateMillis see {@link Silences}
    * @param rivalLateMillis the same for the best other master; {@code lateMillis} without one
+   * @param wasLate whether the node had the sign of {@code SLOW} at the last heartbeat. Lost
+   *     packets come irregularly, so any silence keeps that sign
    */
-  static Map<Kind, String> signsOf(Symptoms disk, long lateMillis, long rivalLateMillis) {
+  static Map<Kind, String> signsOf(
+      Symptoms disk, long lateMillis, long rivalLateMillis, boolean wasLate) {
     Map<Kind, String> signs = new EnumMap<>(Kind.class);
     if (disk.failure() != null) {
       signs.put(Kind.DISK_FAILED, disk.failure());
@@ -52,7 +55,8 @@ public final class Diagnosis {
       signs.put(Kind.DISK_STALLED, "the last fsync took " + fsyncs.latestMillis() / 1000 + " s");
     } else if (fsyncs.medianMillis() >= SLOW_MILLIS) {
       signs.put(Kind.DISK_SLOW, "fsyncs take " + fsyncs.medianMillis() + " ms");
-    } else if (lateMillis >= LATE_MILLIS && rivalLateMillis <= lateMillis / CLEAR_FACTOR) {
+    } else if (lateMillis >= (wasLate ? 1 : LATE_MILLIS)
+        && rivalLateMillis <= lateMillis / CLEAR_FACTOR) {
       signs.put(
           Kind.SLOW,
           "in the last %d s it has missed each secondary for %d ms or more, and another master for %d ms"

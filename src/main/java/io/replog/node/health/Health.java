@@ -98,7 +98,10 @@ public final class Health {
     heartbeatsToStandBack = Math.max(0, heartbeatsToStandBack - 1);
     Map<Kind, String> signs =
         Diagnosis.signsOf(
-            disk, late, masters().mapToLong(HealthReport::lateMillis).min().orElse(late));
+            disk,
+            late,
+            masters().mapToLong(HealthReport::lateMillis).min().orElse(late),
+            signsSinceNanos.containsKey(Kind.SLOW));
     signsSinceNanos.keySet().retainAll(signs.keySet());
     List<Condition> found = new ArrayList<>();
     signs.forEach(
@@ -132,7 +135,11 @@ public final class Health {
             (clock.getAsLong() - slowHandoverNanos) / 1_000_000);
     lastReport = report;
     boolean isNeeded =
-        isUnwell(report) || allowanceFor(id).isPositive() || masters().anyMatch(Health::isUnwell);
+        !own.isEmpty()
+            || lateMillis >= Diagnosis.LATE_MILLIS
+            || signsSinceNanos.containsKey(Kind.SLOW)
+            || allowanceFor(id).isPositive()
+            || masters().anyMatch(Health::isUnwell);
     reportsDue = isNeeded ? REPORTS_OF_RECOVERY + 1 : Math.max(0, reportsDue - 1);
     return reportsDue > 0 ? Optional.of(report) : Optional.empty();
   }
@@ -270,7 +277,7 @@ public final class Health {
   }
 
   private static boolean isUnwell(HealthReport report) {
-    return !report.conditions().isEmpty() || report.lateMillis() >= Diagnosis.LATE_MILLIS;
+    return !report.conditions().isEmpty() || report.lateMillis() > 0;
   }
 
   private void logChanges() {

@@ -9,6 +9,8 @@ import java.util.function.LongSupplier;
  */
 public final class FsyncTimes {
   /**
+   * The times at one moment.
+   *
    * @param runningMillis how long the log has been waiting for its current fsync; 0 if none runs
    * @param latestMillis the time of the last fsync that has ended
    * @param medianMillis the median of the last five

@@ -27,16 +27,23 @@ class DiagnosisTest {
   void measurementsYieldSigns(
       long running, long latest, long median, long late, long rivalLate, Kind expected) {
     var disk = new Symptoms(null, null, false, new Reading(running, latest, median, 0));
-    assertThat(Diagnosis.signsOf(disk, late, rivalLate).keySet())
+    assertThat(Diagnosis.signsOf(disk, late, rivalLate, false).keySet())
         .containsExactlyElementsOf(Stream.ofNullable(expected).toList());
+  }
+
+  @Test
+  void aLateMasterStaysSoUntilItHasNoSilences() {
+    var disk = new Symptoms(null, null, false, new Reading(0, 1, 1, 0));
+    assertThat(Diagnosis.signsOf(disk, 400, 0, true)).containsOnlyKeys(Kind.SLOW);
+    assertThat(Diagnosis.signsOf(disk, 0, 0, true)).isEmpty();
   }
 
   @Test
   void aFailureHidesAllOtherSigns() {
     Reading stalled = new Reading(9000, 0, 0, 0);
-    assertThat(Diagnosis.signsOf(new Symptoms(null, "full", true, stalled), 0, 0))
+    assertThat(Diagnosis.signsOf(new Symptoms(null, "full", true, stalled), 0, 0, false))
         .containsOnlyKeys(Kind.DISK_FULL, Kind.DISK_STALLED);
-    assertThat(Diagnosis.signsOf(new Symptoms("EIO", "full", true, stalled), 0, 0))
+    assertThat(Diagnosis.signsOf(new Symptoms("EIO", "full", true, stalled), 0, 0, false))
         .containsOnlyKeys(Kind.DISK_FAILED);
   }
 

@@ -153,6 +153,7 @@ class SettingsTest {
           Map.entry("replog.compaction.enabled", "true"),
           Map.entry("replog.streams.memory", "3MiB"),
           Map.entry("replog.faults.enabled", "true"),
+          Map.entry("replog.handover.when-slow", "false"),
           Map.entry("replog.cluster.shared-data", "true"),
           Map.entry("replog.in-flight-limit", "3MiB"),
           Map.entry("replog.max-token-bytes-per-second", "3MiB"),

@@ -161,7 +161,7 @@ public final class RandomMessages {
       return record(type);
     }
     if (type == Condition.Kind.class) {
-      return Condition.Kind.values()[random.nextInt(Condition.Kind.values().length)];
+      return List.of(Condition.Kind.values()).get(random.nextInt(Condition.Kind.values().length));
     }
     throw new AssertionError("no value of " + type);
   }

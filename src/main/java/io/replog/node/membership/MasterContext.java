@@ -11,6 +11,7 @@ import io.replog.node.api.ClusterView;
 import io.replog.node.evidence.EquivocationDetector;
 import io.replog.node.evidence.EvidenceKeys;
 import io.replog.node.health.Health;
+import io.replog.node.health.OtherMasters;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.LocalHistory;
@@ -82,7 +83,7 @@ public final class MasterContext {
     this.keys = keys;
     this.equivocationDetector = equivocationDetector;
     this.desired = new DesiredMembers(environment.source(), loop);
-    this.otherMasters = new OtherMasters(config, loop);
+    this.otherMasters = new OtherMasters(config.id(), config.detection(), loop::nanoTime);
     this.storeSteps = new StoreSteps(config, loop, localLog);
     this.kept =
         new KeptReplica(

@@ -1,16 +1,16 @@
-package io.replog.node.membership;
+package io.replog.node.health;
 
+import io.replog.config.NodeSettings;
 import io.replog.core.FailureDetector;
 import io.replog.core.NodeStatus;
 import io.replog.node.api.ClusterView;
-import io.replog.node.local.NodeConfig;
-import io.replog.node.local.NodeLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +29,9 @@ public final class OtherMasters {
 
   private record Contact(String url, @Nullable UUID store, FailureDetector detector) {}
 
-  private final NodeConfig config;
-  private final NodeLoop loop;
+  private final String id;
+  private final NodeSettings.Detection detection;
+  private final LongSupplier clock;
   private final Map<String, Contact> contacts = new TreeMap<>();
   private @Nullable String lost;
   private volatile @Nullable String silentPredecessor;
@@ -40,31 +41,32 @@ public final class OtherMasters {
 
   private @Nullable Long leaderHeardAtNanos;
 
-  OtherMasters(NodeConfig config, NodeLoop loop) {
-    this.config = config;
-    this.loop = loop;
+  public OtherMasters(String id, NodeSettings.Detection detection, LongSupplier nanoClock) {
+    this.id = id;
+    this.detection = detection;
+    this.clock = nanoClock;
   }
 
   /** Records that a secondary has forwarded a status request of {@code node}. */
   public void heard(String node, String url, UUID store) {
     recordContact(node, url, store);
     if (node.equals(leader)) {
-      leaderHeardAtNanos = loop.nanoTime();
+      leaderHeardAtNanos = clock.getAsLong();
       silentPredecessor = null;
     }
   }
 
   /** Records that a secondary follows {@code node}. */
-  void leads(String node, String url) {
+  public void leads(String node, String url) {
     Contact known = contacts.get(node);
     recordContact(node, url, known == null ? null : known.store());
-    if (node.equals(config.id())) {
+    if (node.equals(id)) {
       return;
     }
     // a master that steps down is heard through one secondary while another still follows it
     if (!node.equals(leader)
         || leaderHeardAtNanos == null
-        || loop.nanoTime() - leaderHeardAtNanos > config.detection().heartbeat().toNanos()) {
+        || clock.getAsLong() - leaderHeardAtNanos > detection.heartbeat().toNanos()) {
       leader = node;
       leaderHeardAtNanos = null;
       silentPredecessor = node;
@@ -82,15 +84,14 @@ public final class OtherMasters {
 
   private void recordContact(String node, String url, @Nullable UUID store) {
     Contact known = contacts.get(node);
-    if (node.equals(config.id()) || (known == null && contacts.size() == MAX)) {
+    if (node.equals(id) || (known == null && contacts.size() == MAX)) {
       return;
     }
     FailureDetector detector =
         known == null
-            ? new FailureDetector(
-                config.detection().suspected(), config.detection().unhealthy(), loop.nanoTime())
+            ? new FailureDetector(detection.suspected(), detection.unhealthy(), clock.getAsLong())
             : known.detector();
-    detector.answered(loop.nanoTime());
+    detector.answered(clock.getAsLong());
     contacts.put(node, new Contact(url, store, detector));
     lost = node.equals(lost) ? null : lost;
   }
@@ -125,7 +126,7 @@ public final class OtherMasters {
         .anyMatch(
             contact ->
                 store.equals(contact.store())
-                    && contact.detector().status(loop.nanoTime()) == NodeStatus.HEALTHY);
+                    && contact.detector().status(clock.getAsLong()) == NodeStatus.HEALTHY);
   }
 
   /** Returns the id of the node with this store. */
@@ -138,7 +139,7 @@ public final class OtherMasters {
 
   /** Returns the nodes, ordered by id. */
   public List<ClusterView.Master> view() {
-    long now = loop.nanoTime();
+    long now = clock.getAsLong();
     contacts
         .values()
         .removeIf(

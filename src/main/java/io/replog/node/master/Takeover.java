@@ -543,8 +543,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
         .sorted()
         .filter(
             time ->
-                quorum(
-                    store -> times.get(store) instanceof Duration own && own.compareTo(time) <= 0))
+                quorum(store -> times.containsKey(store) && times.get(store).compareTo(time) <= 0))
         .findFirst()
         .orElse(context().health().allowanceOf(context().config().id()));
   }

@@ -76,7 +76,7 @@ function stateOf(node, [worst]) {
   if (node.deposed) return ['✕', 'replaced', 'bad'];
   if (node.role === 'MASTER' && node.reason === 'NO_QUORUM') return ['✕', 'no majority answers it', 'bad'];
   if (node.role === 'STANDBY' && node.status === 'UNHEALTHY' && node.last !== undefined) return ['✕', 'cut off from the secondaries', 'bad'];
-  if (worst && node.status === 'HEALTHY') return ['◐', 'answers, but is sick', worst.tone];
+  if (worst && node.status === 'HEALTHY') return ['◐', worst.word, worst.tone];
   if (node.state === 'CANNOT_STORE') return ['◐', STATES.CANNOT_STORE, 'warn'];
   return WORDS[node.status] ?? WORDS.UNKNOWN;
 }
@@ -109,7 +109,7 @@ function card(node) {
     node.role === 'STANDBY' && !isUnknown && h('p', { class: 'role' }, 'no copy for w'),
     h('p', { class: `node-status ${tone}` }, h('span', { 'aria-hidden': 'true' }, `${sign} `), word,
       node.state && !['STREAMING', 'CANNOT_STORE'].includes(node.state) && node.status === 'HEALTHY' && ` · ${STATES[node.state]}`,
-      node.mode === 'READ_ONLY' && !['NOT_ACTIVE', 'NO_QUORUM'].includes(node.reason) && ` · ${REASONS[node.reason] ?? 'read-only'}`),
+      node.mode === 'READ_ONLY' && !['NOT_ACTIVE', 'NO_QUORUM'].includes(node.reason) && REASONS[node.reason] !== word && ` · ${REASONS[node.reason] ?? 'read-only'}`),
     sickness.map((one) => h('p', { class: `condition ${one.tone}` },
       h('strong', {}, one.word), h('span', {}, ` for ${duration(one.sinceMs)}: ${one.detail}`))),
     h('dl', { class: 'numbers' },

@@ -462,7 +462,7 @@ class DashboardIT {
     }
     Chromium.closeWindow(look);
     assertAllFitsOnAProjector(other);
-    assertRejectionIsShownUntilAppendsWork(lecture);
+    assertRejectionIsShownUntilAppendsWork(lecture, old);
     old.process().kill();
     assertThat(lecture.locator("#facts")).hasText("state✕ " + old.id() + " does not answer");
     assertThat(lecture.locator("[data-node=" + old.id() + "]")).containsText("does not answer");
@@ -493,15 +493,17 @@ class DashboardIT {
     }
     look.locator("#example").click();
     assertThat(look.locator("#answers li").first()).containsText("507");
+    assertThat(look.locator("[data-node=secondary-0] .condition")).containsText("disk full");
     assertThat(look.locator(".legend")).isVisible();
     assertThat(look.evaluate("document.documentElement.scrollHeight")).isEqualTo(720);
     Chromium.closeWindow(look);
   }
 
-  private static void assertRejectionIsShownUntilAppendsWork(Page lecture) {
+  private static void assertRejectionIsShownUntilAppendsWork(Page lecture, TestNode old) {
     Locator answers = lecture.locator("#answers li");
     lecture.locator("#quick").getByText("Disk full").click();
-    assertThat(lecture.locator("[data-node].bad .injected")).containsText("disk full");
+    assertThat(lecture.locator("[data-node=" + old.id() + "].bad .injected"))
+        .containsText("disk full");
     lecture.locator("#example").click();
     assertThat(answers.first()).containsText("507");
     assertThat(answers.first()).isVisible();

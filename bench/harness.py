@@ -19,7 +19,7 @@ REPLOG = HOME / "replog"
 TIMEOUT_SECONDS = 300
 
 
-def wait_for(what: str, condition: Callable[[], bool]) -> None:
+def wait_for(what: str, condition: Callable[[], bool], pause: float = 0.2) -> None:
     deadline, cause = time.monotonic() + TIMEOUT_SECONDS, ""
     while time.monotonic() < deadline:
         try:
@@ -28,7 +28,7 @@ def wait_for(what: str, condition: Callable[[], bool]) -> None:
             cause = ""
         except OSError as error:  # the server does not serve yet
             cause = f": {error}"
-        time.sleep(0.2)
+        time.sleep(pause)
     sys.exit(f"timed out while waiting for {what}{cause}")
 
 
@@ -101,7 +101,7 @@ class Cluster:
         self.processes.append(self.stack.enter_context(process))
         self.stack.callback(process.kill)
 
-    def wait_for(self, what: str, condition: Callable[[], bool]) -> None:
+    def wait_for(self, what: str, condition: Callable[[], bool], pause: float = 0.2) -> None:
         """Waits for a condition, but not for a server that has ended."""
 
         def holds() -> bool:
@@ -109,7 +109,7 @@ class Cluster:
                 sys.exit("a server has ended:\n" + (self.data / "output").read_text())
             return condition()
 
-        wait_for(what, holds)
+        wait_for(what, holds, pause)
 
     def processor_seconds(self, servers: int | None = None) -> float:
         """Returns the time that the first servers have used, by default all."""

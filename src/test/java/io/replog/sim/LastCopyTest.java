@@ -50,6 +50,26 @@ class LastCopyTest {
   }
 
   @Test
+  void theRepairOfOtherFilesDoesNotHideTheLoss() {
+    start("secondary-1");
+    leaveBehind();
+    for (int i = 0; i < 8; i++) {
+      create("more-" + i, "x".repeat(600));
+      compact();
+    }
+    var files = run.kept().catalog().files();
+    assertThat(files).hasSizeGreaterThan(2);
+    master.harmDisk();
+    master.disk().remove(KeptDirectory.path(files.get(1).name()));
+    run.node("secondary-0").harmDisk();
+    run.node("secondary-0").disk().remove(KeptDirectory.path(files.get(2).name()));
+    loseFirstFile();
+    absent.start();
+
+    awaitSavedLog();
+  }
+
+  @Test
   void aCandidateSavesItsLog() {
     start("master-1");
     leaveBehind();

@@ -469,10 +469,20 @@ public final class KeptReplica {
         entry != null && isComplete(entry.catalog()) ? entry.catalog() : null,
         entry != null && isComplete(entry.next()) ? entry.next() : null,
         loss == null ? inventory.missingInForce().size() : loss.missingFiles(),
-        loss == null ? problem() : loss.problem(),
+        loss == null ? problemForPeers(entry) : loss.problem(),
         erasure().erased(),
         eraser.report(),
         masters.reports());
+  }
+
+  /** A file may be lost before the search for it has failed, and {@link LastCopy} must know. */
+  private @Nullable String problemForPeers(@Nullable CatalogEntry entry) {
+    String problem = problem();
+    boolean mayBeLost =
+        entry != null
+            && !isComplete(entry.catalog())
+            && !LastCopy.hasCompletePeer(peerStatuses(), entry.sequence());
+    return problem == null && mayBeLost ? "no reachable node has all kept files" : problem;
   }
 
   private KeptChunk chunk(KeptRequest request) {

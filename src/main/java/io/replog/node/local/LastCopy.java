@@ -22,21 +22,21 @@ public final class LastCopy {
   }
 
   /**
-   * Returns the status of a peer that has failed to get a file, unless another peer has all files
-   * of that entry or a later one. A peer that merely fetches reports no problem.
+   * Returns the status of a peer that cannot count on getting a file, unless another peer has all
+   * files of that entry or a later one. A peer that fetches from a complete node reports no
+   * problem.
    */
   public static @Nullable KeptStatus reportOfLoss(List<KeptStatus> peers) {
-    long complete =
-        peers.stream()
-            .filter(peer -> peer.catalog() != null)
-            .mapToLong(KeptStatus::sequence)
-            .max()
-            .orElse(-1);
     return peers.stream()
         .filter(peer -> peer.missingFiles() > 0 && peer.problem() != null)
-        .filter(peer -> peer.sequence() > complete)
+        .filter(peer -> !hasCompletePeer(peers, peer.sequence()))
         .findFirst()
         .orElse(null);
+  }
+
+  /** Returns whether a peer has all files of an offer or keep, or of a later one. */
+  public static boolean hasCompletePeer(List<KeptStatus> peers, long sequence) {
+    return peers.stream().anyMatch(peer -> peer.catalog() != null && peer.sequence() >= sequence);
   }
 
   /**

@@ -85,6 +85,8 @@ spec:
             {{- with .Values.secondaries.delaysMs }}
             {{- $delays := list }}
             {{- range . }}{{ $delays = append $delays (toString (int64 .)) }}{{ end }}
+            {{- /* a node would take a single number as the delay of all secondaries */}}
+            {{- if eq (len $delays) 1 }}{{ $delays = append $delays "0" }}{{ end }}
             - name: SECONDARY_DELAYS
               value: {{ join "," $delays | quote }}
             {{- end }}

@@ -291,6 +291,8 @@ class ChartTest {
 
   @Test
   void delaysAreAListByOrdinalOrOneNumber() {
+    assertThat(env(secondary(Map.of("secondaries.delaysMs[0]", 500))))
+        .containsEntry("SECONDARY_DELAYS", "500,0");
     assertThat(env(secondary(Map.of("secondaries.delaysMs[0]", 0, "secondaries.delaysMs[1]", 500))))
         .containsEntry("SECONDARY_DELAYS", "0,500")
         .doesNotContainKey("REPLOG_DELAY");

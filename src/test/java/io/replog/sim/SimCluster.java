@@ -225,6 +225,7 @@ final class SimCluster {
         id,
         url(id),
         700,
+        700,
         declared,
         bootstrap,
         Settings.defaults(NodeSettings.Detection.class),

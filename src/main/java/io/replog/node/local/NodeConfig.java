@@ -14,6 +14,8 @@ import java.util.List;
  * @param url URL at which other nodes reach this node
  * @param batchBytes maximum bytes of one read from the log for a secondary; a single frame may be
  *     larger
+ * @param fetchBytes like {@code batchBytes}, for a master that copies this secondary's log. Each
+ *     read costs it a round trip
  * @param declared base URLs of the declared secondaries; empty if secondaries register themselves
  * @param bootstrap when this node may create a new cluster
  * @param detection each wait for {@code electionTimeout} is random, from this to twice this. A
@@ -27,6 +29,7 @@ public record NodeConfig(
     String id,
     String url,
     int batchBytes,
+    int fetchBytes,
     List<String> declared,
     BootstrapMode bootstrap,
     NodeSettings.Detection detection,

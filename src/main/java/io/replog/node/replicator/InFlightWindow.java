@@ -11,9 +11,10 @@ final class InFlightWindow {
   /**
    * Maximum bytes in transit to a secondary that is catching up. A secondary writes and fsyncs
    * everything that arrives together as one unit, and other processes on its disk and processor
-   * wait for that long. Frames that arrived and wait for an injected delay do not count.
+   * wait for that long. With much less, the secondary would idle during each fsync. Frames that
+   * arrived and wait for an injected delay do not count.
    */
-  private static final int MAX_CATCH_UP_BYTES = 512 * 1024;
+  private static final int MAX_CATCH_UP_BYTES = 4 << 20;
 
   /** Keeps many small messages below the number at which a link ends. */
   private static final int MAX_MESSAGES_IN_TRANSIT = 8192;

@@ -105,7 +105,7 @@ final class ReplicaStatusReporter {
         && localLog
                 .log()
                 .cursor(fetch.fromSequence())
-                .next(config.batchBytes(), localLog.lastSequence())
+                .next(config.fetchBytes(), localLog.lastSequence())
             instanceof LogRead.Frames read) {
       frames = read.bytes();
     }

@@ -20,7 +20,7 @@ COPY src/dev/compile /usr/local/bin/
 COPY src/main build/new
 RUN cd build && compile && chmod -R a+rX .
 COPY src/image/jvm.options ./
-COPY src/image/replog src/dev/pod /usr/local/bin/
-RUN chmod 644 jvm.options && chmod 755 /usr/local/bin/*
+COPY src/image/replog src/dev/pod src/dev/cache-libraries /usr/local/bin/
+RUN chmod 644 jvm.options && chmod 755 /usr/local/bin/* && cache-libraries
 USER 10001:10001
 ENTRYPOINT ["pod", "run"]

@@ -1,4 +1,4 @@
-# Turns the values of a release into those of a restore drill beside it. See "Drill" in docs/kubernetes-operations.md.
+# Turns the values of a release into those of a restore drill beside it. See "Drill" in docs/operate/backup.md.
 # The copy reads older entries from the archive. It must not write there: later restores would find two histories.
 archive:
   readOnly: true

@@ -1,4 +1,4 @@
-# On three or more machines, appends go on when any one of them is drained or dies. See docs/kubernetes.md.
+# On three or more machines, appends go on when any one of them is drained or dies. See docs/operate/kubernetes.md.
 # The log only grows until you set retention.bytes or retention.age.
 master:
   replicaCount: 2

@@ -222,7 +222,7 @@ evidence:
   ringConfigMap: ""
 
 ingress:
-  # -- Create an Ingress to the masters. If clients must use TLS, the pods do too: tell the controller to use TLS and to verify the pods ("Reach it from outside" in docs/kubernetes.md)
+  # -- Create an Ingress to the masters. If clients must use TLS, the pods do too: tell the controller to use TLS and to verify the pods ("Reach it from outside" in docs/operate/kubernetes.md)
   enabled: false
   # -- IngressClass. Empty: the default class
   className: ""

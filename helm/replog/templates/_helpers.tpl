@@ -95,7 +95,7 @@ default
 {{- $verify := get $nginx "nginx.ingress.kubernetes.io/proxy-ssl-verify" | toString -}}
 {{- $decided := or (eq $verify "off") (and (eq $verify "on") (get $nginx "nginx.ingress.kubernetes.io/proxy-ssl-secret")) -}}
 {{- if and (.Values.ingress).enabled (include "replog.tokens" .) (hasKey $nginx "nginx.ingress.kubernetes.io/backend-protocol") (not $decided) -}}
-{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to pods that it has not verified. Set proxy-ssl-secret and proxy-ssl-verify as \"Reach it from outside\" in docs/kubernetes.md shows, or proxy-ssl-verify to \"off\" if you trust the pod network" -}}
+{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to pods that it has not verified. Set proxy-ssl-secret and proxy-ssl-verify as \"Reach it from outside\" in docs/operate/kubernetes.md shows, or proxy-ssl-verify to \"off\" if you trust the pod network" -}}
 {{- end -}}
 {{- $withKey := list (include "replog.tlsSecret" .) -}}
 {{- if .Values.tls.certManager }}{{ $withKey = append $withKey (printf "%s-ca" (include "replog.fullname" .)) }}{{ end -}}
@@ -106,7 +106,7 @@ default
 {{- $isNginx := or (contains "nginx.ingress.kubernetes.io/" (keys $nginx | join " ")) (regexMatch "^(ingress-)?nginx" ((.Values.ingress).className | default (get $nginx "kubernetes.io/ingress.class"))) -}}
 {{- /* ssl-passthrough is not enough: by default the controller ignores this annotation */ -}}
 {{- if and (.Values.ingress).enabled (include "replog.tokens" .) $isNginx (ne (upper $protocol) "HTTPS") -}}
-{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/kubernetes.md shows" -}}
+{{- fail "ingress.annotations: ingress-nginx would send the clients' tokens to the pods in clear text. Set backend-protocol to HTTPS, as \"Reach it from outside\" in docs/operate/kubernetes.md shows" -}}
 {{- end -}}
 {{- range (.Values.httpRoute).parentRefs -}}
 {{- if and (include "replog.tokens" $) (or (not (or .sectionName .port)) (eq (int .port) 80) (eq (.sectionName | default "") "http")) -}}

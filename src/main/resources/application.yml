@@ -1,4 +1,4 @@
-# Settings of the Micronaut framework. docs/configuration.md lists the settings of replog (replog.*).
+# Settings of the Micronaut framework. docs/reference/settings.md lists the settings of replog (replog.*).
 micronaut:
   application:
     name: replog
@@ -27,7 +27,7 @@ micronaut:
   metrics:
     binders:
       # Looking up a meter by its tags costs more than all other HTTP work of an append. Appends have
-      # their own meter (docs/monitoring.md), and long-lived streams would distort the latencies.
+      # their own meter (docs/operate/monitoring.md), and long-lived streams would distort the latencies.
       web:
         enabled: false
       # The binder would wrap every executor.

@@ -15,7 +15,7 @@ info:
   license: {name: Apache-2.0, identifier: Apache-2.0}
 servers:
   - url: /
-# Where a node was given no tokens, none is asked for. docs/security.md has who may do what.
+# Where a node was given no tokens, none is asked for. docs/operate/security.md has who may do what.
 security:
   - token: []
   - {}

@@ -2,6 +2,7 @@ package io.replog;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Tokens;
@@ -11,12 +12,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks links between documents, and names of classes and methods in them. */
+/** Checks links to and between documents, and names of classes and methods in them. */
 class DocsTest {
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
   private static final Pattern FENCE = Pattern.compile("(?ms)^```.*?^```$");
@@ -24,12 +27,15 @@ class DocsTest {
   private static final Pattern NAME_OF_CODE =
       Pattern.compile("`([A-Z][a-z]+[A-Z]\\w*)(?:[.#](\\w+)(?:\\(\\))?)?`");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.+)$");
+  private static final Pattern MENTION = Pattern.compile("\\bdocs/[\\w/-]+\\.md(#[\\w-]+)?");
+  private static final Path README = Path.of("README.md");
 
   @Test
   void everyRelativeLinkHasATarget() throws IOException {
     List<String> broken = new ArrayList<>();
-    List<Path> documents = documents();
-    assertThat(documents).contains(Path.of("README.md"), Path.of("docs/internals/protocol.md"));
+    List<Path> documents = TidyTest.files(file -> file.toString().endsWith(".md"));
+    assertThat(documents)
+        .contains(README, Path.of("helm/replog/README.md"), Path.of("docs/internals/protocol.md"));
     for (Path document : documents) {
       LINK.matcher(CODE.matcher(prose(document)).replaceAll(""))
           .results()
@@ -39,6 +45,45 @@ class DocsTest {
           .forEach(target -> broken.add(document + " -> " + target));
     }
     assertThat(broken).isEmpty();
+  }
+
+  /** Error messages, comments, scripts and the chart name a page by its path from the root. */
+  @Test
+  void everyMentionOfAPageHasATarget() throws IOException {
+    List<String> broken = new ArrayList<>();
+    List<Path> files = TidyTest.files(file -> !file.startsWith("src/test/resources/released"));
+    assertThat(files).contains(Path.of("k8s/e2e"), Path.of("helm/replog/templates/NOTES.txt"));
+    for (Path file : files) {
+      mentions(Files.readAllBytes(file)).stream()
+          .filter(target -> !hasTarget(README, target))
+          .forEach(target -> broken.add(file + " -> " + target));
+    }
+    assertThat(broken).isEmpty();
+  }
+
+  /** Clusters keep the alerts of their release, while their operators read the newest manual. */
+  @Test
+  @Tag("slow")
+  void everyRunbookOfAReleasedAlertHasATarget() throws IOException, InterruptedException {
+    for (String release : Files.readAllLines(Path.of("src/build/releases"))) {
+      String commit = release.substring(release.indexOf(' ') + 1);
+      Process git =
+          new ProcessBuilder("git", "grep", "-h", "runbook:", commit, "--", "helm", "docs")
+              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      List<String> runbooks = mentions(git.getInputStream().readAllBytes());
+      assumeTrue(git.waitFor() <= 1, "this checkout lacks the commit of " + release); // 1: no match
+      assertThat(runbooks).as(release).isNotEmpty().allMatch(target -> hasTarget(README, target));
+    }
+  }
+
+  private static List<String> mentions(byte[] content) {
+    return MENTION
+        .matcher(new String(content, UTF_8))
+        .results()
+        .map(MatchResult::group)
+        .distinct()
+        .toList();
   }
 
   /** Drawings have a title for screen readers, and colors for dark pages. */
@@ -130,7 +175,7 @@ class DocsTest {
 
   private static List<Path> documents() throws IOException {
     try (Stream<Path> docs = Files.walk(Path.of("docs"))) {
-      return Stream.concat(Stream.of(Path.of("README.md"), Path.of("CONTRIBUTING.md")), docs)
+      return Stream.concat(Stream.of(README, Path.of("CONTRIBUTING.md")), docs)
           .filter(file -> file.toString().endsWith(".md"))
           .toList();
     }

@@ -100,7 +100,7 @@ class TidyTest {
    * Returns the files that git tracks or would track; all files if the directory is not a git
    * clone.
    */
-  private static List<Path> files(Predicate<Path> wanted) throws IOException {
+  static List<Path> files(Predicate<Path> wanted) throws IOException {
     String listed = listedByGit();
     Stream<Path> all = listed.isEmpty() ? walk() : Stream.of(listed.split("\0", -1)).map(Path::of);
     return all.filter(Files::isRegularFile).filter(wanted).toList();

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The header of a pack or tail (docs/archive.md, <i>Format</i>). It divides the object's frames
+ * The header of a pack or tail (docs/internals/archive-format.md). It divides the object's frames
  * into blocks, each of which a reader can fetch and check alone.
  */
 record ObjectIndex(List<Block> blocks) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Artificial faults of a node, for experiments. A null value resets the fault to the setting with
- * which the node was started. {@code docs/http-cluster.md} describes each fault.
+ * which the node was started. {@code docs/reference/cluster-api.md} describes each fault.
  *
  * @param delay the latency before the node stores received entries
  * @param errorRate the fraction of deliveries that fail, 0 to 1

@@ -29,8 +29,8 @@ public final class AccessProperty {
           .setting("auth.jwt-secret-file", file())
           .describedAs(
               "A file with up to four secrets, one per line, with which an application [signs read"
-                  + " tokens](security.md#signed-tokens-for-users) for its users. Requires"
-                  + " `auth.tokens-file`.");
+                  + " tokens](../operate/security.md#signed-tokens-for-users) for its users."
+                  + " Requires `auth.tokens-file`.");
   public static final Property<Boolean> OPEN_METRICS =
       TRUST
           .setting("auth.open-metrics", bool(), "false")

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A setting. {@link Settings} reads its value, and a test generates {@code docs/configuration.md}
- * from {@link #byTopic}.
+ * A setting. {@link Settings} reads its value, and a test generates {@code
+ * docs/reference/settings.md} from {@link #byTopic}.
  *
  * <p>A value that reaches the node as it is, is declared in its group, with {@link Setting}. The
  * constants of this class, {@link AccessProperty} and {@link KubernetesProperty} declare the other
@@ -152,7 +152,7 @@ public record Property<T>(
           .flag("--compaction", Scope.MASTER)
           .describedAs(
               "The active master frees the disk space of deleted streams, even behind older live"
-                  + " data. Once this has been on, no node can return to release 0.3.0, and"
+                  + " data. Once this has been on, the data has a newer format for good, and"
                   + " `/messages` has holes. `false` then pauses it.");
   public static final Property<Boolean> FAULTS =
       NODE.setting("faults.enabled", bool(), "false")

@@ -38,7 +38,7 @@ final class TrustSettings {
         settings.unknown().stream().filter(SECURITY_SETTING.asPredicate()).toList();
     if (!misspelled.isEmpty()) {
       throw new InvalidSettingException(
-          "unknown security setting %s; the node would run without this protection. docs/configuration.md lists the settings"
+          "unknown security setting %s; the node would run without this protection. docs/reference/settings.md lists the settings"
               .formatted(String.join(", ", misspelled)));
     }
     for (var file :

@@ -2,8 +2,8 @@ package io.replog.observability;
 
 /**
  * Names of the meters and their tags. {@code GET /prometheus} shows them with underscores, counters
- * with {@code _total}, and times in seconds with {@code _seconds}. docs/monitoring.md describes
- * them.
+ * with {@code _total}, and times in seconds with {@code _seconds}. docs/operate/monitoring.md
+ * describes them.
  */
 public final class Meters {
   public static final String LAST_SEQUENCE = "replog.last.sequence";

@@ -308,17 +308,17 @@ final class NodeTrust {
       LOG.warn(
           "NO AUTHENTICATION: everybody who reaches {} can read, append, change the cluster and"
               + " speak as a node. Set replog.cluster.secret-file and replog.auth.tokens-file, or"
-              + " bind to 127.0.0.1 (docs/security.md)",
+              + " bind to 127.0.0.1 (docs/operate/security.md)",
           host);
     } else if (tokens == null) {
       LOG.warn(
           "NO AUTHENTICATION OF CLIENTS: everybody who reaches {} can read, append and change the"
-              + " cluster. Set replog.auth.tokens-file (docs/security.md)",
+              + " cluster. Set replog.auth.tokens-file (docs/operate/security.md)",
           host);
     } else if (!settings.tlsRequired()) {
       LOG.warn(
           "NO ENCRYPTION FOR CLIENTS: tokens and messages may cross the network of {} in clear"
-              + " text. Set replog.tls.required=true (docs/security.md)",
+              + " text. Set replog.tls.required=true (docs/operate/security.md)",
           host);
     }
   }
@@ -418,7 +418,7 @@ final class NodeTrust {
       Path marker, @Nullable Object credentials, String what, String alternative) {
     if (credentials == null && Files.exists(marker, LinkOption.NOFOLLOW_LINKS)) {
       throw new BadTrustFileException(
-          "this node has run with %s, and would now start without. Repeat its settings (docs/security.md). To turn this protection off, delete %s%s"
+          "this node has run with %s, and would now start without. Repeat its settings (docs/operate/security.md). To turn this protection off, delete %s%s"
               .formatted(what, marker, alternative));
     }
   }

@@ -31,7 +31,7 @@ public enum ClientPolicy {
     return senderLacksTokens || (this == ANONYMOUS && TOKENS.name().equals(stated))
         ? Optional.of(
             ("the %s node has no tokens, and would serve the log to everybody. Set"
-                    + " replog.auth.tokens-file on all nodes (docs/security.md)")
+                    + " replog.auth.tokens-file on all nodes (docs/operate/security.md)")
                 .formatted(senderLacksTokens ? "requesting" : "responding"))
         : Optional.empty();
   }

@@ -79,7 +79,7 @@ class MonitoringTest {
               assertThat(alert.text("annotations.summary")).isNotBlank();
               assertThat(alert.text("labels.severity")).isIn("critical", "warning");
             });
-    String operations = Files.readString(Path.of("docs", "monitoring.md"), UTF_8);
+    String operations = Files.readString(Path.of("docs/operate/monitoring.md"), UTF_8);
     assertThat(alerts()).allSatisfy(alert -> assertThat(operations).contains(alert.text("alert")));
   }
 

@@ -175,7 +175,7 @@ class StatusTest {
             "s0 has had DISK_STALLED for 7 s: 12 s.",
             "  Remedy: check the volume and the kernel's log; w=majority can avoid this disk.",
             "s2 has had LATER for 0 s: a" + '\\' + "u000ab.",
-            "  Remedy: see docs/troubleshooting.md#a-node-is-sick of that node's release.");
+            "  Remedy: see docs/operate/troubleshooting.md#a-node-is-sick of that node's release.");
   }
 
   @Test

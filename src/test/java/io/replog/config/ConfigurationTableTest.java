@@ -11,11 +11,11 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares {@code docs/configuration.md} with the properties. {@code -Dconfiguration.table=write}
- * regenerates the document.
+ * Compares {@code docs/reference/settings.md} with the properties. {@code
+ * -Dconfiguration.table=write} regenerates the document.
  */
 class ConfigurationTableTest {
-  private static final Path DOCUMENT = Path.of("docs", "configuration.md");
+  private static final Path DOCUMENT = Path.of("docs/reference/settings.md");
 
   @Test
   void theDocumentIsUpToDate() throws IOException {
@@ -51,7 +51,7 @@ class ConfigurationTableTest {
 
   private static String document() {
     return """
-    # Configuration
+    # Settings
 
     <!-- Generated from io.replog.config.Property by ConfigurationTableTest. Do not edit. -->
 

@@ -46,11 +46,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Sends a request to every route as every kind of client. The results are a table in
- * docs/security.md.
+ * docs/operate/security.md.
  */
 @Timeout(60)
 class AccessTest {
-  private static final Path DOCUMENT = Path.of("docs", "security.md");
+  private static final Path DOCUMENT = Path.of("docs/operate/security.md");
   private static final String BEGIN = "<!-- written by AccessTest: begin -->\n";
   private static final String END = "<!-- written by AccessTest: end -->\n";
   private static final String NOBODY = "nobody";

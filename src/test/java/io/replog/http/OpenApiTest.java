@@ -204,6 +204,7 @@ class OpenApiTest {
 
   @Test
   void documentationMentionsTheDocument() throws IOException {
-    assertThat(Files.readString(Path.of("docs/http.md"), UTF_8)).contains("GET /openapi.yml");
+    assertThat(Files.readString(Path.of("docs/use/messages.md"), UTF_8))
+        .contains("GET /openapi.yml");
   }
 }

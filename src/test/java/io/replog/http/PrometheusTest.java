@@ -240,7 +240,7 @@ class PrometheusTest {
                   .forEach(shown::add);
               assertThat(shown).contains("replog_secondary_lag", "replog_stream_holds_retention");
             });
-    String operations = Files.readString(Path.of("docs/monitoring.md"), UTF_8);
+    String operations = Files.readString(Path.of("docs/operate/monitoring.md"), UTF_8);
     assertThat(shown).allSatisfy(name -> assertThat(operations).contains("`" + name + "`"));
     long declared =
         Arrays.stream(Meters.class.getFields())

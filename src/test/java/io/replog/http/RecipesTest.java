@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the commands of {@code docs/recipes.md} and sends the requests that it prints, byte for byte
- * except for the length of the body.
+ * Runs the commands of {@code docs/use/recipes.md} and sends the requests that it prints, byte for
+ * byte except for the length of the body.
  */
 @Tag("slow")
 class RecipesTest {
@@ -52,7 +52,10 @@ class RecipesTest {
   }
 
   private static List<MatchResult> blocks(Pattern pattern) throws IOException {
-    return pattern.matcher(Files.readString(Path.of("docs/recipes.md"), UTF_8)).results().toList();
+    return pattern
+        .matcher(Files.readString(Path.of("docs/use/recipes.md"), UTF_8))
+        .results()
+        .toList();
   }
 
   static List<Request> requests() throws IOException {
@@ -129,7 +132,7 @@ class RecipesTest {
   void theReadingLoopBeginsWhereATrimmedLogBegins() throws IOException, InterruptedException {
     String request =
         Pattern.compile("(?s)```sh\n(where=.*?)while page=\\$\\((.*?)\\); do")
-            .matcher(Files.readString(Path.of("docs/http-read.md")))
+            .matcher(Files.readString(Path.of("docs/use/messages.md")))
             .results()
             .map(loop -> loop.group(1) + loop.group(2))
             .findFirst()

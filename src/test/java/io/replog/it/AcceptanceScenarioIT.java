@@ -68,7 +68,7 @@ class AcceptanceScenarioIT {
    * machine other appends wait and deliveries are repeated too.
    */
   private static void assertLogsAsInTheManual(TestCluster cluster) throws IOException {
-    String page = Files.readString(Path.of("docs/course.md"));
+    String page = Files.readString(Path.of("docs/start/course.md"));
     String block = page.substring(page.indexOf("```text acceptance"));
     List<String> shown = block.lines().skip(1).takeWhile(line -> !line.equals("```")).toList();
     String absent = cluster.secondary(1).url().toString();

@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Runs the programs of {@code clients.md} and {@code stream-recipes.md} behind the nginx of {@code
- * proxies.md}. Only addresses and the paths of certificates differ from the printed text.
+ * Runs the programs of {@code docs/use} behind the nginx of {@code proxies.md}. Only addresses and
+ * the paths of certificates differ from the printed text.
  */
 @Tag("slow")
 @Timeout(400)
@@ -71,7 +71,7 @@ class ClientsPageIT {
     programs = new PrintedPrograms(processes, tls.resolve("tls.crt"));
     proxy = Ports.free();
     String recipe =
-        blocks("proxies.md", "HTTP/2 for browsers", "nginx")
+        blocks("operate/proxies.md", "HTTP/2 for browsers", "nginx")
             .getFirst()
             .replace("master-0:8080", cluster.masters().get(0).url().getAuthority())
             .replace("master-1:8080", cluster.masters().get(1).url().getAuthority())
@@ -113,8 +113,8 @@ class ClientsPageIT {
   @Test
   void everyProgramPassesALongStreamABrokenConnectionAndAKilledMaster() throws Exception {
     List<String> history = writeMoreThanAPage();
-    List<Program> workers = List.of(recipe("A pool of workers"), recipe("A pool of workers"));
-    Program mailer = recipe("A worker");
+    List<Program> workers = List.of(worker("A pool of workers"), worker("A pool of workers"));
+    Program mailer = worker("A worker");
     create("orders/broken", "{}");
     startClients();
     write();
@@ -227,8 +227,8 @@ class ClientsPageIT {
 
   private static void runOrderService(
       String language, String line, int port, TestNode node, int orders) throws Exception {
-    String source = blocks("stream-recipes.md", "An order service", language).getFirst();
-    String html = blocks("stream-recipes.md", "An order service", "html").getFirst();
+    String source = blocks("use/recipes.md", "An order service", language).getFirst();
+    String html = blocks("use/recipes.md", "An order service", "html").getFirst();
     assertThat((source + html).lines().count()).as("lines in " + language).isLessThanOrEqualTo(60);
     Program service =
         programs.start(
@@ -277,7 +277,7 @@ class ClientsPageIT {
       all.add(
           programs.start(
               "chat.mts",
-              blocks("clients.md", "TypeScript", "ts")
+              blocks("use/clients.md", "TypeScript", "ts")
                   .get(reads ? 1 : 0)
                   .replace(PRINTED, relay(reads)),
               "node_modules/.bin/tsc --noCheck --noResolve --lib es5 --module nodenext chat.mts"
@@ -369,6 +369,10 @@ class ClientsPageIT {
         });
   }
 
+  private static Program worker(String heading) throws IOException {
+    return programs.worker(heading, https(proxy), "");
+  }
+
   private static Program recipe(String heading) throws IOException {
     return recipe(heading, https(proxy), "");
   }
@@ -378,7 +382,7 @@ class ClientsPageIT {
   }
 
   private static String client(String heading, String language, String url) throws IOException {
-    return blocks("clients.md", heading, language).getFirst().replace(PRINTED, url);
+    return blocks("use/clients.md", heading, language).getFirst().replace(PRINTED, url);
   }
 
   /** Returns an address of the proxy for one program. */

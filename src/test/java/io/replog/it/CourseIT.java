@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs every line of the blocks marked {@code sh course} in {@code docs/course.md}, with other
- * ports. A line that ends in an ampersand starts a process that continues to run. Any other line
- * must end with exit code 0 and print the text after {@code # awaitOutput}.
+ * Runs every line of the blocks marked {@code sh course} in {@code docs/start/course.md}, with
+ * other ports. A line that ends in an ampersand starts a process that continues to run. Any other
+ * line must end with exit code 0 and print the text after {@code # awaitOutput}.
  */
 class CourseIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh course\n(.*?)\n```$");
@@ -40,7 +40,7 @@ class CourseIT {
   private static List<String> blocks() throws IOException {
     List<String> blocks =
         BLOCK
-            .matcher(Files.readString(Path.of("docs/course.md"), UTF_8))
+            .matcher(Files.readString(Path.of("docs/start/course.md"), UTF_8))
             .results()
             .map((MatchResult block) -> block.group(1))
             .toList();

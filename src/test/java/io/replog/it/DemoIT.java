@@ -71,9 +71,9 @@ class DemoIT {
     assertNothingIsLeft(demo.output());
   }
 
-  /** Returns the demo's output as {@code docs/commands.md} shows it. */
+  /** Returns the demo's output as {@code docs/reference/commands.md} shows it. */
   private static String excerpt() throws IOException {
-    Matcher block = EXCERPT.matcher(Files.readString(Path.of("docs", "commands.md")));
+    Matcher block = EXCERPT.matcher(Files.readString(Path.of("docs/reference/commands.md")));
     assertThat(block.find()).isTrue();
     return block.group(1);
   }

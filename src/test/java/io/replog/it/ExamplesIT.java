@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Runs every example of the HTTP API's pages in their order, on other ports, after the three
  * appends of the README. Status, headers and body must equal the printed ones, except for times,
  * hashes and ids. The text after {@code console} says how to change the cluster before the example.
- * Finally runs the benchmark of {@code docs/commands.md}.
+ * Finally runs the benchmark of {@code docs/reference/commands.md}.
  */
 @Timeout(180)
 class ExamplesIT {
@@ -49,7 +49,8 @@ class ExamplesIT {
   void everyExamplePrintsWhatThePageShows() throws Exception {
     start();
     List<MatchResult> blocks = new ArrayList<>();
-    for (String name : List.of("http.md", "http-append.md", "http-read.md", "http-cluster.md")) {
+    for (String name :
+        List.of("use/messages.md", "reference/cluster-api.md", "internals/node-routes.md")) {
       BLOCK.matcher(page(name)).results().forEach(blocks::add);
     }
     assertThat(blocks).hasSizeGreaterThan(40);
@@ -227,7 +228,8 @@ class ExamplesIT {
   }
 
   private void benchmark() throws IOException {
-    MatchResult bench = BENCH.matcher(page("commands.md")).results().findFirst().orElseThrow();
+    MatchResult bench =
+        BENCH.matcher(page("reference/commands.md")).results().findFirst().orElseThrow();
     List<String> command = List.of(bench.group(1).split(" "));
     Processes.Finished done =
         processes.run(

@@ -70,11 +70,21 @@ final class PrintedPrograms implements AutoCloseable {
         .toList();
   }
 
-  /** Starts a program of {@code stream-recipes.md} against a URL, after a shell's commands. */
+  /** Starts a program of {@code docs/use/recipes.md} against a URL, after a shell's commands. */
   Program recipe(String heading, String url, String setup) throws IOException {
+    return javaScript("use/recipes.md", heading, url, setup);
+  }
+
+  /** Starts a program of {@code docs/use/workers.md} in the same way. */
+  Program worker(String heading, String url, String setup) throws IOException {
+    return javaScript("use/workers.md", heading, url, setup);
+  }
+
+  private Program javaScript(String page, String heading, String url, String setup)
+      throws IOException {
     return start(
         "recipe.mjs",
-        String.join("\n", blocks("stream-recipes.md", heading, "js")),
+        String.join("\n", blocks(page, heading, "js")),
         "%s REPLOG_URL=%s exec node recipe.mjs".formatted(setup, url));
   }
 

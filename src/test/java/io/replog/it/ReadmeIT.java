@@ -34,7 +34,8 @@ class ReadmeIT {
           "(?m)HTTP/1\\.1 \\d+|\"(?:sequence|w|j|satisfied)\":[^,}]+|\"messages\":\\[[^\\]]*\\]"
               + "|^(?:master|secondary)-\\d +(?:[A-Z]+ +[A-Z]+|yes|no)|\\(epoch \\d+\\)"
               + "|All nodes are equal|^If [^\n]* were lost[^\n]*|^[a-z]+-?[a-z]+ {2,}[A-Z].*");
-  private static final List<String> PAGES = List.of("docs/commands.md", "docs/scenarios.md");
+  private static final List<String> PAGES =
+      List.of("docs/reference/commands.md", "docs/start/learn.md");
   private static final int README_PORT = 8080;
   private static final int NODES = 3;
   private static final Duration TO_START = Duration.ofMinutes(3);

@@ -238,7 +238,7 @@ class RealClientsIT {
 
   @Test
   void aPageAppendsThroughTheNginxOfTheManual() throws IOException {
-    String manual = Files.readString(Path.of("docs/proxies.md"));
+    String manual = Files.readString(Path.of("docs/operate/proxies.md"));
     int begin = manual.indexOf("\nlocation / {");
     int port =
         startNginx(

@@ -295,7 +295,7 @@ class StolenAddressIT {
         () -> cluster.nodes().stream().allMatch(each -> reloads(each) > 0));
   }
 
-  /** The steps of "Changing secrets without downtime" in docs/security.md. */
+  /** The steps of "Changing secrets without downtime" in docs/operate/security.md. */
   @Test
   @Order(LATE + 1)
   void everyAppendReachesAllNodesWhileTheSecretIsRotated() throws IOException {

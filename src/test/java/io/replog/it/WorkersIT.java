@@ -148,7 +148,7 @@ class WorkersIT {
       for (String item : List.of("book", "", "lamp")) {
         order.append(JSON, ("{\"item\":\"" + item + "\"}").getBytes(UTF_8));
       }
-      var pool = programs.recipe("A pool of workers", "" + standby.url(), "");
+      var pool = programs.worker("A pool of workers", "" + standby.url(), "");
 
       eventually(() -> pool("shipper", "orders/").behind().getFirst().attempt() > 1);
       assertThat(replog(0, "pool show orders/ --reader shipper")).contains("the order has no item");

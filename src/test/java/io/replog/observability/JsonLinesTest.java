@@ -162,7 +162,7 @@ class JsonLinesTest {
         }
       }
     }
-    String documented = Files.readString(Path.of("docs", "log-output.md"), UTF_8);
+    String documented = Files.readString(Path.of("docs/reference/log-lines.md"), UTF_8);
     documented = documented.substring(documented.indexOf("## The log as JSON"));
     assertThat(ROW.matcher(documented).results().map(row -> row.group(1)))
         .containsExactlyElementsOf(used);

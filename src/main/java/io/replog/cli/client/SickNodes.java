@@ -46,7 +46,7 @@ final class SickNodes {
           "check the volume and the kernel's log; w=majority can avoid this disk";
       case "DISK_SLOW" -> "stop other users of the disk, or give the volume more IOPS";
       case "SLOW" -> "give the node more processor time, or repair its network";
-      default -> "see docs/troubleshooting.md#a-node-is-sick of that node's release";
+      default -> "see docs/operate/troubleshooting.md#a-node-is-sick of that node's release";
     };
   }
 }

@@ -202,7 +202,8 @@ public sealed interface Obstacle {
       case ARCHIVE -> "if this lasts, repair the archive's error or gap";
       case DEDUPLICATION -> "lower replog.deduplication-window.bytes, or enlarge the disks";
       case UNCOMMITTED -> "start the secondaries that are down";
-      case COMPACTION -> "if this lasts, see what compaction waits for in docs/retention.md";
+      case COMPACTION ->
+          "if this lasts, see what compaction waits for in docs/operate/disk-space.md";
     };
   }
 

@@ -3,6 +3,7 @@ package io.replog;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -222,6 +223,29 @@ class ScriptTest {
 
     assertThat(output(start.redirectError(errors.toFile()), 0)).isEmpty();
     assertThat(errors).content().contains("[warning]");
+  }
+
+  @Test
+  void nettyUsesUnsafeWithoutAWarningAndCountsItsOwnBuffers() throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String classes = System.getProperty("java.class.path");
+    ProcessBuilder start =
+        new ProcessBuilder(
+            java, "@src/image/jvm.options", "-Xmx32m", "-cp", classes, BufferProbe.class.getName());
+
+    assertThat(output(start.redirectErrorStream(true), 0)).isEqualTo("true OutOfDirectMemoryError");
+  }
+
+  static final class BufferProbe {
+    private BufferProbe() {}
+
+    public static void main(String[] args) {
+      try {
+        PlatformDependent.allocateDirect(64 << 20).clean();
+      } catch (OutOfMemoryError e) {
+        System.out.print(PlatformDependent.hasUnsafe() + " " + e.getClass().getSimpleName());
+      }
+    }
   }
 
   /** Maven reads JVM options from the nearest {@code .mvn} above the project, such as in /tmp. */

@@ -50,6 +50,9 @@ final class ReplogProcess {
           "-XX:+UseCompactObjectHeaders",
           "-XX:-UsePerfData",
           "-Dio.netty.jfr.enabled=false",
+          "-Dsun.misc.unsafe.memory.access=allow",
+          "-Dio.netty.tryReflectionSetAccessible=true",
+          "--add-opens=java.base/java.nio=ALL-UNNAMED",
           "-XX:FreqInlineSize=100",
           "-XX:InlineSmallCode=1000",
           "-XX:MaxInlineLevel=6");

@@ -1,5 +1,6 @@
 package io.replog.node.replicator;
 
+import io.replog.core.CopyPace;
 import java.util.ArrayDeque;
 
 /**
@@ -9,11 +10,12 @@ import java.util.ArrayDeque;
  */
 final class InFlightWindow {
   /**
-   * Maximum bytes in transit to a secondary that is catching up. A secondary writes and fsyncs
-   * everything that arrives together as one unit, and other processes on its disk and processor
-   * wait for that long. With much less, the secondary would idle during each fsync. Frames that
-   * arrived and wait for an injected delay do not count.
+   * Bounds of the bytes in transit to a secondary that is catching up. A secondary writes and
+   * fsyncs everything that arrives together as one unit, and other processes on its disk and
+   * processor wait for that long. Frames that arrived and wait for an injected delay do not count.
    */
+  private static final int MIN_CATCH_UP_BYTES = 512 << 10;
+
   private static final int MAX_CATCH_UP_BYTES = 4 << 20;
 
   /** Keeps many small messages below the number at which a link ends. */
@@ -48,6 +50,7 @@ final class InFlightWindow {
 
   private final Window notReceived = new Window();
   private final Window notStored = new Window();
+  private final CopyPace pace = new CopyPace();
 
   /**
    * Returns whether more frames may be sent.
@@ -56,10 +59,11 @@ final class InFlightWindow {
    * @param readsFromLog whether the next frames are older than the last append, because the
    *     secondary is catching up
    */
-  boolean hasRoom(long maxBytes, boolean readsFromLog) {
+  boolean hasRoom(long maxBytes, boolean readsFromLog, long nowNanos) {
     return notStored.bytes < maxBytes
         && notReceived.sent.size() < MAX_MESSAGES_IN_TRANSIT
-        && !(readsFromLog && notReceived.bytes >= MAX_CATCH_UP_BYTES);
+        && !(readsFromLog
+            && notReceived.bytes >= pace.bytes(MIN_CATCH_UP_BYTES, MAX_CATCH_UP_BYTES, nowNanos));
   }
 
   /** Bytes that were sent and are not acknowledged as stored. */
@@ -78,7 +82,9 @@ final class InFlightWindow {
    * @param stored highest contiguous sequence in the secondary's log
    */
   void acknowledged(long received, long stored) {
+    long before = notReceived.bytes;
     notReceived.acknowledged(received);
+    pace.onCopied(before - notReceived.bytes);
     notStored.acknowledged(stored);
   }
 

@@ -1,5 +1,6 @@
 package io.replog.node.secondary;
 
+import io.replog.core.CopyPace;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerMessage.StatusRequest;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IncomingLink {
   private final PeerLink link;
+  private final CopyPace fetchPace = new CopyPace();
   private @Nullable String node;
   private @Nullable StatusRequest statusRequest;
 
@@ -27,6 +29,10 @@ public final class IncomingLink {
    */
   @Nullable String node() {
     return node;
+  }
+
+  CopyPace fetchPace() {
+    return fetchPace;
   }
 
   void setNode(String id) {

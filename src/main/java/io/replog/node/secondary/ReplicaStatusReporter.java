@@ -1,5 +1,6 @@
 package io.replog.node.secondary;
 
+import io.replog.core.CopyPace;
 import io.replog.core.Hash;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
@@ -98,16 +99,19 @@ final class ReplicaStatusReporter {
    *
    * @param status this node's current status
    */
-  FetchResponse frames(FetchRequest fetch, ReplicaStatus status) {
+  FetchResponse frames(FetchRequest fetch, ReplicaStatus status, CopyPace pace, long nowNanos) {
     ByteBuffer frames = ByteBuffer.allocate(0);
     boolean present = fetch.fromSequence() >= localLog.log().firstSequence();
     if (present
         && localLog
                 .log()
                 .cursor(fetch.fromSequence())
-                .next(config.fetchBytes(), localLog.lastSequence())
+                .next(
+                    pace.bytes(config.batchBytes(), config.fetchBytes(), nowNanos),
+                    localLog.lastSequence())
             instanceof LogRead.Frames read) {
       frames = read.bytes();
+      pace.onCopied(frames.remaining());
     }
     return new FetchResponse(fetch.fromSequence(), frames, status);
   }

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from turns import WARM_UP_SECONDS, Figures, alternate, number, row
 
 Load = Callable[[float], float]  # runs for about so many seconds, or for one shorter round, and returns its rate
-TURN_SECONDS, FLAT_TURNS, RISE = 3, 2, 1.05
+TURN_SECONDS, FLAT_TURNS, RISE = 3, 3, 1.05
 rows: list[list[str]] = []
 
 

@@ -63,7 +63,6 @@ import org.slf4j.LoggerFactory;
 public final class NodeServer {
   private static final Logger LOG = LoggerFactory.getLogger(NodeServer.class);
   private static final int BATCH_BYTES = 256 << 10;
-  private static final int FETCH_BYTES = 1 << 20;
   private static final Duration GRACE = Duration.ofSeconds(5);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(3);
@@ -286,7 +285,6 @@ public final class NodeServer {
         id,
         settings.advertise().toString(),
         BATCH_BYTES,
-        FETCH_BYTES,
         declared == null ? List.of() : declared.stream().map(URI::toString).toList(),
         bootstrap(id),
         settings.detection(),

@@ -72,7 +72,6 @@ final class LoneMaster implements NodeLoop {
             "master-0",
             "http://master-0",
             1 << 16,
-            1 << 16,
             List.of(),
             BootstrapMode.QUORUM,
             Settings.defaults(NodeSettings.Detection.class),

@@ -225,7 +225,6 @@ final class SimCluster {
         id,
         url(id),
         700,
-        700,
         declared,
         bootstrap,
         Settings.defaults(NodeSettings.Detection.class),

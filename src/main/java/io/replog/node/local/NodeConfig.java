@@ -14,8 +14,6 @@ import java.util.List;
  * @param url URL at which other nodes reach this node
  * @param batchBytes maximum bytes of one read from the log for a secondary; a single frame may be
  *     larger
- * @param fetchBytes what {@code batchBytes} may grow to while a master copies this secondary's log
- *     quickly
  * @param declared base URLs of the declared secondaries; empty if secondaries register themselves
  * @param bootstrap when this node may create a new cluster
  * @param detection each wait for {@code electionTimeout} is random, from this to twice this. A
@@ -29,7 +27,6 @@ public record NodeConfig(
     String id,
     String url,
     int batchBytes,
-    int fetchBytes,
     List<String> declared,
     BootstrapMode bootstrap,
     NodeSettings.Detection detection,

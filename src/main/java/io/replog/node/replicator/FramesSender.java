@@ -101,8 +101,7 @@ final class FramesSender {
   /** Returns whether there are entries to send and the window of unacknowledged bytes has room. */
   boolean canSend() {
     return progress.next() <= localLog.lastSequence()
-        && inFlight.hasRoom(
-            config.replication().inFlightBytes(), reader.isBehind(progress.next()), loop.nanoTime())
+        && inFlight.hasRoom(config.replication().inFlightBytes(), reader.isBehind(progress.next()))
         && session.queuedBytes() < config.replication().inFlightBytes();
   }
 

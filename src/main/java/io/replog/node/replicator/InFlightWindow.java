@@ -1,6 +1,5 @@
 package io.replog.node.replicator;
 
-import io.replog.core.CopyPace;
 import java.util.ArrayDeque;
 
 /**
@@ -10,13 +9,11 @@ import java.util.ArrayDeque;
  */
 final class InFlightWindow {
   /**
-   * Bounds of the bytes in transit to a secondary that is catching up. A secondary writes and
-   * fsyncs everything that arrives together as one unit, and other processes on its disk and
-   * processor wait for that long. Frames that arrived and wait for an injected delay do not count.
+   * Maximum bytes in transit to a secondary that is catching up. A secondary writes and fsyncs
+   * everything that arrives together as one unit, and other processes on its disk and processor
+   * wait for that long. Frames that arrived and wait for an injected delay do not count.
    */
-  private static final int MIN_CATCH_UP_BYTES = 512 << 10;
-
-  private static final int MAX_CATCH_UP_BYTES = 4 << 20;
+  private static final int MAX_CATCH_UP_BYTES = 512 * 1024;
 
   /** Keeps many small messages below the number at which a link ends. */
   private static final int MAX_MESSAGES_IN_TRANSIT = 8192;
@@ -50,7 +47,6 @@ final class InFlightWindow {
 
   private final Window notReceived = new Window();
   private final Window notStored = new Window();
-  private final CopyPace pace = new CopyPace();
 
   /**
    * Returns whether more frames may be sent.
@@ -59,11 +55,10 @@ final class InFlightWindow {
    * @param readsFromLog whether the next frames are older than the last append, because the
    *     secondary is catching up
    */
-  boolean hasRoom(long maxBytes, boolean readsFromLog, long nowNanos) {
+  boolean hasRoom(long maxBytes, boolean readsFromLog) {
     return notStored.bytes < maxBytes
         && notReceived.sent.size() < MAX_MESSAGES_IN_TRANSIT
-        && !(readsFromLog
-            && notReceived.bytes >= pace.bytes(MIN_CATCH_UP_BYTES, MAX_CATCH_UP_BYTES, nowNanos));
+        && !(readsFromLog && notReceived.bytes >= MAX_CATCH_UP_BYTES);
   }
 
   /** Bytes that were sent and are not acknowledged as stored. */
@@ -82,9 +77,7 @@ final class InFlightWindow {
    * @param stored highest contiguous sequence in the secondary's log
    */
   void acknowledged(long received, long stored) {
-    long before = notReceived.bytes;
     notReceived.acknowledged(received);
-    pace.onCopied(before - notReceived.bytes);
     notStored.acknowledged(stored);
   }
 

@@ -1,6 +1,5 @@
 package io.replog.node.secondary;
 
-import io.replog.core.CopyPace;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerMessage.StatusRequest;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IncomingLink {
   private final PeerLink link;
-  private final CopyPace fetchPace = new CopyPace();
   private @Nullable String node;
   private @Nullable StatusRequest statusRequest;
 
@@ -29,10 +27,6 @@ public final class IncomingLink {
    */
   @Nullable String node() {
     return node;
-  }
-
-  CopyPace fetchPace() {
-    return fetchPace;
   }
 
   void setNode(String id) {

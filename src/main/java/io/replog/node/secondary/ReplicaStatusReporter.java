@@ -1,6 +1,5 @@
 package io.replog.node.secondary;
 
-import io.replog.core.CopyPace;
 import io.replog.core.Hash;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
@@ -99,19 +98,16 @@ final class ReplicaStatusReporter {
    *
    * @param status this node's current status
    */
-  FetchResponse frames(FetchRequest fetch, ReplicaStatus status, CopyPace pace, long nowNanos) {
+  FetchResponse frames(FetchRequest fetch, ReplicaStatus status) {
     ByteBuffer frames = ByteBuffer.allocate(0);
     boolean present = fetch.fromSequence() >= localLog.log().firstSequence();
     if (present
         && localLog
                 .log()
                 .cursor(fetch.fromSequence())
-                .next(
-                    pace.bytes(config.batchBytes(), config.fetchBytes(), nowNanos),
-                    localLog.lastSequence())
+                .next(config.batchBytes(), localLog.lastSequence())
             instanceof LogRead.Frames read) {
       frames = read.bytes();
-      pace.onCopied(frames.remaining());
     }
     return new FetchResponse(fetch.fromSequence(), frames, status);
   }

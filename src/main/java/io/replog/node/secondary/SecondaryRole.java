@@ -271,10 +271,7 @@ public final class SecondaryRole {
         }
       }
       case HashRequest request -> send(peer, statusReporter.hash(request));
-      case FetchRequest request ->
-          send(
-              peer,
-              statusReporter.frames(request, replicaStatus(), peer.fetchPace(), loop.nanoTime()));
+      case FetchRequest request -> send(peer, statusReporter.frames(request, replicaStatus()));
       case HealthReport report -> onHealthReport(peer, report);
       case StepDown stepDown -> onStepDown(peer, stepDown);
       case ResetStoreId reset -> onResetStoreId(peer, reset);

@@ -269,6 +269,22 @@ class ChartTest {
   }
 
   @Test
+  void aRestoreTakesItsTimeAsTextOrInMilliseconds() {
+    for (Object time : List.of("2026-11-22T10:00:00Z", 1_795_341_600_000L)) {
+      assertThat(Chart.text(Map.of("restore.url", "s3://a/b", "restore.toTime", time)))
+          .contains("\"--to-time=" + time + "\"");
+    }
+  }
+
+  @Test
+  void aRestoreTakesItsSizeAsTextOrInBytes() {
+    for (Object size : List.of("5GiB", 5_000_000_000L)) {
+      assertThat(Chart.text(Map.of("restore.url", "s3://a/b", "restore.newest", size)))
+          .contains("\"--newest=" + size + "\"");
+    }
+  }
+
+  @Test
   void secondariesStartInParallelAndHaveAddressesBeforeTheyAreReady() {
     List<Manifest> objects = Chart.objects(Map.of());
     Manifest set = Chart.one(objects, "StatefulSet", "replog-secondary");

@@ -15,7 +15,7 @@ public final class ReplogContainer extends GenericContainer<ReplogContainer> {
   private static final int PORT = 8080;
 
   /**
-   * @param image an image of replog, such as {@code replog:0.6.0}
+   * @param image an image of replog, such as {@code replog:0.7.0}
    */
   public ReplogContainer(DockerImageName image) {
     super(image);

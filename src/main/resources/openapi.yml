@@ -2170,7 +2170,7 @@ components:
         role: {type: string, enum: [MASTER, STANDBY, SECONDARY]}
         mode: {type: string, enum: [READ_WRITE, READ_ONLY]}
         modeReason: {type: string, enum: [NO_QUORUM, NOT_ACTIVE, DISK_FULL, DISK_FAILED, LOG_DAMAGED]}
-        modeDetail: {type: string, description: "Why this master-capable node does not lead, while no other master does. Or why the active master hands over."}
+        modeDetail: {type: string, description: "Why this master-capable node does not lead, while no other master does. On the active master: why it hands over, or which secondaries it lacks for a majority."}
         epoch: {type: integer, format: int64}
         firstSequence: {type: integer, format: int64}
         lastSequence: {type: integer, format: int64}
@@ -2228,6 +2228,7 @@ components:
             status: {type: string, enum: [UP, DOWN]}
             lastSuccessMs: {type: integer, format: int64}
             detail: {type: string}
+            warning: {type: string, description: "A danger in the number of secondaries, such as that the only copy ends with its pod"}
             machines:
               type: object
               description: The Kubernetes node of each node, by node id

@@ -45,6 +45,12 @@ public final class Archive {
       "replog.archive.read-only is true, so the master uploads, trims and compacts nothing; unless"
           + " this cluster is a drill, remove that setting";
 
+  /** Like {@link #READ_ONLY}, for a cluster that was copied from another namespace. */
+  public static final String OF_ORIGINAL =
+      "the archive belongs to the cluster that this one was copied from, so the master uploads,"
+          + " trims and compacts nothing; to go on here for good, stop the original, and recover"
+          + " this copy";
+
   private static final Logger LOG = LoggerFactory.getLogger(Archive.class);
   private static final int PACK_BYTES = 8 << 20;
   private static final Duration FLOOR_MAX_AGE = Duration.ofSeconds(10);
@@ -180,6 +186,17 @@ public final class Archive {
             Era.of(epoch),
             () -> state.get().usesKeptFiles() ? Envelope.WITH_KEPT_FILES : Envelope.PLAIN);
     return new Archiver(this, options, directory, local, note, kept);
+  }
+
+  /**
+   * Shows why the active master does not {@link #lead} the uploads.
+   *
+   * @param original the namespace and the name of the original's StatefulSet
+   */
+  public void leaveTo(String original) {
+    LOG.warn("{} original={}", OF_ORIGINAL, original);
+    String why = "%s (the original is the StatefulSet %s)".formatted(OF_ORIGINAL, original);
+    publish(new Status(options.url, null, null, null, why, List.of()));
   }
 
   /** Returns a reader of the archive's kept files, with a cache of its own. */

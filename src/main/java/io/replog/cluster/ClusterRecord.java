@@ -1,5 +1,6 @@
 package io.replog.cluster;
 
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *     yet
  * @param leftOver whether an earlier installation has written the record. The data of that
  *     installation may or may not still exist.
+ * @param seats the node ids of the seats, as a hint for operators; null if no master has noted them
  */
 public record ClusterRecord(
     UUID clusterId,
@@ -25,7 +27,8 @@ public record ClusterRecord(
     long epoch,
     boolean formed,
     @Nullable String version,
-    boolean leftOver) {
+    boolean leftOver,
+    @Nullable List<String> seats) {
 
   /** Creates a record of the current installation. */
   public ClusterRecord(
@@ -35,12 +38,12 @@ public record ClusterRecord(
       long epoch,
       boolean formed,
       @Nullable String version) {
-    this(clusterId, founder, node, epoch, formed, version, false);
+    this(clusterId, founder, node, epoch, formed, version, false, null);
   }
 
-  /** Returns a copy that says that the log exists. */
-  public ClusterRecord asFormed() {
-    return new ClusterRecord(clusterId, founder, node, epoch, true, version);
+  /** Returns a copy that says that the log exists, and has these seats. */
+  public ClusterRecord asFormed(List<String> seatsNow) {
+    return new ClusterRecord(clusterId, founder, node, epoch, true, version, false, seatsNow);
   }
 
   /** Returns a copy in which another store founds the same cluster in a higher epoch. */

@@ -1,5 +1,6 @@
 package io.replog.cluster;
 
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -24,6 +25,6 @@ public final class LocalClusterRecords implements ClusterRecords {
 
   @Override
   public void write(ClusterRecord next, Consumer<Answer> onResult) {
-    onResult.accept(new Answer.Is(next.asFormed()));
+    onResult.accept(new Answer.Is(next.asFormed(List.of())));
   }
 }

@@ -1,6 +1,5 @@
 package io.replog.cluster;
 
-import java.util.List;
 import java.util.Set;
 
 /**
@@ -8,8 +7,8 @@ import java.util.Set;
  * thread and never block.
  */
 public interface MemberListener {
-  /** Called with all secondaries that the cluster should have. */
-  void desired(List<Member> members);
+  /** Called with the secondaries that the cluster should have. */
+  void desired(Workload workload);
 
   /**
    * Called with the URLs at which secondaries are currently reachable. The URLs are IP addresses

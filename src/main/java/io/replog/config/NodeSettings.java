@@ -387,5 +387,23 @@ public record NodeSettings(
                   + " has started and needs the same data directory. `0s`: no pod shares the"
                   + " directory. Must be below the pod's termination grace period.")
           Duration replacedWithin,
-      @Nullable String clientService) {}
+      @Setting(name = "kubernetes.ephemeral-disk", byDefault = "false")
+          @Doc(
+              "This master's disk ends with its pod. Zero replicas of the StatefulSet are then a"
+                  + " pause, in which the secondaries keep their votes, unless they lose their"
+                  + " claims. The Helm chart sets it.")
+          boolean ephemeralDisk,
+      @Nullable String clientService) {
+    Home home() {
+      return new Home(statefulSet, service, namespace);
+    }
+  }
+
+  /** Returns where the secondaries of this node's cluster run in Kubernetes; null elsewhere. */
+  public @Nullable Home home() {
+    if (kubernetes == null) {
+      return null;
+    }
+    return kind == NodeKind.MASTER ? kubernetes.home() : Home.of(advertise.toString());
+  }
 }

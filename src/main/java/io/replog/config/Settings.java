@@ -1,5 +1,7 @@
 package io.replog.config;
 
+import static java.util.Objects.requireNonNull;
+
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -188,6 +190,17 @@ public final class Settings {
         find(AccessProperty.HOSTS).orElse(List.of()),
         find(AccessProperty.ORIGINS).orElse(List.of()),
         limits());
+  }
+
+  /** Like {@link NodeSettings#home}, for a command in the pod of a master or of a secondary. */
+  public @Nullable Home home() {
+    if (!get(KubernetesProperty.ENABLED)) {
+      return null;
+    }
+    return find(Property.ADVERTISE)
+        .map(url -> Home.of(url.toString()))
+        .orElseGet(
+            () -> requireNonNull(KubernetesProperty.settings(this, NodeKind.MASTER, false)).home());
   }
 
   /** See {@link SettingGroup#read}. */

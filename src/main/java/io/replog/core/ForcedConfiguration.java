@@ -10,7 +10,8 @@ import java.util.UUID;
  *
  * <p>The copy becomes that of a master that was active in a new {@link Era}, under a committed
  * configuration without seats. This master needs no votes to become active again. All other nodes
- * join it as learners.
+ * join it as learners. Alternatively, the copy becomes the only seat of the new era, from which any
+ * master takes over.
  */
 public final class ForcedConfiguration {
   private ForcedConfiguration() {}
@@ -49,6 +50,31 @@ public final class ForcedConfiguration {
         new NodeState.Epoch(epoch, store),
         new NodeState.Epoch(epoch, store),
         epoch,
+        new Membership(forced, null),
+        copy.format());
+  }
+
+  /**
+   * Like {@link #of}, but the copy stays a secondary. Its vote alone elects a master, also one with
+   * an empty disk, which then adopts its log.
+   *
+   * @param url the URL of the secondary
+   */
+  public static NodeState ofSecondary(
+      NodeState copy, String url, UUID store, long knownEpoch, int skipped) {
+    String node = copy.node();
+    Configuration alone = of(copy, node, store, knownEpoch, skipped).membership().committed();
+    NodeState.Epoch epoch = new NodeState.Epoch(alone.epoch(), store);
+    Configuration forced =
+        new Configuration(alone.epoch(), alone.version(), List.of(new Seat(node, store, url)));
+    return new NodeState(
+        node,
+        NodeRole.SECONDARY,
+        store,
+        copy.clusterId(),
+        epoch,
+        epoch,
+        0,
         new Membership(forced, null),
         copy.format());
   }

@@ -12,8 +12,16 @@ public sealed interface Refusal {
   /** This node is a master but not active, and it does not know an active one. */
   record NotActive(String why) implements Refusal {}
 
-  /** Too few voting secondaries respond, so the log is read-only. */
-  record NoQuorum(int needed, int available) implements Refusal {}
+  /**
+   * Too few voting secondaries respond, so the log is read-only.
+   *
+   * @param missing names the silent secondaries, for users; null if none is known to be silent
+   */
+  record NoQuorum(int needed, int available, @Nullable String missing) implements Refusal {
+    public NoQuorum(int needed, int available) {
+      this(needed, available, null);
+    }
+  }
 
   /** The maximum number of appends is already waiting. */
   record Overloaded(int limit) implements Refusal {}

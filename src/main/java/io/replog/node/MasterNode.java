@@ -1,7 +1,7 @@
 package io.replog.node;
 
-import io.replog.cluster.Member;
 import io.replog.cluster.MemberListener;
+import io.replog.cluster.Workload;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.Hash;
@@ -170,7 +170,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     }
     if (!config.hasDeclaredSecondaries()) {
       for (Seat seat : localLog.state().membership().newest().seats()) {
-        context.secondaries().add(seat.url(), seat.node());
+        context.secondaries().add(context.stableUrl(seat.node(), seat.url()), seat.node());
       }
     }
     localLog.requestFsync();
@@ -308,10 +308,10 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   @Override
-  public void desired(List<Member> members) {
+  public void desired(Workload workload) {
     loop.execute(
         () -> {
-          context.desired().members(members);
+          context.desired().workload(workload);
           memberDiscovery.tick();
         });
   }

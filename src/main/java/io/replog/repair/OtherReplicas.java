@@ -1,7 +1,7 @@
 package io.replog.repair;
 
+import io.replog.config.Home;
 import io.replog.config.NodeSettings;
-import io.replog.core.Configuration;
 import io.replog.core.NodeState;
 import io.replog.core.Seat;
 import io.replog.storage.disk.FileDisk;
@@ -64,7 +64,14 @@ public final class OtherReplicas {
    */
   Set<URI> urls(@Nullable NodeState state) {
     Set<URI> peers = new LinkedHashSet<>();
-    add(peers, lastMaster());
+    Home home = settings.home();
+    List<Seat> seats =
+        state == null
+            ? List.of()
+            : state.membership().inForce().stream().flatMap(c -> c.seats().stream()).toList();
+    if (home == null || isAtHome(home, seats)) {
+      add(peers, lastMaster());
+    }
     URI master = settings.master();
     if (master != null) {
       peers.add(master);
@@ -73,15 +80,15 @@ public final class OtherReplicas {
     if (declared != null) {
       peers.addAll(declared);
     }
-    if (state != null) {
-      for (Configuration configuration : state.membership().inForce()) {
-        for (Seat seat : configuration.seats()) {
-          add(peers, seat.url());
-        }
-      }
-    }
+    seats.forEach(seat -> add(peers, Home.relocate(home, seat.url())));
     peers.remove(settings.advertise());
     return peers;
+  }
+
+  /** A master's URL has only its address, which in a copied directory is the original's master. */
+  private static boolean isAtHome(Home home, List<Seat> seats) {
+    return !seats.isEmpty()
+        && seats.stream().allMatch(seat -> home.hasSamePods(Home.of(seat.url())));
   }
 
   private String lastMaster() {

@@ -82,7 +82,7 @@ final class KubernetesLifecycle implements ProcessLifecycle {
   public ClusterEnvironment clusterEnvironment() {
     return cluster == null
         ? ClusterEnvironment.NONE
-        : new ClusterEnvironment(cluster.records(), cluster.members());
+        : new ClusterEnvironment(cluster.records(), cluster.members(), kubernetes.ephemeralDisk());
   }
 
   @Override

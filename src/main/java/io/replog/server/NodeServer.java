@@ -293,7 +293,8 @@ public final class NodeServer {
         settings.diagnostics().appendLog(),
         settings.retention(),
         settings.streams(),
-        settings.compacts());
+        settings.compacts(),
+        settings.home());
   }
 
   private BootstrapMode bootstrap(String id) {

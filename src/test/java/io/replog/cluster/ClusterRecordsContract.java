@@ -3,6 +3,7 @@ package io.replog.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.cluster.ClusterRecords.Answer;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -64,16 +65,21 @@ public abstract class ClusterRecordsContract {
 
   @Test
   void updatesTheCurrentVersion() {
-    ClusterRecord formed = record(write(record(write(first("master-0"))).asFormed()));
+    ClusterRecord formed =
+        record(
+            write(
+                record(write(first("master-0"))).asFormed(List.of("secondary-0", "secondary-1"))));
     assertThat(formed.formed()).isTrue();
+    assertThat(formed.seats()).containsExactly("secondary-0", "secondary-1");
     assertThat(record(read())).isEqualTo(formed);
+    assertThat(record(write(formed.asFormed(List.of()))).seats()).isEmpty();
   }
 
   @Test
   void rejectsAnUpdateOfAnOldVersion() {
     ClusterRecord old = record(write(first("master-0")));
     ClusterRecord taken = record(write(old.foundedBy(new UUID(5, 6), "master-1", 2)));
-    assertThat(write(old.asFormed())).isEqualTo(new Answer.Changed());
+    assertThat(write(old.asFormed(List.of()))).isEqualTo(new Answer.Changed());
     assertThat(record(read())).isEqualTo(taken);
     assertThat(taken.clusterId()).isEqualTo(CLUSTER);
     assertThat(taken.epoch()).isEqualTo(2);
@@ -84,7 +90,7 @@ public abstract class ClusterRecordsContract {
     ClusterRecord written = record(write(first("master-0")));
     up(false);
     assertThat(read()).isInstanceOf(Answer.Unavailable.class);
-    assertThat(write(written.asFormed())).isInstanceOf(Answer.Unavailable.class);
+    assertThat(write(written.asFormed(List.of()))).isInstanceOf(Answer.Unavailable.class);
     up(true);
     assertThat(record(read())).isEqualTo(written);
   }

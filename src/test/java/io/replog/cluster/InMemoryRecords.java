@@ -56,7 +56,9 @@ public final class InMemoryRecords implements ClusterRecords {
             next.node(),
             next.epoch(),
             next.formed(),
-            Integer.toString(++version));
+            Integer.toString(++version),
+            false,
+            next.seats());
     record = written;
     history.add(written);
     onResult.accept(new Answer.Is(written));

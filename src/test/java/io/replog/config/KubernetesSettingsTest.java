@@ -51,6 +51,7 @@ class KubernetesSettingsTest {
                 "http",
                 Duration.ofSeconds(45),
                 Duration.ZERO,
+                false,
                 null));
   }
 

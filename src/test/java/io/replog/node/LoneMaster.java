@@ -80,7 +80,8 @@ final class LoneMaster implements NodeLoop {
             AppendLogMode.OFF,
             new NodeSettings.Retention(retainedBytes, null, NodeSettings.Retention.NEVER),
             new NodeSettings.Streams(streamsEnabled, streamMemory, Duration.ofSeconds(1)),
-            compacts);
+            compacts,
+            null);
     LogOptions options = new LogOptions(SEGMENT_BYTES, 256, 512, 2);
     node =
         new MasterNode(

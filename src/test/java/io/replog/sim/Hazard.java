@@ -36,6 +36,8 @@ enum Hazard {
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */
   SMALL_DISKS,
+  /** Routine commands to an orchestrator, in an {@link OperatorRun}. */
+  OPERATOR,
 
   /** Compaction is on, and with faults sometimes off again. */
   COMPACTION,

@@ -1,62 +1,87 @@
 package io.replog.sim;
 
-import io.replog.cluster.ClusterRecord;
-import io.replog.cluster.ClusterRecords;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.Records;
+import io.replog.archive.Archive;
+import io.replog.archive.ObjectStore;
 import io.replog.cluster.InMemoryRecords;
-import io.replog.cluster.Member;
-import io.replog.cluster.MemberSource;
-import io.replog.node.MasterNode;
+import io.replog.config.Home;
+import io.replog.core.AppendOutcome;
+import io.replog.core.AppendRequest;
+import io.replog.core.ForcedConfiguration;
+import io.replog.core.WriteConcern;
 import io.replog.node.SecondaryNode;
 import io.replog.node.evidence.EvidenceKeys;
 import io.replog.node.local.BootstrapMode;
 import io.replog.node.local.NodeConfig;
-import io.replog.node.membership.ClusterEnvironment;
+import io.replog.storage.DataDirectory;
+import io.replog.storage.log.LogOptions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Nodes in virtual time with an orchestrator like Kubernetes: it wants the nodes {@code
- * secondary-0} to {@code secondary-(n-1)}, lists their addresses without names, stores the cluster
- * record, and can be down.
- */
+/** Nodes in virtual time with an {@link Orchestrator}. The test starts and stops them. */
 final class ManagedCluster {
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
-  private static final long ANSWER_NANOS = 5_000_000;
+  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final SimCluster.Shape SHAPE =
+      new SimCluster.Shape(1, 1, false, 1000, NetworkConditions.FINE, 2_000_000, null);
+
+  /**
+   * How the nodes run.
+   *
+   * @param isEphemeral whether the masters are told that their disks end with them
+   * @param home null for secondaries whose names are not those of pods
+   */
+  record Pods(boolean isEphemeral, @Nullable Home home) {}
 
   private final SimClock clock;
   private final Trace trace = Trace.ofLast(400);
   private final SimNetwork network;
   private final SplittableGenerator random;
-  private final InMemoryRecords records = new InMemoryRecords();
-  private static final SimCluster.Shape SHAPE =
-      new SimCluster.Shape(1, 1, false, 1000, NetworkConditions.FINE, 2_000_000, null);
-
+  private final Pods pods;
+  private final Orchestrator orchestrator;
   private final Map<String, SimNode> nodes = new LinkedHashMap<>();
   private final Set<String> leaving = new TreeSet<>();
-  private int wanted;
-  private boolean orchestratorUp = true;
+  private @Nullable ObjectStore archive;
 
   ManagedCluster(long seed, int masters, int secondaries) {
+    this(seed, masters, secondaries, new Pods(false, null));
+  }
+
+  ManagedCluster(long seed, int masters, int secondaries, Pods pods) {
+    this.pods = pods;
     random = RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom").create(seed);
     clock = new SimClock(trace);
     network = new SimNetwork(clock, random.split(), NetworkConditions.FINE, SimNetwork.Tap.OPEN);
-    wanted = secondaries;
+    orchestrator = new Orchestrator(clock, secondaries, this::stableUrl);
     for (int i = 0; i < masters; i++) {
       add("master-" + i, true);
     }
     for (int i = 0; i < 6; i++) {
       add("secondary-" + i, false);
     }
-    look();
+    orchestrator.watch(nodes.values());
+  }
+
+  /** Returns a running cluster with one master, in which all secondaries vote. */
+  static ManagedCluster founded(Pods pods, int secondaries) {
+    ManagedCluster cluster = new ManagedCluster(7, 1, secondaries, pods);
+    cluster.startAll();
+    cluster.awaitVoting(secondaries);
+    cluster.run(Duration.ofSeconds(2));
+    return cluster;
   }
 
   private void add(String id, boolean master) {
@@ -64,110 +89,79 @@ final class ManagedCluster {
         SimCluster.config(id, List.of(), master ? BootstrapMode.QUORUM : BootstrapMode.JOIN, SHAPE);
     SimNode node =
         new SimNode(
-            config,
+            Records.with(config, "home", pods.home()),
             master,
             clock,
             network,
             trace,
             random.split(),
             SHAPE.slowestSyncNanos(),
-            crashed -> {},
+            new ArchiveSetter(),
             PlantedPortBug.NONE,
-            new ClusterEnvironment(new Records(), new Source(id)),
+            orchestrator.environment(id, pods.isEphemeral()),
             EvidenceKeys.NONE);
     nodes.put(id, node);
     network.add(node);
   }
 
+  private final class ArchiveSetter implements SimNode.Watcher {
+    @Override
+    public void started(SimNode node) {
+      if (archive != null) {
+        Executor uploads = task -> clock.in(1_000_000, node.id(), "upload", null, task);
+        var options = new Archive.Options("memory:/", archive, Duration.ZERO, 1 << 20, uploads);
+        node.node()
+            .requireArchive(
+                new Archive(options, node.node().log(), node.directory()::state, Runnable::run));
+      }
+    }
+
+    @Override
+    public void crashed(SimNode node) {}
+  }
+
+  /** Gives each node this archive from its next start on. */
+  void archiveTo(ObjectStore store) {
+    archive = store;
+  }
+
+  Pods pods() {
+    return pods;
+  }
+
   // ---- the orchestrator
 
-  private final class Source implements MemberSource {
-    private final String master;
-
-    Source(String master) {
-      this.master = master;
-    }
-
-    @Override
-    public String name() {
-      return "simulation";
-    }
-
-    @Override
-    public void refresh() {
-      clock.in(ANSWER_NANOS, "outside", "look", null, () -> publishMembers(node(master)));
-    }
-  }
-
-  private final class Records implements ClusterRecords {
-    @Override
-    public String name() {
-      return records.name();
-    }
-
-    @Override
-    public boolean allowsSeveralFounders() {
-      return true;
-    }
-
-    @Override
-    public void read(Consumer<Answer> onResult) {
-      clock.in(ANSWER_NANOS, "outside", "read", null, () -> records.read(onResult));
-    }
-
-    @Override
-    public void write(ClusterRecord next, Consumer<Answer> onResult) {
-      clock.in(ANSWER_NANOS, "outside", "write", next, () -> records.write(next, onResult));
-    }
-  }
-
-  private void look() {
-    nodes.values().stream().filter(SimNode::master).forEach(this::publishMembers);
-    clock.in(LOOK_EVERY.toNanos(), "outside", "look", null, this::look);
-  }
-
-  private void publishMembers(SimNode to) {
-    if (!to.up() || !(to.node() instanceof MasterNode master)) {
-      return;
-    }
-    if (!orchestratorUp) {
-      master.unavailable("away");
-      return;
-    }
-    List<Member> members = new ArrayList<>();
-    for (int i = 0; i < wanted; i++) {
-      members.add(new Member("secondary-" + i, "http://nowhere-" + i + ":8080"));
-    }
-    master.desired(members);
-    Set<String> urls = new TreeSet<>();
-    nodes.values().stream()
-        .filter(node -> !node.master() && node.up())
-        .forEach(node -> urls.add(node.url()));
-    master.located(urls);
+  private String stableUrl(int ordinal) {
+    return pods.home() == null
+        ? "http://nowhere-" + ordinal + ":8080"
+        : pods.home().relocate("http://set-" + ordinal + ".service.namespace.svc:8080");
   }
 
   /** Resolves the addresses of the wanted secondaries to their nodes. */
   void resolveNames() {
-    for (int i = 0; i < wanted; i++) {
-      network.redirect("http://nowhere-" + i + ":8080", node("secondary-" + i));
+    for (int i = 0; i < orchestrator.replicas; i++) {
+      network.redirect(stableUrl(i), node("secondary-" + i));
     }
   }
 
+  Orchestrator orchestrator() {
+    return orchestrator;
+  }
+
   InMemoryRecords records() {
-    return records;
+    return orchestrator.records();
   }
 
   void orchestratorUp(boolean now) {
-    orchestratorUp = now;
-    records.up(now);
+    orchestrator.up(now);
   }
 
   /**
    * Sets the number of replicas, and starts and stops nodes as a StatefulSet does with its pods.
    */
   void scale(int count) {
-    int before = wanted;
-    wanted = count;
+    int before = orchestrator.replicas;
+    orchestrator.replicas = count;
     for (int i = before; i < count; i++) {
       node("secondary-" + i).start();
     }
@@ -204,6 +198,49 @@ final class ManagedCluster {
     for (String id : ids) {
       node(id).start();
     }
+  }
+
+  /** Starts the masters and the wanted secondaries. */
+  void startAll() {
+    nodes.values().stream().filter(SimNode::master).forEach(SimNode::start);
+    for (int i = 0; i < orchestrator.replicas; i++) {
+      start("secondary-" + i);
+    }
+  }
+
+  /** Stops a secondary, and does to its disk what {@code recover --as-secondary} does. */
+  void recoverAsSecondary(SimNode node) {
+    node.kill();
+    String url = stableUrl(Integer.parseInt(node.id().replace("secondary-", "")));
+    UUID store = new UUID(random.nextLong(), random.nextLong());
+    try (DataDirectory directory =
+        DataDirectory.open(node.disk(), node.id(), () -> store, LogOptions.DEFAULT)) {
+      directory.forceState(ForcedConfiguration.ofSecondary(directory.state(), url, store, 0, 0));
+    }
+  }
+
+  /** Waits until a master accepts appends, and its configuration has this many filled seats. */
+  void awaitVoting(int count) {
+    assertThat(until(SOON, () -> active() != null && voting().size() == count))
+        .as("%d vote, but %s do:%n%s", count, voting(), story())
+        .isTrue();
+  }
+
+  /** Appends at {@code master-0} with a majority's disks, and waits for the outcome. */
+  AppendOutcome append(String message) {
+    AtomicReference<AppendOutcome> outcome = new AtomicReference<>();
+    var request =
+        new AppendRequest(
+            List.of(message.getBytes(UTF_8)), new WriteConcern.Majority(), true, null, null, null);
+    var _ = node("master-0").node().append(request, outcome::set);
+    assertThat(until(SOON, () -> outcome.get() != null)).as(story()).isTrue();
+    return outcome.get();
+  }
+
+  void commit(String message) {
+    assertThat(append(message))
+        .isInstanceOfSatisfying(
+            AppendOutcome.Appended.class, appended -> assertThat(appended.committed()).isTrue());
   }
 
   /** Returns the master that accepts appends, or null. */

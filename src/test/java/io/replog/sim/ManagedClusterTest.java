@@ -267,7 +267,7 @@ class ManagedClusterTest {
     assertThat(cluster.active()).isNull();
     cluster.start("secondary-0");
     cluster.run(Duration.ofMinutes(1));
-    assertThat(cluster.records().history()).hasSize(2);
+    assertThat(cluster.records().history()).filteredOn(record -> !record.formed()).hasSize(1);
   }
 
   @ParameterizedTest
@@ -277,8 +277,11 @@ class ManagedClusterTest {
     cluster.start("master-0", "master-1", "secondary-0", "secondary-1", "secondary-2");
     assertVoting(cluster, 3);
     assertAppends(cluster);
-    assertThat(cluster.records().history()).extracting(ClusterRecord::clusterId).hasSize(2);
+    assertThat(cluster.records().history()).filteredOn(record -> !record.formed()).hasSize(1);
     UUID founded = cluster.records().record().clusterId();
+    assertThat(cluster.records().history())
+        .extracting(ClusterRecord::clusterId)
+        .containsOnly(founded);
     assertThat(
             cluster.until(
                 SOON,

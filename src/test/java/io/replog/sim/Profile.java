@@ -93,6 +93,12 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .flatMap(plain -> Stream.of(plain.withStreams(), plain.withCompaction()))
           .toList();
 
+  /** An operator scales, stops and starts the nodes ({@link OperatorRun}). */
+  static final List<Profile> OPERATORS =
+      Stream.of(new Profile("operator", 2, 4, Set.of(Hazard.OPERATOR), Duration.ofSeconds(40)))
+          .flatMap(plain -> Stream.of(plain, plain.withCompaction()))
+          .toList();
+
   static final List<Profile> ALL =
       Stream.concat(
               WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())),
@@ -100,7 +106,7 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .toList();
 
   static Profile named(String name) {
-    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES, LIVENESS)
+    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES, LIVENESS, OPERATORS)
         .flatMap(List::stream)
         .filter(profile -> profile.name().equals(name))
         .findFirst()

@@ -83,7 +83,8 @@ class RolloutTest {
             new AppendOutcome.Refused(
                 new Refusal.NotActive(
                     "no majority of the voting secondaries answers; start these with the data that"
-                        + " they had: secondary-0, secondary-1")));
+                        + " they had: secondary-0, secondary-1; the workload has enough replicas"
+                        + " for them (2), so check their pods and claims")));
   }
 
   /** Another master has led since, so this one needs more voters than if it had led last. */
@@ -105,7 +106,8 @@ class RolloutTest {
             new AppendOutcome.Refused(
                 new Refusal.NotActive(
                     "no majority of the voting secondaries answers; start these with the data that"
-                        + " they had: secondary-1")));
+                        + " they had: secondary-1; the workload has enough replicas for them (2),"
+                        + " so check their pods and claims")));
   }
 
   /** With these seeds, the standby knows the master before the first configuration is committed. */

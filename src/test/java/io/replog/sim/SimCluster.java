@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -145,6 +146,21 @@ final class SimCluster {
       SplittableGenerator random,
       SimNode.Watcher watcher,
       PlantedPortBug portBug) {
+    this(shape, clock, trace, random, watcher, portBug, _ -> ClusterEnvironment.NONE);
+  }
+
+  /**
+   * @param outside gives the environment of a node. With a source of members, any master may found
+   *     the cluster
+   */
+  SimCluster(
+      Shape shape,
+      SimClock clock,
+      Trace trace,
+      SplittableGenerator random,
+      SimNode.Watcher watcher,
+      PlantedPortBug portBug,
+      Function<String, ClusterEnvironment> outside) {
     this.shape = shape;
     this.clock = clock;
     this.network =
@@ -186,7 +202,9 @@ final class SimCluster {
           config(
               "master-" + i,
               shape.declared() ? declared : List.of(),
-              i == 0 ? BootstrapMode.QUORUM : BootstrapMode.JOIN,
+              i == 0 || outside.apply("master-" + i).source() != null
+                  ? BootstrapMode.QUORUM
+                  : BootstrapMode.JOIN,
               shape));
     }
     for (int i = 0; i < shape.secondaries(); i++) {
@@ -206,7 +224,7 @@ final class SimCluster {
               shape.slowestSyncNanos(),
               watcher,
               portBug,
-              ClusterEnvironment.NONE,
+              outside.apply(id),
               keys.of(id));
       nodes.put(id, node);
       if (!isMaster) {
@@ -243,7 +261,8 @@ final class SimCluster {
         AppendLogMode.TEXT,
         new NodeSettings.Retention(shape.retainedBytes(), shape.retainedFor(), shape.absentAfter()),
         Settings.defaults(NodeSettings.Streams.class),
-        false);
+        false,
+        null);
   }
 
   /** Returns the configuration of a master that joins a cluster and never begins a log. */

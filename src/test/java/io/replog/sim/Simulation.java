@@ -208,6 +208,9 @@ final class Simulation {
     if (Profile.MISHAPS.contains(profile)) {
       return MishapRun.run(seed, profile, portBug, trace);
     }
+    if (profile.has(Hazard.OPERATOR)) {
+      return OperatorRun.run(seed, profile, portBug, trace);
+    }
     return profile.has(Hazard.LYING_NODES)
         ? ByzantineRun.run(seed, profile, trace)
         : new Simulation(seed, profile, portBug, trace).run();

@@ -12,11 +12,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Finds a machine that holds a majority of the copies, for {@code replog status}. */
+/** Finds the dangers in how Kubernetes runs a cluster, for {@code replog status}. */
 final class MachineWarning {
   private MachineWarning() {}
 
-  /** Returns the warning, if the master that gave this view knows of such a machine. */
+  /** Returns the master's own warning, such as that its disk is the last copy and ephemeral. */
+  static Optional<String> ofMaster(ClusterView view) {
+    return discovery(view).get("warning") instanceof String warning
+        ? Optional.of("Warning: " + warning + ".")
+        : Optional.empty();
+  }
+
+  /** Returns a warning if the master knows of a machine that holds a majority of the copies. */
   static Optional<String> of(ClusterView view) {
     ClusterView.Quorum quorum = view.quorum();
     Long majority = quorum == null ? null : quorum.majority();
@@ -28,7 +35,7 @@ final class MachineWarning {
     view.nodes().stream()
         .filter(node -> Boolean.TRUE.equals(node.voting()))
         .forEach(node -> copies.add(node.node()));
-    Map<?, ?> machines = machines(view);
+    Map<?, ?> machines = discovery(view).get("machines") instanceof Map<?, ?> all ? all : Map.of();
     Map<String, List<String>> byMachine = new TreeMap<>();
     for (String node : copies) {
       if (machines.get(node) instanceof String machine) {
@@ -48,12 +55,11 @@ final class MachineWarning {
                         String.join(", ", held.getValue())));
   }
 
-  private static Map<?, ?> machines(ClusterView view) {
+  private static Map<?, ?> discovery(ClusterView view) {
     try (JsonParser json = JsonFactories.LOCAL.createParser(view.json())) {
       json.nextToken();
       return JsonValues.readObject(json).get("discovery") instanceof Map<?, ?> discovery
-              && discovery.get("machines") instanceof Map<?, ?> machines
-          ? machines
+          ? discovery
           : Map.of();
     } catch (IOException e) {
       throw new UncheckedIOException("the client has parsed this text before", e);

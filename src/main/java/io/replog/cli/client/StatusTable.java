@@ -133,8 +133,8 @@ final class StatusTable {
       leading = leading(now == null ? view : now, otherMasters(client, view));
     }
     printSplitBrain(leading, out);
-    MachineWarning.of(best)
-        .ifPresent(warning -> out.println(TerminalWriter.escapeLine(out, warning)));
+    Stream.concat(MachineWarning.ofMaster(best).stream(), MachineWarning.of(best).stream())
+        .forEach(warning -> out.println(TerminalWriter.escapeLine(out, warning)));
     printAtRisk(best.atRisk(), out);
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
     printStreams(StreamsStatus.of(best), out);

@@ -7,6 +7,7 @@ import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
+import io.replog.config.Home;
 import io.replog.config.NodeKind;
 import io.replog.config.Property;
 import io.replog.config.Settings;
@@ -14,7 +15,6 @@ import io.replog.core.Era;
 import io.replog.core.ForcedConfiguration;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
-import io.replog.core.Seat;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
@@ -44,7 +44,8 @@ import picocli.CommandLine.Parameters;
     name = "recover",
     description = {
       "Recovers a cluster that has permanently lost the majority of its data directories. Turns the"
-          + " log in DIR into the log of a master that continues alone.",
+          + " log in DIR into the log of a master that continues alone, or with --as-secondary into"
+          + " the log that the next master takes over.",
       "First prints the state of this log and which messages may be lost. Changes nothing without"
           + " --accept-data-loss."
     })
@@ -90,6 +91,14 @@ public final class RecoverCommand extends ReplogCommand {
   private @Nullable String id;
 
   @Option(
+      names = "--as-secondary",
+      paramLabel = "URL",
+      description =
+          "Keep DIR as the directory of the secondary at this URL. That secondary gets the only"
+              + " vote, so that a master with an empty disk takes its log over.")
+  private @Nullable String secondaryUrl;
+
+  @Option(
       names = "--output",
       paramLabel = "text|json",
       description = "text (default); json: one JSON document.")
@@ -104,11 +113,18 @@ public final class RecoverCommand extends ReplogCommand {
     if (id != null) {
       var _ = Property.ID.type().require("--id", id);
     }
+    URI seatUrl =
+        secondaryUrl == null
+            ? null
+            : Property.ADVERTISE.type().require("--as-secondary", secondaryUrl);
     URI archiveUrl =
         archive == null
             ? Settings.of(NodeKind.MASTER, Map.of()).find(Property.ARCHIVE_URL).orElse(null)
             : Property.ARCHIVE_URL.type().require("--archive", archive);
     OfflineLog offlineLog = read(data);
+    if (seatUrl != null && (offlineLog.role() != NodeRole.SECONDARY || id != null)) {
+      throw usageError("--as-secondary needs the directory of a secondary, which keeps its id");
+    }
     RecoverReport report = report(data, offlineLog, urlsFromOption, archiveUrl);
     PrintWriter out = escapingOut();
     PrintWriter err = escapingErr();
@@ -116,8 +132,7 @@ public final class RecoverCommand extends ReplogCommand {
       report.print(out);
     }
     boolean recovers = accepted && report.refusals().isEmpty();
-    NodeState forced =
-        recovers ? force(data, offlineLog, report.kept(), report.knownEpoch()) : null;
+    NodeState forced = recovers ? force(data, report, seatUrl) : null;
     if (output == OutputFormat.json) {
       out.println(report.json(accepted, forced));
     }
@@ -207,10 +222,11 @@ public final class RecoverCommand extends ReplogCommand {
    */
   private static List<OtherNode> others(OfflineLog offlineLog, Set<URI> urlsFromOption) {
     Set<URI> all = new LinkedHashSet<>(urlsFromOption);
+    Home home = Settings.of(NodeKind.MASTER, Map.of()).home();
     offlineLog.state().membership().inForce().stream()
         .flatMap(configuration -> configuration.seats().stream())
         .filter(seat -> !offlineLog.state().store().equals(seat.store()))
-        .map(Seat::url)
+        .map(seat -> Home.relocate(home, seat.url()))
         .forEach(url -> Property.URL.type().read(url).ifPresent(all::addAll));
     List<OtherNode> others = new ArrayList<>();
     all.forEach(url -> others.add(OtherNode.ask(url, urlsFromOption.contains(url), offlineLog)));
@@ -218,13 +234,13 @@ public final class RecoverCommand extends ReplogCommand {
   }
 
   /**
-   * Writes a configuration without secondaries, so that this node leads alone.
+   * Writes a configuration in which only this node counts. The log must not have changed since the
+   * report.
    *
-   * @param shown the log as the report described it; must not have changed since
-   * @param knownEpoch highest known epoch; the new master uses a higher one
+   * @param seatUrl the URL of this node as a secondary; null if it becomes the master
    */
-  private NodeState force(Path data, OfflineLog shown, KeptCopy kept, long knownEpoch) {
-    SecureRandom random = new SecureRandom();
+  private NodeState force(Path data, RecoverReport report, @Nullable URI seatUrl) {
+    OfflineLog shown = report.copy();
     String defaultId = shown.role() == NodeRole.MASTER ? shown.state().node() : "master-0";
     try (DataDirectory opened =
         DataDirectory.open(new FileDisk(data), null, UUID::randomUUID, LogOptions.DEFAULT)) {
@@ -238,16 +254,17 @@ public final class RecoverCommand extends ReplogCommand {
                 + " changed during this command because a node was running on it; stop the node and"
                 + " try again");
       }
-      kept.complete(opened.kept().directory(), this::onLostFile);
+      report.kept().complete(opened.kept().directory(), this::onLostFile);
       // The new epoch skips a random number of eras. If two data directories are recovered by
       // mistake, one of the two masters then outranks the other (docs/internals/adr/0008).
+      int skipped = new SecureRandom().nextInt(Era.MAX_SKIPPED);
+      NodeState copy = shown.state();
+      UUID store = UUID.randomUUID();
+      long known = report.knownEpoch();
       NodeState forced =
-          ForcedConfiguration.of(
-              shown.state(),
-              id == null ? defaultId : id,
-              UUID.randomUUID(),
-              knownEpoch,
-              random.nextInt(Era.MAX_SKIPPED));
+          seatUrl == null
+              ? ForcedConfiguration.of(copy, id == null ? defaultId : id, store, known, skipped)
+              : ForcedConfiguration.ofSecondary(copy, seatUrl.toString(), store, known, skipped);
       opened.forceState(forced);
       return forced;
     } catch (StorageException e) {

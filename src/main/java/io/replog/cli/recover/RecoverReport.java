@@ -14,10 +14,12 @@ import java.io.PrintWriter;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -126,6 +128,9 @@ record RecoverReport(
     lost.add(
         "every entry above %d that another node has, even if the client got a success response"
             .formatted(last));
+    if (copy.role() == NodeRole.SECONDARY && copy.state().membership().newest().seats().isEmpty()) {
+      lost.add("the entries that a master has acknowledged alone, since the cluster had no seats");
+    }
     if (archive != null && archive.verdict() == Verdict.MAYBE_BETTER) {
       lost.add(
           "committed entries that the archive has; only 'replog restore --era' reaches them then");
@@ -188,6 +193,9 @@ record RecoverReport(
     if (others.isEmpty()) {
       out.println("  none: the cluster configuration contains no other node, and --url is not set");
     }
+    if (others.stream().anyMatch(other -> other.node() != null)) {
+      out.println("The newest copy among the nodes that respond: " + newest());
+    }
     if (archive != null) {
       out.println("The archive " + archive.finding());
     }
@@ -199,12 +207,35 @@ record RecoverReport(
     out.printf("Seats to be removed from the configuration: %s%n", names(seats()));
   }
 
+  /** Among several better logs, the longest one; a recovery of that one compares them again. */
+  private String newest() {
+    return TerminalWriter.escapeLineFeeds(
+        others.stream()
+            .filter(other -> Set.of(Verdict.MAYBE_BETTER, Verdict.LEADS).contains(other.verdict()))
+            .max(
+                Comparator.comparing(other -> Objects.requireNonNullElse(other.lastSequence(), 0L)))
+            .map(OtherNode::node)
+            .orElse(copy.state().node() + ", which is this one"));
+  }
+
   private static void line(PrintWriter out, String name, String value) {
     out.printf("  %-14s %s%n", name, value);
   }
 
   void printDone(PrintWriter out, NodeState forced) {
     Configuration configuration = forced.membership().committed();
+    if (forced.role() == NodeRole.SECONDARY) {
+      out.printf(
+          """
+          Recovered: configuration version %d of epoch %d, in which only %s votes.
+          Start this secondary first, and then masters with empty data directories. One of them
+          takes this log over, and gives the other secondaries their votes again. If the status of a
+          secondary becomes DIVERGED, delete its data directory and start it again.
+          Do not recover a second node of this cluster.
+          """,
+          configuration.version(), configuration.epoch(), names(configuration.seats()));
+      return;
+    }
     out.printf(
         """
         Recovered: configuration version %d of epoch %d, without seats.

@@ -2,6 +2,7 @@ package io.replog.cluster.kubernetes;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
@@ -51,6 +52,7 @@ final class KubernetesApi {
   static final Duration LIMIT = Duration.ofSeconds(2);
 
   private static final String CORE = "/api/v1";
+  private static final String APPS = "/apis/apps/v1";
 
   /** The result of a call. */
   sealed interface Answer {
@@ -129,10 +131,20 @@ final class KubernetesApi {
         Map.of("metadata", Map.of("labels", Map.of(name, value))));
   }
 
+  /** Reads a workload, such as {@code deployments/NAME}. */
+  Answer workload(String path) {
+    return send("GET", APPS, path, List.of(), null);
+  }
+
+  Answer setManagedFields(String workload, JsonArray managers) {
+    return send(
+        "PATCH", APPS, workload, List.of(), Map.of("metadata", Map.of("managedFields", managers)));
+  }
+
   Answer scale(String statefulSet, int replicas) {
     return send(
         "PATCH",
-        "/apis/apps/v1",
+        APPS,
         "statefulsets/" + statefulSet + "/scale",
         List.of(),
         Map.of("spec", Map.of("replicas", replicas)));

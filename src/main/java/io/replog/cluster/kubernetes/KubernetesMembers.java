@@ -121,7 +121,7 @@ final class KubernetesMembers implements MemberSource, AutoCloseable {
       case Answer.Found(var object) -> {
         target.desired(
             new StatefulSet(object)
-                .members(settings.scheme(), settings.namespace(), settings.service()));
+                .workload(settings.scheme(), settings.namespace(), settings.service()));
         if (!lastFailure.isEmpty()) {
           LOG.info("the Kubernetes API responds again");
           lastFailure = "";

@@ -5,6 +5,7 @@ import io.replog.cluster.ClusterRecord;
 import io.replog.cluster.ClusterRecords;
 import io.replog.config.NodeSettings;
 import java.net.HttpURLConnection;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -161,6 +162,9 @@ final class KubernetesRecords implements ClusterRecords {
     data.addProperty("node", record.node());
     data.addProperty("epoch", Long.toString(record.epoch()));
     data.addProperty("state", record.formed() ? "formed" : "forming");
+    if (record.seats() != null) {
+      data.addProperty("seats", String.join(",", record.seats()));
+    }
     if (secondaries != null) {
       data.addProperty("installation", secondaries.uid());
     }
@@ -190,10 +194,19 @@ final class KubernetesRecords implements ClusterRecords {
                     throw new IllegalArgumentException("unknown state " + text(data, "state"));
               },
               version(object),
-              leftOver(data)));
+              leftOver(data),
+              seats(data)));
     } catch (IllegalArgumentException e) {
       return new Answer.Unavailable(name() + " is not a cluster record: " + e.getMessage());
     }
+  }
+
+  private static @Nullable List<String> seats(JsonObject data) {
+    if (!data.has("seats")) {
+      return null;
+    }
+    String seats = text(data, "seats");
+    return seats.isEmpty() ? List.of() : List.of(seats.split(",", -1));
   }
 
   /** Returns whether the record belongs to a StatefulSet that was replaced by another one. */

@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.replog.cluster.Member;
+import io.replog.cluster.Workload;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -16,22 +17,33 @@ record StatefulSet(JsonObject object) {
   private static final int PORT = 8081;
   private static final String PORT_NAME = "http";
 
+  /** The chart sets this annotation together with zero replicas. */
+  private static final String PAUSED = "replog.io/paused-replicas";
+
   /**
    * The desired secondaries. The node id is {@code secondary-} and the ordinal of the pod, the URL
    * contains the stable host name of the pod.
    */
-  List<Member> members(String scheme, String namespace, String service) {
+  Workload workload(String scheme, String namespace, String service) {
     int first = number(child(spec(), "ordinals"), "start").orElse(0);
     int replicas = number(spec(), "replicas").orElse(1);
     int port = port();
-    return IntStream.range(first, first + replicas)
-        .mapToObj(
-            ordinal ->
-                new Member(
-                    "secondary-" + ordinal,
-                    "%s://%s-%d.%s.%s.svc:%d"
-                        .formatted(scheme, name(), ordinal, service, namespace, port)))
-        .toList();
+    List<Member> members =
+        IntStream.range(first, first + replicas)
+            .mapToObj(
+                ordinal ->
+                    new Member(
+                        Workload.nodeId(ordinal),
+                        "%s://%s-%d.%s.%s.svc:%d"
+                            .formatted(scheme, name(), ordinal, service, namespace, port)))
+            .toList();
+    JsonObject annotations = child(object.getAsJsonObject("metadata"), "annotations");
+    return new Workload(
+        "the StatefulSet " + name(),
+        first,
+        members,
+        !deletesDisks("whenScaled"),
+        annotations != null && annotations.has(PAUSED));
   }
 
   String name() {
@@ -62,11 +74,15 @@ record StatefulSet(JsonObject object) {
 
   /** Returns whether the disks of the pods are deleted with the StatefulSet. */
   boolean takesDataWithIt() {
+    return deletesDisks("whenDeleted");
+  }
+
+  private boolean deletesDisks(String when) {
     JsonObject retention = child(spec(), "persistentVolumeClaimRetentionPolicy");
     boolean deletes =
         retention != null
-            && retention.has("whenDeleted")
-            && retention.get("whenDeleted").getAsString().equals("Delete");
+            && retention.has(when)
+            && retention.get(when).getAsString().equals("Delete");
     JsonElement claims = spec().get("volumeClaimTemplates");
     return deletes || claims == null || claims.getAsJsonArray().isEmpty();
   }

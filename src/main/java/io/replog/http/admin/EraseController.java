@@ -109,8 +109,8 @@ final class EraseController {
       case EraseResult.ReadOnlyArchive() ->
           new Problem(
                   Problem.Kind.CONFLICT,
-                  "replog.archive.read-only is true, and an erasure must delete in the archive;"
-                      + " erase in the cluster that writes the archive")
+                  "replog.archive.read-only is true or this cluster is a copy, and an erasure must"
+                      + " delete in the archive; erase in the cluster that writes the archive")
               .response();
       case EraseResult.TryAgain(String why) -> new Problem(Problem.Kind.NOT_ACTIVE, why).response();
       case EraseResult.NotMaster() ->

@@ -67,8 +67,8 @@ final class OutcomeMapper {
               .response();
       case Refused(NotMaster(var active)) -> Problem.notMaster(active).response();
       case Refused(NotActive(String why)) -> new Problem(Kind.NOT_ACTIVE, why).response();
-      case Refused(NoQuorum(int needed, int available)) ->
-          Problem.noQuorum(needed, available).response();
+      case Refused(NoQuorum(int needed, int available, var missing)) ->
+          Problem.noQuorum(needed, available, missing).response();
       case Refused(Overloaded(int limit)) -> Problem.overloaded(limit).response();
       case Refused(RateExceeded(long limit)) ->
           new Problem(

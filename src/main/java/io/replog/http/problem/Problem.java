@@ -147,10 +147,15 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
 
   /** Rejects a request because the master reaches too few copies for a majority. */
   public static Problem noQuorum(int needed, int available) {
+    return noQuorum(needed, available, null);
+  }
+
+  /** Like {@link #noQuorum(int, int)}, with a text that names the silent secondaries. */
+  public static Problem noQuorum(int needed, int available, @Nullable String missing) {
     return new Problem(
             Kind.NO_QUORUM,
-            "a majority needs %d copies, %d available: the log is read-only"
-                .formatted(needed, available))
+            "a majority needs %d copies, %d available: the log is read-only%s"
+                .formatted(needed, available, missing == null ? "" : "; " + missing))
         .with("needed", needed)
         .with("available", available);
   }

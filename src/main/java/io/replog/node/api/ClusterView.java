@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param node id of this node
  * @param readOnlyReason why this node accepts no appends, null if it does
  * @param readOnlyDetail the condition that this node waits for before it can lead, as a text for
- *     users; null on a secondary, and while a master leads
+ *     users; on the active master, why it refuses appends. Null on a secondary
  * @param epoch the highest epoch that this node knows
  * @param firstSequence first entry of this node's log; all earlier entries are trimmed
  * @param active the active master, null if this node knows none
@@ -163,6 +163,7 @@ public record ClusterView(
    * @param lastSuccessMs milliseconds since the last successful query, null if none succeeded
    * @param detail what the node waits for or which error occurred, null if there is nothing to
    *     report
+   * @param warning a danger that follows from what the source wants, null if there is none
    * @param machines the machine of each node by its id, as far as the source knows
    */
   public record Discovery(
@@ -170,14 +171,20 @@ public record ClusterView(
       Reachable status,
       @Nullable Long lastSuccessMs,
       @Nullable String detail,
+      @Nullable String warning,
       Map<String, String> machines) {
     public Discovery withWaitReason(String why) {
       return new Discovery(
-          source, status, lastSuccessMs, detail == null ? why : why + "; " + detail, machines);
+          source,
+          status,
+          lastSuccessMs,
+          detail == null ? why : why + "; " + detail,
+          warning,
+          machines);
     }
 
     private Discovery withoutContact() {
-      return new Discovery(source, status, null, detail, machines);
+      return new Discovery(source, status, null, detail, warning, machines);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.replog.node.evidence;
 
+import io.replog.config.Home;
 import io.replog.core.Configuration;
 import io.replog.core.Seat;
 import io.replog.node.local.FaultGate;
@@ -86,11 +87,12 @@ public final class GossipLinks {
       if (!seat.node().equals(config.id())) {
         memberIds.add(seat.node());
         GossipLink gossipLink = links.get(seat.node());
-        if (gossipLink == null || !gossipLink.url.equals(seat.url())) {
+        String url = Home.relocate(config.home(), seat.url());
+        if (gossipLink == null || !gossipLink.url.equals(url)) {
           if (gossipLink != null) {
             gossipLink.close();
           }
-          gossipLink = new GossipLink(seat.url());
+          gossipLink = new GossipLink(url);
           links.put(seat.node(), gossipLink);
           open(seat.node(), gossipLink);
         } else if (due && gossipLink.link == null && !gossipLink.opening) {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveNote;
 import io.replog.archive.Archiver;
+import io.replog.config.Home;
 import io.replog.core.Hash;
 import io.replog.core.Seat;
 import io.replog.core.stream.CatalogEntry;
@@ -39,6 +40,7 @@ public final class ArchiveLifecycle {
   private final BeginningSearch search;
   private volatile @Nullable Archive archive;
   private @Nullable Archiver archiver;
+  private boolean isOfOriginal;
 
   /** The latest beginning of a secondary's log, as of this node's last heartbeat as the master. */
   private long secondariesStart;
@@ -97,13 +99,20 @@ public final class ArchiveLifecycle {
         oldest.keepFrom() < firstOnAllDisks(), stream == null ? null : StreamName.toPath(stream));
   }
 
-  /** This node has become the active master. */
-  public void lead(long epoch) {
+  /**
+   * This node has become the active master.
+   *
+   * @param original the cluster that this one was copied from, and that owns the archive; null if
+   *     this cluster is no copy
+   */
+  public void lead(long epoch, @Nullable Home original) {
     Archive configured = archive;
+    isOfOriginal = configured != null && !configured.isReadOnly() && original != null;
+    if (configured != null && original != null && isOfOriginal) {
+      configured.leaveTo(original.namespace() + "/" + original.statefulSet());
+    }
     archiver =
-        configured == null || configured.isReadOnly()
-            ? null
-            : configured.lead(epoch, note, kept.directory());
+        configured == null || isReadOnly() ? null : configured.lead(epoch, note, kept.directory());
   }
 
   /**
@@ -140,7 +149,12 @@ public final class ArchiveLifecycle {
   /** Returns whether this node has the archive, but must change nothing in it. */
   public boolean isReadOnly() {
     Archive configured = archive;
-    return configured != null && configured.isReadOnly();
+    return configured != null && (configured.isReadOnly() || isOfOriginal);
+  }
+
+  /** Returns whether the archive is read-only because this cluster is a copy. */
+  public boolean isOfOriginal() {
+    return isOfOriginal;
   }
 
   /** See {@link Archiver#filesToGiveUp}. */

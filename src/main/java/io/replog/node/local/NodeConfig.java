@@ -2,9 +2,11 @@ package io.replog.node.local;
 
 import io.replog.config.AppendLogMode;
 import io.replog.config.DeduplicationMode;
+import io.replog.config.Home;
 import io.replog.config.NodeSettings;
 import io.replog.node.api.ClusterView;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings that the replication code of one node uses. {@link NodeSettings} declares the
@@ -22,6 +24,7 @@ import java.util.List;
  * @param appends {@code maxWaiting} also limits the linearizable reads that wait for their
  *     confirmation
  * @param compacts whether this node compacts the log while it is the active master
+ * @param home where this node's cluster runs in Kubernetes; null elsewhere
  */
 public record NodeConfig(
     String id,
@@ -35,7 +38,8 @@ public record NodeConfig(
     AppendLogMode appendLog,
     NodeSettings.Retention retention,
     NodeSettings.Streams streams,
-    boolean compacts) {
+    boolean compacts,
+    @Nullable Home home) {
 
   /** Returns whether retried appends are recognized by the message's SHA-256 instead of a key. */
   public boolean deduplicateByContent() {

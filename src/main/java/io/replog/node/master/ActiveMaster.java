@@ -205,7 +205,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
         mastership.epoch(),
         context.localLog().lastSequence(),
         mastership.clusterId());
-    context.history().archiveLifecycle().lead(mastership.epoch());
+    context.history().archiveLifecycle().lead(mastership.epoch(), context.ownership().original());
     context.active(new ClusterView.Active(context.config().id(), context.config().url()));
     appends.begin(context);
     streamWrites.begin();

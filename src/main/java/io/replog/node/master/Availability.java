@@ -99,9 +99,16 @@ final class Availability {
       case NOT_ACTIVE, LOG_DAMAGED -> new Refusal.NotActive(whyNotActive());
       case NO_QUORUM -> {
         Configuration newest = context.state().membership().newest();
-        yield new Refusal.NoQuorum(newest.majority(), available(newest) + 1);
+        yield new Refusal.NoQuorum(newest.majority(), available(newest) + 1, detail(reason));
       }
     };
+  }
+
+  private @Nullable String detail(@Nullable ReadOnlyReason reason) {
+    if (reason == ReadOnlyReason.NO_QUORUM) {
+      return context.missingSecondaries().forActiveMaster();
+    }
+    return reason == ReadOnlyReason.NOT_ACTIVE ? whyNotActive() : null;
   }
 
   private String whyNotActive() {
@@ -135,7 +142,7 @@ final class Availability {
    */
   private boolean awaitsFirstConfiguration() {
     boolean noConfiguration = context.state().membership().committed().version() == 0;
-    boolean noSecondaries = context.desired().isKnown() && context.desired().members().isEmpty();
+    boolean noSecondaries = context.desired().wantsNoSecondaries();
     boolean founded = context.state().incumbentEpoch() > 0;
     return context.hasDeclaredMembers() && noConfiguration && !(noSecondaries && founded);
   }
@@ -201,7 +208,7 @@ final class Availability {
         context.config().id(),
         NodeRole.MASTER,
         reason,
-        reason == ReadOnlyReason.NOT_ACTIVE ? whyNotActive() : null,
+        detail(reason),
         mastership.epoch(),
         localLog.log().firstSequence(),
         localLog.lastSequence(),

@@ -262,11 +262,12 @@ public final class BootstrapPhase extends NonLeadingPhase {
               own.node(),
               nextEpoch(0),
               /* formed= */ false,
-              existing.version(),
-              /* leftOver= */ false));
+              existing.version()));
     } else if (existing.formed() && existing.leftOver() && hasUnanswered(statuses)) {
+      String missing = context().missingSecondaries().ofEarlierInstallation();
       waitFor(
-          "all secondaries to answer, since " + recordName() + " is from an earlier installation");
+          "all secondaries to answer, since %s is from an earlier installation%s"
+              .formatted(recordName(), missing == null ? "" : "; " + missing));
     } else if (existing.formed()) {
       if (mine) {
         resumeFounding(existing);

@@ -7,7 +7,6 @@ import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.core.ReplicationState;
-import io.replog.core.Seat;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.node.api.ClusterView;
@@ -27,7 +26,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -91,17 +89,7 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
     if (enough || context.timeWithoutMaster().compareTo(PATIENCE) < 0) {
       return null;
     }
-    return membership.inForce().stream()
-        .flatMap(configuration -> configuration.seats().stream())
-        .filter(seat -> seat.store() == null || !hasReported(seat.store()))
-        .map(Seat::node)
-        .distinct()
-        .collect(
-            Collectors.joining(
-                ", ",
-                "no majority of the voting secondaries answers; start these with the data that"
-                    + " they had: ",
-                ""));
+    return context.missingSecondaries().forCandidate(membership, this::hasReported);
   }
 
   /** Answers {@link #copiedSequence} for the phases that lead to a takeover. */

@@ -12,9 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param records the shared record of the cluster's founding
  * @param source tells which secondaries the cluster should have; null if they are a declared list
  *     or register themselves
+ * @param isDiskEphemeral whether this node's disk ends when the source stops the node
  */
-public record ClusterEnvironment(ClusterRecords records, @Nullable MemberSource source) {
+public record ClusterEnvironment(
+    ClusterRecords records, @Nullable MemberSource source, boolean isDiskEphemeral) {
   /** No external services: the node's own settings are enough. */
   public static final ClusterEnvironment NONE =
-      new ClusterEnvironment(new LocalClusterRecords(), null);
+      new ClusterEnvironment(new LocalClusterRecords(), null, false);
 }

@@ -2,9 +2,12 @@ package io.replog.node.membership;
 
 import io.replog.cluster.ClusterRecord;
 import io.replog.cluster.ClusterRecords.Answer;
+import io.replog.core.Seat;
 import io.replog.replication.PeerMessage.Mastership;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -12,7 +15,8 @@ import org.slf4j.LoggerFactory;
  * Maintains the cluster record for an {@code ActiveMaster} (protocol, <i>Bootstrap</i>). In
  * Kubernetes, this record names the store that founds the cluster. A founder marks the record as
  * formed before it proposes its first configuration, and so before its first append. Every other
- * master creates a missing record.
+ * master creates a missing record. Each master notes the seats there, for {@link
+ * MissingSecondaries} and the chart.
  *
  * <p>On the node's thread only.
  */
@@ -24,7 +28,11 @@ public final class ClusterRecordUpdater {
   private final BooleanSupplier leads;
   private final Runnable lost;
   private boolean updateNeeded;
-  private boolean settled;
+  private boolean isOfOtherCluster;
+
+  /** The seats in the record; null until the record is known to be formed. */
+  private @Nullable List<String> recordedSeats;
+
   private boolean callPending;
   private long readAtNanos;
   private String lastWarning = "";
@@ -56,8 +64,8 @@ public final class ClusterRecordUpdater {
 
   /** Called at every heartbeat. Checks the record again if necessary. */
   public void tick() {
-    boolean noSecondaries = context.desired().isKnown() && context.desired().members().isEmpty();
-    if ((noSecondaries && isConfirmed()) || context.state().incumbentEpoch() > 0) {
+    if ((context.desired().wantsNoSecondaries() && isConfirmed())
+        || context.state().incumbentEpoch() > 0) {
       updateNeeded = true;
     }
     boolean due =
@@ -69,11 +77,24 @@ public final class ClusterRecordUpdater {
   }
 
   private void readRecord() {
-    if (!callPending && !settled && context.records().allowsSeveralFounders()) {
+    if (!callPending && context.records().allowsSeveralFounders() && !isSettled()) {
       callPending = true;
       readAtNanos = context.loop().nanoTime();
       context.records().read(onThisThread(this::onRead));
     }
+  }
+
+  private boolean isSettled() {
+    return isOfOtherCluster || seats().equals(recordedSeats);
+  }
+
+  private List<String> seats() {
+    return context.state().membership().inForce().stream()
+        .flatMap(configuration -> configuration.seats().stream())
+        .map(Seat::node)
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   private Consumer<Answer> onThisThread(Consumer<Answer> then) {
@@ -107,11 +128,14 @@ public final class ClusterRecordUpdater {
           context.records().name(),
           record.clusterId(),
           mastership.clusterId());
-      settled = true;
-    } else if (record.formed() && !record.leftOver() && (founder || led)) {
+      isOfOtherCluster = true;
+    } else if (record.formed()
+        && !record.leftOver()
+        && (founder || led)
+        && seats().equals(record.seats())) {
       settled(record);
     } else if (founder || led) {
-      write(record.asFormed());
+      write(record.asFormed(seats()));
     } else {
       lost.run();
     }
@@ -119,12 +143,13 @@ public final class ClusterRecordUpdater {
 
   private ClusterRecord mine() {
     return new ClusterRecord(
-        mastership.clusterId(),
-        mastership.store(),
-        context.config().id(),
-        mastership.epoch(),
-        true,
-        null);
+            mastership.clusterId(),
+            mastership.store(),
+            context.config().id(),
+            mastership.epoch(),
+            true,
+            null)
+        .asFormed(seats());
   }
 
   private void write(ClusterRecord next) {
@@ -142,7 +167,7 @@ public final class ClusterRecordUpdater {
   }
 
   private void settled(ClusterRecord record) {
-    settled = true;
+    recordedSeats = record.seats();
     if (context.state().incumbentEpoch() == 0) {
       context.localLog().saveState(state -> state.withIncumbentEpoch(mastership.epoch()));
       LOG.info(

@@ -2,7 +2,9 @@ package io.replog.node.membership;
 
 import io.replog.cluster.Member;
 import io.replog.cluster.MemberSource;
+import io.replog.cluster.Workload;
 import io.replog.core.Configuration;
+import io.replog.core.NodeState;
 import io.replog.core.Seat;
 import io.replog.node.api.ClusterView;
 import io.replog.node.local.NodeLoop;
@@ -10,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,12 +21,17 @@ import org.jspecify.annotations.Nullable;
  * the source reports. The last known list stays valid while the source is unavailable. Without a
  * source ({@link #isConfigured} is false) the members are a declared list or register themselves.
  *
+ * <p>Zero desired secondaries can be a <i>pause</i>. A pause says nothing about the members, so the
+ * list counts as unknown, and every seat stays.
+ *
  * <p>On the node's thread only.
  */
 public final class DesiredMembers {
   private final @Nullable MemberSource source;
   private final NodeLoop loop;
-  private @Nullable List<Member> members;
+  private final boolean isDiskEphemeral;
+  private final Supplier<NodeState> state;
+  private @Nullable Workload workload;
   private Set<String> urls = Set.of();
   private Map<String, String> machines = Map.of();
   private long refreshedAtNanos;
@@ -31,8 +39,10 @@ public final class DesiredMembers {
   private long succeededAtNanos;
   private @Nullable String failure = "the members have not been looked up yet";
 
-  DesiredMembers(@Nullable MemberSource source, NodeLoop loop) {
-    this.source = source;
+  DesiredMembers(ClusterEnvironment environment, NodeLoop loop, Supplier<NodeState> state) {
+    this.source = environment.source();
+    this.isDiskEphemeral = environment.isDiskEphemeral();
+    this.state = state;
     this.loop = loop;
   }
 
@@ -46,14 +56,43 @@ public final class DesiredMembers {
     return source != null;
   }
 
-  /** Returns whether the source has delivered a list yet. */
+  /** Returns whether the source has delivered a list, and the list does not mean a pause. */
   public boolean isKnown() {
-    return members != null;
+    return workload != null && !isPause(workload);
+  }
+
+  /**
+   * Without seats, a master with an ephemeral disk would have the only copy, and no other master
+   * could ever lead. That is the better choice only if the secondaries lose their disks.
+   */
+  private boolean isPause(Workload now) {
+    return now.members().isEmpty()
+        && (now.isPaused() || (isDiskEphemeral && now.keepsDisks()))
+        && hasSeats();
+  }
+
+  private boolean hasSeats() {
+    return state.get().membership().inForce().stream().anyMatch(c -> !c.seats().isEmpty());
+  }
+
+  /** Returns whether the cluster is to have no secondaries at all. */
+  public boolean wantsNoSecondaries() {
+    return isKnown() && members().isEmpty();
+  }
+
+  /** Returns whether the last seat may go. Otherwise it waits until another node has a seat. */
+  boolean mayGoOnAlone() {
+    return !isDiskEphemeral || wantsNoSecondaries();
+  }
+
+  /** Returns what the source has last reported, null if it has reported nothing yet. */
+  @Nullable Workload workload() {
+    return workload;
   }
 
   /** Returns the desired secondaries; empty while the list is unknown. */
   public List<Member> members() {
-    return members == null ? List.of() : members;
+    return workload == null ? List.of() : workload.members();
   }
 
   Optional<Member> member(String node) {
@@ -78,8 +117,8 @@ public final class DesiredMembers {
     return urls;
   }
 
-  public void members(List<Member> now) {
-    members = List.copyOf(now);
+  public void workload(Workload now) {
+    workload = now;
     refreshed = true;
     refreshedAtNanos = loop.nanoTime();
     succeededAtNanos = refreshedAtNanos;
@@ -120,9 +159,18 @@ public final class DesiredMembers {
     if (source == null) {
       return null;
     }
-    Long age = isKnown() ? (loop.nanoTime() - succeededAtNanos) / 1_000_000 : null;
+    Long age = workload != null ? (loop.nanoTime() - succeededAtNanos) / 1_000_000 : null;
     ClusterView.Reachable status =
         failure == null ? ClusterView.Reachable.UP : ClusterView.Reachable.DOWN;
-    return new ClusterView.Discovery(source.name(), status, age, failure, machines);
+    return new ClusterView.Discovery(source.name(), status, age, failure, warning(), machines);
+  }
+
+  private @Nullable String warning() {
+    NodeState own = state.get();
+    return isDiskEphemeral && own.incumbentEpoch() > 0 && wantsNoSecondaries() && !hasSeats()
+        ? own.node()
+            + " has the only copy of the log, and that copy ends with its pod. Add"
+            + " secondaries before you stop or replace that pod"
+        : null;
   }
 }

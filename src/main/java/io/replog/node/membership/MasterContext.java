@@ -2,6 +2,7 @@ package io.replog.node.membership;
 
 import io.replog.cluster.ClusterRecords;
 import io.replog.cluster.Member;
+import io.replog.config.Home;
 import io.replog.core.Backoff;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
@@ -51,6 +52,8 @@ public final class MasterContext {
   private final EvidenceKeys keys;
   private final EquivocationDetector equivocationDetector;
   private final DesiredMembers desired;
+  private final Ownership ownership;
+  private final MissingSecondaries missingSecondaries;
   private final OtherMasters otherMasters;
   private final KeptReplica kept;
   private final StoreSteps storeSteps;
@@ -82,7 +85,9 @@ public final class MasterContext {
     this.environment = environment;
     this.keys = keys;
     this.equivocationDetector = equivocationDetector;
-    this.desired = new DesiredMembers(environment.source(), loop);
+    this.desired = new DesiredMembers(environment, loop, localLog::state);
+    this.ownership = new Ownership(config.home(), localLog.disk(), localLog::state);
+    this.missingSecondaries = new MissingSecondaries(this, loop.nanoTime());
     this.otherMasters = new OtherMasters(config.id(), config.detection(), loop::nanoTime);
     this.storeSteps = new StoreSteps(config, loop, localLog);
     this.kept =
@@ -204,6 +209,14 @@ public final class MasterContext {
     return desired;
   }
 
+  public Ownership ownership() {
+    return ownership;
+  }
+
+  public MissingSecondaries missingSecondaries() {
+    return missingSecondaries;
+  }
+
   /**
    * Returns whether the members are known from a declared list or an external source. A write
    * concern above their number can then never be met.
@@ -260,12 +273,12 @@ public final class MasterContext {
   }
 
   /**
-   * Returns the permanent address of a member, for its seat and as the fallback for connections.
+   * Returns the permanent address of a member, as the fallback for connections.
    *
-   * @param otherwise the result if no permanent address is known
+   * @param otherwise the address to use if no permanent one is known, such as that of a seat
    */
-  String stableUrl(String node, String otherwise) {
-    return desired.member(node).map(Member::url).orElse(otherwise);
+  public String stableUrl(String node, String otherwise) {
+    return desired.member(node).map(Member::url).orElse(Home.relocate(config.home(), otherwise));
   }
 
   /**

@@ -51,6 +51,7 @@ public final class MemberDiscovery {
     removeUndesired();
     updateAddresses();
     probe();
+    context.missingSecondaries().tick();
   }
 
   /** Called when another node answers at a member's address, because the address was reused. */

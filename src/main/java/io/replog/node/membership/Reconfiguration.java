@@ -183,6 +183,9 @@ public final class Reconfiguration {
       return;
     }
     Configuration committed = membership().committed();
+    if (committed.seats().isEmpty() && context.desired().wantsNoSecondaries()) {
+      var _ = context.ownership().save(); // the next heartbeat tries again
+    }
     List<Seat> next =
         committed.version() == 0 && context.hasDeclaredMembers()
             ? seatPlanner.firstConfiguration()

@@ -1,5 +1,6 @@
 package io.replog.node.membership;
 
+import io.replog.config.Home;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.NodeStatus;
@@ -110,6 +111,7 @@ final class SeatPlanner {
         seats.stream()
             .filter(seat -> leaving.contains(seat.node()) || isUndesired(seat))
             .filter(seat -> hasQuorumWithout(seats, seat))
+            .filter(_ -> seats.size() > 1 || mayRemoveLastSeat())
             .min(Comparator.comparing(this::votes).thenComparing(Seat::node));
     if (toRemove.isPresent() && context.kept().mayRemoveSeat()) {
       return without(seats, toRemove.get());
@@ -122,6 +124,10 @@ final class SeatPlanner {
       }
     }
     return fillOneSeat(seats, leaving);
+  }
+
+  private boolean mayRemoveLastSeat() {
+    return context.desired().mayGoOnAlone() && context.ownership().save();
   }
 
   /**
@@ -209,7 +215,8 @@ final class SeatPlanner {
 
   private Seat seat(PeerSession session, @Nullable UUID store) {
     String node = session.node();
-    return new Seat(node, store, context.stableUrl(node, session.url()));
+    String url = context.stableUrl(node, session.url());
+    return new Seat(node, store, Home.relocate(context.ownership().original(), url));
   }
 
   private @Nullable ReplicaStatus statusOf(Seat seat) {

@@ -69,6 +69,7 @@ public sealed interface Obstacle {
     UNARCHIVED(Reason.ARCHIVE, "later entries are not archived yet"),
     UNCONFIRMED(Reason.ARCHIVE, "the master has not found it in the archive yet"),
     ARCHIVE_READ_ONLY(Reason.ARCHIVE, Archive.READ_ONLY),
+    ARCHIVE_OF_ORIGINAL(Reason.ARCHIVE, Archive.OF_ORIGINAL),
     ARCHIVE_NEEDED(
         Reason.ARCHIVE,
         "live streams need the archive; set replog.archive.url again, or delete them"),

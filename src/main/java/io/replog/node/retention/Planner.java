@@ -65,6 +65,8 @@ final class Planner {
     Obstacle why;
     if (archive.isUploading()) {
       why = Obstacle.Plain.UNARCHIVED;
+    } else if (archive.isOfOriginal()) {
+      why = Obstacle.Plain.ARCHIVE_OF_ORIGINAL;
     } else if (archive.isReadOnly()) {
       why = Obstacle.Plain.ARCHIVE_READ_ONLY;
     } else {

@@ -105,6 +105,33 @@ class RecoverCommandTest {
     return OfflineLog.read(new FileDisk(data)).state();
   }
 
+  @Test
+  void asASecondaryTheCopyGetsTheOnlySeatOfANewEra() {
+    assertThat(recover("--accept-data-loss", "--as-secondary", "http://s0:8081")).isZero();
+
+    NodeState forced = state();
+    assertThat(forced.role()).isEqualTo(NodeRole.SECONDARY);
+    assertThat(forced.store()).isNotEqualTo(store);
+    assertThat(forced.incumbentEpoch()).isZero();
+    assertThat(forced.logEpoch()).isGreaterThanOrEqualTo(1_000_000_000L);
+    assertThat(forced.membership().inForce())
+        .flatMap(Configuration::seats)
+        .containsExactly(new Seat("secondary-0", forced.store(), "http://s0:8081"));
+    assertThat(out.toString()).contains("only secondary-0 votes", "Start this secondary first");
+  }
+
+  @Test
+  void onlyASecondaryWithItsOwnIdIsRecoveredAsASecondary() throws IOException {
+    Map<String, String> before = content();
+    assertThat(recover("--accept-data-loss", "--as-secondary", "s0 8081")).isEqualTo(2);
+    assertThat(recover("--accept-data-loss", "--as-secondary=http://s0:1", "--id=s")).isEqualTo(2);
+    assertThat(content()).isEqualTo(before);
+
+    assertThat(recover("--accept-data-loss")).isZero();
+    assertThat(recover("--accept-data-loss", "--as-secondary", "http://s0:8081")).isEqualTo(2);
+    assertThat(err.toString()).contains("--as-secondary needs the directory of a secondary");
+  }
+
   private Map<String, String> content() throws IOException {
     Map<String, String> content = new HashMap<>();
     try (Stream<Path> files = Files.walk(data)) {

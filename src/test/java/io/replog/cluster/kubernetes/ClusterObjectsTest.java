@@ -23,6 +23,7 @@ class ClusterObjectsTest {
               "https",
               Duration.ZERO,
               Duration.ZERO,
+              false,
               "clients"));
 
   @Test

@@ -40,7 +40,16 @@ class KubeconfigIT {
   public static void main(String[] arguments) {
     var settings =
         new NodeSettings.Kubernetes(
-            null, "test", "sec", "sec", "record", "http", Duration.ZERO, Duration.ZERO, null);
+            null,
+            "test",
+            "sec",
+            "sec",
+            "record",
+            "http",
+            Duration.ZERO,
+            Duration.ZERO,
+            false,
+            null);
     System.out.println(new KubernetesApi(settings, Duration.ofSeconds(10)).statefulSet("sec"));
   }
 

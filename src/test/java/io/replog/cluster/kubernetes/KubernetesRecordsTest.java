@@ -24,7 +24,16 @@ class KubernetesRecordsTest extends ClusterRecordsContract {
   private final ExecutorService calls = Executors.newSingleThreadExecutor();
   private final NodeSettings.Kubernetes settings =
       new NodeSettings.Kubernetes(
-          stub.url(), "test", "sec", "sec", "record", "http", Duration.ZERO, Duration.ZERO, null);
+          stub.url(),
+          "test",
+          "sec",
+          "sec",
+          "record",
+          "http",
+          Duration.ZERO,
+          Duration.ZERO,
+          false,
+          null);
   private final KubernetesRecords records = records(Duration.ofMinutes(1));
 
   private KubernetesRecords records(Duration limit) {

@@ -4,14 +4,41 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import io.replog.cluster.Member;
+import io.replog.cluster.Workload;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class StatefulSetTest {
   private static List<Member> members(String spec) {
-    String object = "{\"metadata\": {\"name\": \"sec\", \"uid\": \"1\"}, \"spec\": " + spec + "}";
+    return workload("{}", spec).members();
+  }
+
+  private static Workload workload(String annotations, String spec) {
+    String object =
+        "{metadata: {name: sec, annotations: %s}, spec: %s}".formatted(annotations, spec);
     return new StatefulSet(JsonParser.parseString(object).getAsJsonObject())
-        .members("http", "ns", "svc");
+        .workload("http", "ns", "svc");
+  }
+
+  @Test
+  void keepsDisksUnlessThePolicyDeletesThemOrThereAreNoClaims() {
+    String spec = "{volumeClaimTemplates: [{}], persistentVolumeClaimRetentionPolicy: {%s}}";
+    assertThat(workload("{}", spec.formatted("whenDeleted: Delete")).keepsDisks()).isTrue();
+    assertThat(workload("{}", spec.formatted("whenScaled: Retain")).keepsDisks()).isTrue();
+    assertThat(workload("{}", spec.formatted("whenScaled: Delete")).keepsDisks()).isFalse();
+    assertThat(workload("{}", "{}").keepsDisks()).isFalse();
+  }
+
+  @Test
+  void isPausedByTheAnnotationOfTheChart() {
+    assertThat(workload("{'replog.io/paused-replicas': '3'}", "{}").isPaused()).isTrue();
+    assertThat(workload("{other: '3'}", "{}").isPaused()).isFalse();
+  }
+
+  @Test
+  void countsTheReplicasForANodeFromTheFirstOrdinal() {
+    Workload workload = workload("{}", "{replicas: 0, ordinals: {start: 5}}");
+    assertThat(workload.replicasFor(List.of("secondary-7", "secondary-5", "other"))).isEqualTo(3);
   }
 
   @Test

@@ -333,7 +333,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "b63a2126cb"
+        replog.io/template: "53a56471c2"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -428,6 +428,8 @@ spec:
               value: "0"
             - name: REPLOG_KUBERNETES_ENABLED
               value: "true"
+            - name: REPLOG_KUBERNETES_EPHEMERAL_DISK
+              value: "false"
             - name: REPLOG_KUBERNETES_STATEFUL_SET
               value: replog-secondary
             - name: REPLOG_KUBERNETES_SERVICE

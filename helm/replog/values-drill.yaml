@@ -13,6 +13,10 @@ restore:
   newest: ""
   cluster: ""
   era: ""
+# The copy runs even if the release does not.
+paused: false
+recover:
+  from: ""
 # One master is enough.
 master:
   replicaCount: 1

@@ -5,6 +5,9 @@ nameOverride: ""
 # -- Replaces the release and chart name in the names of all objects
 fullnameOverride: ""
 
+# -- Stop all pods and scheduled jobs, remove the autoscaler and the alerts, and keep every claim. `false` resumes with at least as many secondaries as ran
+paused: false
+
 image:
   # -- Image repository, without tag
   repository: replog
@@ -170,6 +173,10 @@ restore:
   cluster: ""
   # -- Era. Empty: the newest
   era: ""
+
+recover:
+  # -- Number of the secondary from whose claim you recover the log: `2`. The release then runs no master, and that pod waits for `replog recover` ("Recover from a secondary's claim" in docs/operate/troubleshooting.md). Empty: no recovery
+  from: ""
 
 writeConcern:
   # -- Write concern of an append without `w`: `all`, `majority` or a number of copies. **With `all` an append waits while any pod is down**

@@ -275,11 +275,14 @@ Services, but perhaps not 127.0.0.1, so the pod resolves one of these names to i
 {{- if .Values.tls.existingSecret }}{{ include "replog.fullname" . }}-read{{ else }}127.0.0.1{{ end -}}
 {{- end -}}
 
-{{/* The DNS names by which clients in the Kubernetes cluster reach the nodes, separated by commas. */}}
+{{/*
+The DNS names by which clients in the Kubernetes cluster reach the nodes in a namespace, separated by commas. A pod takes
+its own namespace, which differs from the release's if a backup tool has copied the objects.
+*/}}
 {{- define "replog.names" -}}
 {{- $names := list -}}
-{{- $namespace := .Release.Namespace -}}
-{{- $name := include "replog.fullname" . -}}
+{{- $namespace := .namespace -}}
+{{- $name := include "replog.fullname" .root -}}
 {{- range list $name (printf "%s-read" $name) -}}
 {{- $names = concat $names (list . (printf "%s.%s" . $namespace) (printf "%s.%s.svc" . $namespace) (printf "%s.%s.svc.cluster.local" . $namespace)) -}}
 {{- end -}}
@@ -418,7 +421,7 @@ The host names of the client Services in the Kubernetes cluster, separated by co
 a namespace such as "tools" it is also a public domain, whose owner could reach a port-forward by DNS rebinding.
 */}}
 {{- define "replog.serviceHosts" -}}
-{{- $namespace := .Release.Namespace -}}
+{{- $namespace := "$(POD_NAMESPACE)" -}}
 {{- $names := list -}}
 {{- range list "" "-read" -}}
 {{- $service := printf "%s%s" (include "replog.fullname" $) . -}}
@@ -511,7 +514,7 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 - name: REPLOG_TLS_REQUIRED
   value: {{ include "replog.tls" . | default "false" | quote }}
 - name: REPLOG_TLS_NAMES
-  value: {{ include "replog.names" . }}
+  value: {{ include "replog.names" (dict "root" . "namespace" "$(POD_NAMESPACE)") }}
 {{- end }}
 # for replog commands run with `kubectl exec`
 - name: REPLOG_URL

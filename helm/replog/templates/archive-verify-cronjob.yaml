@@ -10,6 +10,9 @@ metadata:
     app.kubernetes.io/component: verify
 spec:
   schedule: {{ quote $verify.schedule }}
+  {{- if include "replog.stopped" . }}
+  suspend: true
+  {{- end }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:

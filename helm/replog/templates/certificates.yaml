@@ -56,7 +56,7 @@ metadata:
 spec:
   secretName: {{ include "replog.tlsSecret" . }}
   dnsNames:
-    {{- range splitList "," (include "replog.names" .) }}
+    {{- range splitList "," (include "replog.names" (dict "root" . "namespace" .Release.Namespace)) }}
     - {{ . }}
     {{- end }}
     - localhost

@@ -20,6 +20,9 @@ metadata:
     app.kubernetes.io/component: erase
 spec:
   schedule: {{ quote $erase.schedule }}
+  {{- if include "replog.stopped" . }}
+  suspend: true
+  {{- end }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:

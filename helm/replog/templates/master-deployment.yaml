@@ -12,7 +12,7 @@ metadata:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: master
 spec:
-  replicas: {{ int .Values.master.replicaCount }}
+  replicas: {{ include "replog.master.replicas" . }}
   strategy:
     {{- if and $single (not $claim) }}
     # two pods must not share the node id: stop the old pod before the new one starts
@@ -33,7 +33,7 @@ spec:
       labels:
         replog.io/template: {{ quote $version }}
         {{- $pod }}
-{{- if and $claim .Release.IsUpgrade }}
+{{- if and $claim .Release.IsUpgrade (not (include "replog.stopped" .)) }}
 {{- $live := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-master" (include "replog.fullname" .)) }}
 {{- $changes := ne $version (dig "spec" "template" "metadata" "labels" "replog.io/template" "" $live) }}
 {{- if and $live (or $changes (not (dig "status" "readyReplicas" 0 $live))) }}
@@ -124,6 +124,8 @@ spec:
               value: {{ int64 .Values.master.delayMs | quote }}
             - name: REPLOG_KUBERNETES_ENABLED
               value: "true"
+            - name: REPLOG_KUBERNETES_EPHEMERAL_DISK
+              value: {{ empty $claim | quote }}
             - name: REPLOG_KUBERNETES_STATEFUL_SET
               value: {{ include "replog.secondary" . }}
             - name: REPLOG_KUBERNETES_SERVICE

@@ -1,5 +1,5 @@
 {{- with .Values.metrics.prometheusRule }}
-{{- if .enabled }}
+{{- if and .enabled (not $.Values.paused) }}
 # Alerts on metrics of the nodes (/prometheus), the Prometheus operator and kube-state-metrics. Each
 # runbook is a section of docs/operations.md.
 apiVersion: monitoring.coreos.com/v1

@@ -1,21 +1,20 @@
 {{- /*
-Helm 4 applies objects on the server, which refuses to change a number of replicas that `kubectl scale` has set. In that
-case this hook sets the number first. Helm 3 and Flux (helm-controller) overwrite it without help.
+Helm 4 applies objects on the server, which refuses to change a number of replicas that `kubectl scale` or an autoscaler has
+set. In that case this hook first takes the field from them. Helm 3 and Flux (helm-controller) overwrite it without help.
 */ -}}
 {{- $set := include "replog.secondary" . -}}
+{{- $deployment := printf "%s-master" (include "replog.fullname" .) -}}
 {{- $live := dict -}}
+{{- $masters := dict -}}
 {{- if .Release.IsUpgrade }}{{ $live = lookup "apps/v1" "StatefulSet" .Release.Namespace $set }}{{ end -}}
-{{- $wanted := int .Values.secondaries.replicaCount -}}
-{{- $applied := false -}}
-{{- $scaled := false -}}
-{{- range dig "metadata" "managedFields" list $live -}}
-{{- if hasPrefix "helm" (toString .manager) -}}
-{{- $applied = or $applied (and (eq .operation "Apply") (ne .manager "helm-controller")) -}}
-{{- else if hasKey (dig "fieldsV1" "f:spec" dict .) "f:replicas" -}}
-{{- $scaled = ne $wanted (int $live.spec.replicas) -}}
+{{- if .Release.IsUpgrade }}{{ $masters = lookup "apps/v1" "Deployment" .Release.Namespace $deployment }}{{ end -}}
+{{- $wanted := include "replog.secondary.replicas" (dict "live" $live "root" .) | int -}}
+{{- $conflicts := or (include "replog.conflicts" (list $live $wanted)) (include "replog.conflicts" (list $masters (include "replog.master.replicas" .))) -}}
+{{- if and $conflicts .Values.rbac.create -}}
+{{- /* The hook of an image before 0.7.0 scales to this number instead, and must not delete claims that the upgrade would keep. */ -}}
+{{- if ne (dig "spec" "persistentVolumeClaimRetentionPolicy" "whenScaled" "Retain" $live) (include "replog.whenScaled" .) -}}
+{{- $wanted = max $wanted (dig "spec" "replicas" 0 $live) -}}
 {{- end -}}
-{{- end -}}
-{{- if and $applied $scaled .Values.rbac.create (not .Values.secondaries.autoscaling.enabled) -}}
 {{- $name := printf "%s-scale" (include "replog.fullname" .) -}}
 apiVersion: v1
 kind: ServiceAccount
@@ -29,6 +28,10 @@ rules:
     resources: [statefulsets/scale]
     resourceNames: [{{ $set }}]
     verbs: [patch]
+  - apiGroups: [apps]
+    resources: [statefulsets, deployments]
+    resourceNames: [{{ $set }}, {{ $deployment }}]
+    verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -55,7 +58,7 @@ spec:
       image: {{ include "replog.image" . | quote }}
       imagePullPolicy: {{ .Values.image.pullPolicy }}
       command: [java, -XX:TieredStopAtLevel=1, -cp, /opt/replog/replog.jar, io.replog.cluster.kubernetes.ScaleHook]
-      args: [{{ quote .Release.Namespace }}, {{ $set }}, {{ quote $wanted }}]
+      args: [{{ quote .Release.Namespace }}, {{ $set }}, {{ quote $wanted }}, {{ $deployment }}]
       resources:
         requests: {cpu: 100m, memory: 128Mi}
         limits: {memory: 256Mi}
@@ -73,4 +76,19 @@ metadata:
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- end }}
+
+{{- /* True if Helm 4 could not give an existing workload a number of replicas. Takes a list of both. */}}
+{{- define "replog.conflicts" -}}
+{{- $live := first . -}}
+{{- $applied := false -}}
+{{- $scaled := false -}}
+{{- range dig "metadata" "managedFields" list $live -}}
+{{- if hasPrefix "helm" (toString .manager) -}}
+{{- $applied = or $applied (and (eq .operation "Apply") (ne .manager "helm-controller")) -}}
+{{- else if hasKey (dig "fieldsV1" "f:spec" dict .) "f:replicas" -}}
+{{- $scaled = true -}}
+{{- end -}}
+{{- end -}}
+{{- if and $applied $scaled (ne (int (last .)) (int $live.spec.replicas)) }}true{{ end -}}
 {{- end }}

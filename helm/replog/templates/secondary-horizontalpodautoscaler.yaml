@@ -1,5 +1,5 @@
 {{- with .Values.secondaries.autoscaling }}
-{{- if .enabled }}
+{{- if and .enabled (not (include "replog.stopped" $)) }}
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

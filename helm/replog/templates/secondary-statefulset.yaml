@@ -3,6 +3,9 @@
 {{- include "replog.checkClaims" (dict "live" $live "persistence" .Values.persistence) -}}
 {{- include "replog.checkTokens" (dict "live" $live "root" .) -}}
 {{- include "replog.checkSecret" (dict "live" $live "root" .) -}}
+{{- $present := dict "live" $live "root" . -}}
+{{- include "replog.checkStop" $present -}}
+{{- $recovers := include "replog.recoverFrom" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -11,12 +14,15 @@ metadata:
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: secondary
+  {{- if .Values.paused }}
+  annotations:
+    # Tells the masters that zero replicas are a pause. The next upgrade resumes with this number.
+    replog.io/paused-replicas: {{ include "replog.secondary.running" $present | quote }}
+  {{- end }}
 spec:
-  {{- if not .Values.secondaries.autoscaling.enabled }}
-  replicas: {{ int .Values.secondaries.replicaCount }}
-  {{- else if .Release.IsUpgrade }}
-  # the number that runs; without this field Kubernetes would scale to 1
-  replicas: {{ dig "spec" "replicas" .Values.secondaries.autoscaling.minReplicas $live | int }}
+  {{- /* an autoscaler's number is repeated in an upgrade, because without this field Kubernetes would scale to 1 */}}
+  {{- if or (not .Values.secondaries.autoscaling.enabled) .Release.IsUpgrade (include "replog.stopped" .) }}
+  replicas: {{ include "replog.secondary.replicas" $present }}
   {{- end }}
   serviceName: {{ include "replog.headless" . }}
   # start all pods at once, so that a pod that cannot start does not block the others
@@ -28,7 +34,7 @@ spec:
       partition: 0
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: {{ .Values.persistence.retention.whenDeleted }}
-    whenScaled: {{ .Values.persistence.retention.whenScaled }}
+    whenScaled: {{ include "replog.whenScaled" . }}
   selector:
     matchLabels:
       {{- include "replog.selectorLabels" . | nindent 6 }}
@@ -64,7 +70,11 @@ spec:
         - name: replog
           image: {{ include "replog.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if $recovers }}
+          {{- include "replog.recoveringSecondary" . | nindent 10 }}
+          {{- else }}
           args: [secondary]
+          {{- end }}
           env:
             {{- include "replog.env" . | nindent 12 }}
             - name: POD_INDEX
@@ -75,6 +85,10 @@ spec:
               value: secondary-$(POD_INDEX)
             - name: REPLOG_ADVERTISE
               value: {{ include "replog.scheme" . }}://$(POD_NAME).{{ include "replog.headless" . }}.$(POD_NAMESPACE).svc:8080
+            {{- if $recovers }}
+            - name: RECOVER_OPTIONS
+              value: {{ include "replog.recoverOptions" $present | quote }}
+            {{- end }}
             # A stopping secondary asks the master whether the StatefulSet was scaled down. If so, it keeps
             # running until the master has removed it from the configuration.
             - name: REPLOG_KUBERNETES_ENABLED
@@ -102,7 +116,9 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          {{- if not $recovers }}
           {{- include "replog.probes" . | nindent 10 }}
+          {{- end }}
           {{- include "replog.preStop" . | nindent 10 }}
           resources:
             {{- toYaml .Values.secondaries.resources | nindent 12 }}

@@ -162,7 +162,7 @@ class ChartTrustTest {
                     .containsEntry("REPLOG_URL", "https://127.0.0.1:8080")
                     .hasEntrySatisfying(
                         "REPLOG_TLS_NAMES",
-                        names -> assertThat(names).contains("replog-read.replog.svc,")));
+                        names -> assertThat(names).contains("replog-read.$(POD_NAMESPACE).svc,")));
   }
 
   @Test
@@ -197,11 +197,11 @@ class ChartTrustTest {
                     .containsExactly(
                         "log.example",
                         "replog",
-                        "replog.replog.svc",
-                        "replog.replog.svc.cluster.local",
+                        "replog.$(POD_NAMESPACE).svc",
+                        "replog.$(POD_NAMESPACE).svc.cluster.local",
                         "replog-read",
-                        "replog-read.replog.svc",
-                        "replog-read.replog.svc.cluster.local"));
+                        "replog-read.$(POD_NAMESPACE).svc",
+                        "replog-read.$(POD_NAMESPACE).svc.cluster.local"));
     assertThat(Chart.text(Map.of())).doesNotContain("REPLOG_HTTP_HOSTS");
   }
 

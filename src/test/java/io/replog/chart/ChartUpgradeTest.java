@@ -67,7 +67,7 @@ class ChartUpgradeTest {
       cluster.scale(4, "Apply");
       cluster.upgrade(Map.of());
       assertThat(cluster.hookPod.text("spec.containers"))
-          .contains(ScaleHook.class.getName(), "args=[replog, replog-secondary, 2]");
+          .contains(ScaleHook.class.getName(), "args=[replog, replog-secondary, 2, replog-master]");
       cluster.upgrade(Map.of("secondaries.replicaCount", 4));
       assertThat(cluster.hookPod).isNull();
     }

@@ -27,7 +27,14 @@ final class ClusterStub implements AutoCloseable {
   /** Kinds of the chart by API version. */
   private static final Map<String, List<String>> KINDS =
       Map.of(
-          "v1", List.of("Service", "ServiceAccount", "Secret", "PersistentVolumeClaim", "Pod"),
+          "v1",
+              List.of(
+                  "Service",
+                  "ServiceAccount",
+                  "Secret",
+                  "PersistentVolumeClaim",
+                  "Pod",
+                  "ConfigMap"),
           "apps/v1", List.of("Deployment", "StatefulSet"),
           "policy/v1", List.of("PodDisruptionBudget"),
           "networking.k8s.io/v1", List.of("NetworkPolicy"),
@@ -91,6 +98,27 @@ final class ClusterStub implements AutoCloseable {
     responses.put(
         "/api/v1" + NAMESPACE + "/secrets/" + name,
         Map.of("kind", "Secret", "apiVersion", "v1", "metadata", Map.of("name", name)));
+  }
+
+  /**
+   * Adds the ready pod of a master, and the cluster record.
+   *
+   * @param set the values from which the pod is made
+   * @param seats null for a record that notes none
+   */
+  void runMaster(Map<String, ?> set, String seats) {
+    Manifest pod =
+        Chart.one(Chart.objects(set), "Deployment", "replog-master").part("spec.template");
+    pod.part("metadata").fields().put("name", "replog-master-1");
+    pod.fields()
+        .put("status", Map.of("conditions", List.of(Map.of("type", "Ready", "status", "True"))));
+    responses.put(
+        "/api/v1" + NAMESPACE + "/pods",
+        Map.of("kind", "PodList", "apiVersion", "v1", "items", List.of(pod.fields())));
+    Map<String, ?> data = seats == null ? Map.of("state", "formed") : Map.of("seats", seats);
+    responses.put(
+        "/api/v1" + NAMESPACE + "/configmaps/replog-cluster",
+        Map.of("kind", "ConfigMap", "apiVersion", "v1", "data", data));
   }
 
   /**

@@ -1,0 +1,108 @@
+{{/* The ordinal of the secondary whose claim is being recovered. Empty unless a recovery runs. */}}
+{{- define "replog.recoverFrom" -}}
+{{- with (.Values.recover).from | toString | regexFind "[0-9]+$" }}{{ atoi . }}{{ end -}}
+{{- end -}}
+
+{{/* True if the release runs no master: during a pause or a recovery. */}}
+{{- define "replog.stopped" -}}
+{{- if or .Values.paused (include "replog.recoverFrom" .) }}true{{ end -}}
+{{- end -}}
+
+{{- define "replog.master.replicas" -}}
+{{- if include "replog.stopped" . }}0{{ else }}{{ int .Values.master.replicaCount }}{{ end -}}
+{{- end -}}
+
+{{/*
+The number of secondaries that the release runs unless it is paused, given the existing StatefulSet ("live"). A pause
+keeps that number in an annotation: with fewer secondaries than have seats, perhaps no master could lead afterwards.
+*/}}
+{{- define "replog.secondary.running" -}}
+{{- $values := .root.Values.secondaries -}}
+{{- $wanted := ternary $values.autoscaling.minReplicas $values.replicaCount $values.autoscaling.enabled | int -}}
+{{- $now := dig "spec" "replicas" $wanted .live | int -}}
+{{- $beforePause := dig "metadata" "annotations" "replog.io/paused-replicas" "" .live -}}
+{{- $from := include "replog.recoverFrom" .root -}}
+{{- if or $beforePause (include "replog.stopped" .root) -}}
+{{- max $wanted $now (int $beforePause) (ternary 0 (add1 (int $from)) (empty $from)) -}}
+{{- else -}}
+{{- ternary $now $wanted $values.autoscaling.enabled -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "replog.secondary.replicas" -}}
+{{- if .root.Values.paused }}0{{ else }}{{ include "replog.secondary.running" . }}{{ end -}}
+{{- end -}}
+
+{{- define "replog.whenScaled" -}}
+{{- if .Values.paused }}Retain{{ else }}{{ .Values.persistence.retention.whenScaled }}{{ end -}}
+{{- end -}}
+
+{{/* Rejects an upgrade of an existing StatefulSet ("live") that would end the last copy of the log with a master's pod. */}}
+{{- define "replog.checkStop" -}}
+{{- $root := .root -}}
+{{- if and $root.Values.paused (include "replog.recoverFrom" $root) -}}
+{{- fail "recover.from: a recovery needs running secondaries; set paused=false" -}}
+{{- end -}}
+{{- $toZero := and (eq (include "replog.secondary.replicas" .) "0") (eq (include "replog.whenScaled" $root) "Retain") (dig "spec" "replicas" 0 .live) -}}
+{{- if and .live (or $toZero (include "replog.stopped" $root)) -}}
+{{- $record := (lookup "v1" "ConfigMap" $root.Release.Namespace (include "replog.record" $root)).data | default dict -}}
+{{- $labels := set (include "replog.selectorLabels" $root | fromYaml) "app.kubernetes.io/component" "master" -}}
+{{- range $pod := (lookup "v1" "Pod" $root.Release.Namespace "").items -}}
+{{- $isMaster := not (has (dig "status" "phase" "" $pod) (list "Failed" "Succeeded")) -}}
+{{- range $name, $value := $labels }}{{ $isMaster = and $isMaster (eq (dig "metadata" "labels" $name "" $pod) (toString $value)) }}{{ end -}}
+{{- if $isMaster -}}
+{{- $isEphemeral := false }}{{ $isReady := false }}{{ $knowsPause := false -}}
+{{- range $pod.spec.volumes }}{{ $isEphemeral = or $isEphemeral (and (eq .name "data") (not .persistentVolumeClaim)) }}{{ end -}}
+{{- range dig "status" "conditions" list $pod }}{{ $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) }}{{ end -}}
+{{- range $container := $pod.spec.containers }}{{ range .env -}}
+{{- $knowsPause = or $knowsPause (and (eq .name "REPLOG_KUBERNETES_EPHEMERAL_DISK") (not (regexMatch ":0\\.[1-6]\\.[0-9]+$" $container.image))) -}}
+{{- end }}{{ end -}}
+{{- /* whatever its image is called, an earlier master notes no seats in the record */ -}}
+{{- $isEarlier := or (not $knowsPause) (and $isReady (not (hasKey $record "seats"))) -}}
+{{- if and $isEarlier (or $root.Values.paused (and $toZero $isEphemeral)) -}}
+{{- fail (printf "%s: the master %s runs a release before 0.7.0, which takes the votes of secondaries that are scaled to zero. Upgrade to this chart and its image first, and repeat this command once the earlier masters' pods are gone" (ternary "paused" "secondaries.replicaCount" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
+{{- end -}}
+{{- if and (include "replog.stopped" $root) $isEphemeral $isReady (eq (dig "seats" "unknown" $record) "") -}}
+{{- fail (printf "%s: no secondary has a vote, so the log would end with the pod %s. Add a secondary first, and wait until `replog status` shows it voting" (ternary "paused" "recover.from" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+How a secondary's container runs during a recovery. The chosen one starts its node only after `replog recover` has changed
+the data directory. The others run, so that this command can compare their logs and fetch their kept files. No secondary is
+ready without a master, so the pods have no readiness probe.
+*/}}
+{{- define "replog.recoveringSecondary" -}}
+command:
+  - sh
+  - -c
+  - |
+    trap exit TERM
+    if [ "$POD_INDEX" = "$0" ]; then
+      echo 'This secondary starts after: replog recover /data $RECOVER_OPTIONS --accept-data-loss'
+      [ -e /tmp/state ] || cp /data/state /tmp/state
+      while cmp -s /data/state /tmp/state; do sleep 1; done
+    fi
+    exec replog secondary
+  - {{ include "replog.recoverFrom" . | quote }}
+startupProbe:
+  exec:
+    command: [bash, -c, '[ "$POD_INDEX" = "$0" ] || : </dev/tcp/127.0.0.1/8080', {{ include "replog.recoverFrom" . | quote }}]
+  periodSeconds: 1
+  timeoutSeconds: 5
+  failureThreshold: {{ int .Values.startupProbe.failureThreshold }}
+{{- end -}}
+
+{{/* The options of `replog recover` in the chosen secondary's pod: its own URL, and those of all others. */}}
+{{- define "replog.recoverOptions" -}}
+{{- $root := .root -}}
+{{- $options := list -}}
+{{- range until (include "replog.secondary.running" . | int) -}}
+{{- $option := ternary "--as-secondary" "--url" (eq (toString .) (include "replog.recoverFrom" $root)) -}}
+{{- $options = append $options (printf "%s=%s://%s-%d.%s.$(POD_NAMESPACE).svc:8080" $option (include "replog.scheme" $root) (include "replog.secondary" $root) . (include "replog.headless" $root)) -}}
+{{- end -}}
+{{- join " " $options -}}
+{{- end -}}

@@ -1,0 +1,153 @@
+package io.replog.chart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The values {@code paused} and {@code recover.from}, and zero secondaries. */
+@Tag("slow")
+class ChartPauseTest {
+  private static final Map<String, ?> STANDBYS = Map.of("master.replicaCount", 2);
+  private static final Map<String, ?> PAUSED = with(STANDBYS, "paused", true);
+  private static final String SEATS = "secondary-0,secondary-1";
+
+  @Test
+  void aPauseStopsEverythingAndKeepsTheClaims() {
+    List<Manifest> objects =
+        Chart.objects(
+            Map.of(
+                "paused", true,
+                "secondaries.autoscaling.enabled", true,
+                "persistence.retention.whenScaled", "Delete",
+                "metrics.prometheusRule.enabled", true,
+                "compaction.enabled", true,
+                "erase.schedule", "@daily",
+                "erase.giveUpHistory", true,
+                "archive.url", "s3://bucket/log",
+                "archive.verify.schedule", "@daily"));
+
+    Manifest set = Chart.one(objects, "StatefulSet", "replog-secondary");
+    assertThat(set.at("spec.replicas")).isEqualTo(0);
+    assertThat(set.text("spec.persistentVolumeClaimRetentionPolicy.whenScaled"))
+        .isEqualTo("Retain");
+    assertThat(Chart.one(objects, "Deployment", "replog-master").at("spec.replicas")).isEqualTo(0);
+    assertThat(objects)
+        .map(Manifest::kind)
+        .contains("PersistentVolumeClaim")
+        .doesNotContain("HorizontalPodAutoscaler", "PrometheusRule");
+    assertThat(objects)
+        .filteredOn(object -> object.kind().equals("CronJob"))
+        .map(job -> job.at("spec.suspend"))
+        .containsExactly(true, true);
+    assertThat(Chart.notes(PAUSED)).contains("--set paused=false").doesNotContain("port-forward");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReleaseResumesWithTheSecondariesThatRan(boolean autoscales) throws IOException {
+    Map<String, ?> values = with(STANDBYS, "secondaries.autoscaling.enabled", autoscales);
+    try (ClusterStub cluster = new ClusterStub(values)) {
+      cluster.scale(5, "Update");
+      Manifest change = cluster.upgrade(with(values, "paused", true));
+      assertThat(change.at("spec.replicas")).isEqualTo(0);
+      assertThat(change.part("metadata.annotations").fields())
+          .containsEntry("replog.io/paused-replicas", "5");
+    }
+    Map<String, ?> ranFive =
+        with(with(values, "secondaries.replicaCount", 5), "secondaries.autoscaling.minReplicas", 5);
+    try (ClusterStub cluster = new ClusterStub(with(ranFive, "paused", true))) {
+      assertThat(cluster.upgrade(values).at("spec.replicas")).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void theHookOfAnEarlierImageDeletesNoClaimThatTheUpgradeKeeps() throws IOException {
+    try (ClusterStub cluster =
+        new ClusterStub(Map.of("persistence.retention.whenScaled", "Delete"))) {
+      cluster.scale(4, "Apply");
+      cluster.upgrade(Map.of("paused", true));
+      assertThat(cluster.hookPod.text("spec.containers")).contains("replog-secondary, 4,");
+    }
+  }
+
+  @Test
+  void mastersOfAnEarlierReleaseGetNoZeroSecondaries() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(STANDBYS)) {
+      cluster.runMaster(with(STANDBYS, "image.tag", "0.6.0"), SEATS);
+      assertThatThrownBy(() -> cluster.upgrade(PAUSED))
+          .hasMessageContaining("paused: the master replog-master-1 runs a release before 0.7.0");
+      assertThatThrownBy(() -> cluster.upgrade(with(STANDBYS, "secondaries.replicaCount", 0)))
+          .hasMessageContaining("secondaries.replicaCount: the master");
+      assertThatCode(() -> cluster.upgrade(with(STANDBYS, "recover.from", 1)))
+          .doesNotThrowAnyException();
+
+      cluster.runMaster(with(STANDBYS, "image.tag", "pinned"), null);
+      assertThatThrownBy(() -> cluster.upgrade(PAUSED)).hasMessageContaining("before 0.7.0");
+
+      cluster.runMaster(STANDBYS, SEATS);
+      assertThat(cluster.upgrade(PAUSED).at("spec.replicas")).isEqualTo(0);
+    }
+  }
+
+  @Test
+  void aPauseDoesNotEndTheOnlyCopy() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(STANDBYS)) {
+      cluster.runMaster(STANDBYS, "");
+      assertThatThrownBy(() -> cluster.upgrade(PAUSED))
+          .hasMessageContaining("the log would end with the pod replog-master-1");
+
+      cluster.runMaster(Map.of(), "");
+      assertThatCode(() -> cluster.upgrade(Map.of("paused", true))).doesNotThrowAnyException();
+    }
+  }
+
+  @Test
+  void theNotesWarnWhereZeroSecondariesEndTheLog() {
+    assertThat(Chart.notes(with(STANDBYS, "secondaries.replicaCount", 0)))
+        .contains("ENDS WITH THE ACTIVE MASTER'S POD");
+    assertThat(Chart.notes(with(STANDBYS, "persistence.retention.whenScaled", "Delete")))
+        .contains("that copy ends with its pod");
+    assertThat(Chart.notes(STANDBYS) + Chart.notes(Map.of("secondaries.replicaCount", 0)))
+        .doesNotContain("WARNING");
+  }
+
+  @Test
+  void aMasterLearnsWhetherItsDiskEndsWithItsPod() {
+    String variable = "REPLOG_KUBERNETES_EPHEMERAL_DISK\n              value: \"%s\"";
+    assertThat(Chart.text(Map.of())).contains(variable.formatted(false));
+    assertThat(Chart.text(STANDBYS)).contains(variable.formatted(true));
+    assertThat(Chart.text(Map.of("master.persistence.enabled", false)))
+        .contains(variable.formatted(true));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2", "secondary-2", "replog-secondary-2"})
+  void aRecoveryRunsTheChosenSecondaryAndNoMaster(String from) {
+    List<Manifest> objects = Chart.objects(Map.of("recover.from", from));
+
+    Manifest set = Chart.one(objects, "StatefulSet", "replog-secondary");
+    assertThat(Chart.one(objects, "Deployment", "replog-master").at("spec.replicas")).isEqualTo(0);
+    assertThat(set.at("spec.replicas")).isEqualTo(3);
+    String url = "=http://replog-secondary-%d.replog-headless.$(POD_NAMESPACE).svc:8080";
+    assertThat(set.text("spec.template.spec.containers"))
+        .contains(("--url" + url + " --url" + url + " --as-secondary" + url).formatted(0, 1, 2))
+        .doesNotContain("readinessProbe", "livenessProbe");
+    assertThatThrownBy(() -> Chart.text(Map.of("recover.from", from, "paused", true)))
+        .hasMessageContaining("set paused=false");
+  }
+
+  private static Map<String, ?> with(Map<String, ?> values, String name, Object value) {
+    Map<String, Object> more = new HashMap<>(values);
+    more.put(name, value);
+    return more;
+  }
+}

@@ -14,7 +14,8 @@
 
 {{/*
 The number of secondaries that the release runs unless it is paused, given the existing StatefulSet ("live"). A pause
-keeps that number in an annotation: with fewer secondaries than have seats, perhaps no master could lead afterwards.
+keeps that number in an annotation, and covers every seat: with fewer secondaries, perhaps no master could lead afterwards.
+A recovery covers every claim, because any of them may be the newest.
 */}}
 {{- define "replog.secondary.running" -}}
 {{- $values := .root.Values.secondaries -}}
@@ -23,7 +24,19 @@ keeps that number in an annotation: with fewer secondaries than have seats, perh
 {{- $beforePause := dig "metadata" "annotations" "replog.io/paused-replicas" "" .live -}}
 {{- $from := include "replog.recoverFrom" .root -}}
 {{- if or $beforePause (include "replog.stopped" .root) -}}
-{{- max $wanted $now (int $beforePause) (ternary 0 (add1 (int $from)) (empty $from)) -}}
+{{- $needed := list $from -}}
+{{- if .live -}}
+{{- $record := (lookup "v1" "ConfigMap" .root.Release.Namespace (include "replog.record" .root)).data | default dict -}}
+{{- $needed = concat $needed (dig "seats" "" $record | splitList ",") -}}
+{{- end -}}
+{{- if and .live $from -}}
+{{- range (lookup "v1" "PersistentVolumeClaim" .root.Release.Namespace "").items -}}
+{{- if regexMatch (printf "^data-%s-[0-9]+$" (include "replog.secondary" $.root)) .metadata.name }}{{ $needed = append $needed .metadata.name }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- $most := max $wanted $now (int $beforePause) -}}
+{{- range $needed }}{{ with regexFind "[0-9]+$" . }}{{ $most = max $most (add1 (atoi .)) }}{{ end }}{{ end -}}
+{{- $most -}}
 {{- else -}}
 {{- ternary $now $wanted $values.autoscaling.enabled -}}
 {{- end -}}
@@ -62,7 +75,8 @@ keeps that number in an annotation: with fewer secondaries than have seats, perh
 {{- if and $isEarlier (or $root.Values.paused (and $toZero $isEphemeral)) -}}
 {{- fail (printf "%s: the master %s runs a release before 0.7.0, which takes the votes of secondaries that are scaled to zero. Upgrade to this chart and its image first, and repeat this command once the earlier masters' pods are gone" (ternary "paused" "secondaries.replicaCount" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
 {{- end -}}
-{{- if and (include "replog.stopped" $root) $isEphemeral $isReady (eq (dig "seats" "unknown" $record) "") -}}
+{{- $isAlone := ternary (not (dig "spec" "replicas" 0 $.live)) (eq (dig "seats" "unknown" $record) "") $isEarlier -}}
+{{- if and (include "replog.stopped" $root) $isEphemeral $isReady $isAlone -}}
 {{- fail (printf "%s: no secondary has a vote, so the log would end with the pod %s. Add a secondary first, and wait until `replog status` shows it voting" (ternary "paused" "recover.from" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
 {{- end -}}
 {{- end -}}

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of the cluster as one node knows it. A value is null if that node does not know it.
  *
- * @param modeDetail why a master-capable node does not lead although no other master does, as a
- *     text for users
+ * @param modeDetail why a master-capable node does not lead although no other master does, or why
+ *     the active master refuses appends, as a text for users
  * @param nodes the secondaries
  * @param masters the other master-capable nodes
  * @param atRisk what the loss of each node would cost; empty unless the node is the active master

@@ -70,6 +70,31 @@ class ChartPauseTest {
   }
 
   @Test
+  void aPauseCoversEverySeatAndARecoveryEveryClaim() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(STANDBYS)) {
+      cluster.scale(0, "Update");
+      cluster.runMaster(STANDBYS, "secondary-0,secondary-3");
+      cluster.addClaim("data-replog-secondary-5");
+
+      assertThat(cluster.upgrade(PAUSED).part("metadata.annotations").fields())
+          .containsEntry("replog.io/paused-replicas", "4");
+      assertThat(cluster.upgrade(with(STANDBYS, "recover.from", 0)).at("spec.replicas"))
+          .isEqualTo(6);
+    }
+  }
+
+  @Test
+  void aRecoveryDoesNotEndAnEarlierMasterThatGoesOnAlone() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(STANDBYS)) {
+      cluster.scale(0, "Update");
+      cluster.runMaster(with(STANDBYS, "image.tag", "0.6.0"), null);
+
+      assertThatThrownBy(() -> cluster.upgrade(with(STANDBYS, "recover.from", 0)))
+          .hasMessageContaining("recover.from: no secondary has a vote");
+    }
+  }
+
+  @Test
   void theHookOfAnEarlierImageDeletesNoClaimThatTheUpgradeKeeps() throws IOException {
     try (ClusterStub cluster =
         new ClusterStub(Map.of("persistence.retention.whenScaled", "Delete"))) {

@@ -100,6 +100,13 @@ final class ClusterStub implements AutoCloseable {
         Map.of("kind", "Secret", "apiVersion", "v1", "metadata", Map.of("name", name)));
   }
 
+  void addClaim(String name) {
+    Map<String, ?> claim = Map.of("metadata", Map.of("name", name));
+    responses.put(
+        "/api/v1" + NAMESPACE + "/persistentvolumeclaims",
+        Map.of("kind", "PersistentVolumeClaimList", "apiVersion", "v1", "items", List.of(claim)));
+  }
+
   /**
    * Adds the ready pod of a master, and the cluster record.
    *

@@ -114,6 +114,17 @@ class OperatorTest {
     assertThat(seats(cluster)).containsExactly("secondary-0");
   }
 
+  @Test
+  void aMasterWithoutARecordBeginsNoLogDuringAPause() {
+    ManagedCluster cluster = new ManagedCluster(7, 1, 0, EPHEMERAL);
+    cluster.orchestrator().isPaused = true;
+    cluster.startAll();
+    cluster.run(A_WHILE);
+
+    assertThat(view(cluster).clusterId()).isNull();
+    assertThat(view(cluster).readOnlyDetail()).contains("waits for the end of the pause");
+  }
+
   /** Release 0.6.0 leaves a cluster in this state if it is scaled to zero. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

@@ -128,8 +128,8 @@ record RecoverReport(
     lost.add(
         "every entry above %d that another node has, even if the client got a success response"
             .formatted(last));
-    if (copy.role() == NodeRole.SECONDARY && copy.state().membership().newest().seats().isEmpty()) {
-      lost.add("the entries that a master has acknowledged alone, since the cluster had no seats");
+    if (copy.role() == NodeRole.SECONDARY) {
+      lost.add("every later entry that only a lost disk had, as of a master that went on alone");
     }
     if (archive != null && archive.verdict() == Verdict.MAYBE_BETTER) {
       lost.add(

@@ -200,6 +200,9 @@ public final class BootstrapPhase extends NonLeadingPhase {
   /** Returns which answers are missing before this node may found a cluster, null if none are. */
   private @Nullable String missingAnswers(List<ReplicaStatus> statuses) {
     DesiredMembers desired = context().desired();
+    if (desired.isDeclaredPause()) {
+      return "the end of the pause, because the secondaries may have a log";
+    }
     if (desired.isConfigured() && !desired.isKnown()) {
       return "the list of secondaries from " + desired.name();
     }

@@ -66,9 +66,13 @@ public final class DesiredMembers {
    * could ever lead. That is the better choice only if the secondaries lose their disks.
    */
   private boolean isPause(Workload now) {
-    return now.members().isEmpty()
-        && (now.isPaused() || (isDiskEphemeral && now.keepsDisks()))
-        && hasSeats();
+    boolean needsSeats = isDiskEphemeral && now.keepsDisks() && now.members().isEmpty();
+    return (isDeclaredPause() || needsSeats) && hasSeats();
+  }
+
+  /** Returns whether an operator has stopped the secondaries, which may have a log. */
+  public boolean isDeclaredPause() {
+    return workload != null && workload.isPaused() && workload.members().isEmpty();
   }
 
   private boolean hasSeats() {

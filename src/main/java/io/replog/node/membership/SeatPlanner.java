@@ -195,7 +195,8 @@ final class SeatPlanner {
   }
 
   private boolean isDesired(PeerSession session) {
-    return !context.desired().isKnown() || context.desired().member(session.node()).isPresent();
+    return context.desired().workload() == null
+        || context.desired().member(session.node()).isPresent();
   }
 
   /**

@@ -26,8 +26,6 @@ final class ArchiveEraser {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveEraser.class);
   private static final int CHECKS_PER_ROUND = 8;
   private static final int DELETIONS_PER_ROUND = 200;
-  private static final List<String> WITH_DATA =
-      List.of(EraDirectory.PACK, EraDirectory.TAIL, KeptObjects.FILES, EraDirectory.DAMAGED);
 
   private final EraDirectory own;
   private final KeptUploader kept;
@@ -121,7 +119,7 @@ final class ArchiveEraser {
     List<Deletion> deletions = erasable.list(keep, kept.namedFiles(), DELETIONS_PER_ROUND);
 
     if (deletions.isEmpty() && uploader.inspector().first() >= seal()) {
-      eras.forEach(era -> WITH_DATA.forEach(kind -> own.store().settle(era.key(kind))));
+      eras.forEach(EraDirectory::settle);
       ErasureChecks.requireNoDamagedObject(eras, erasable);
       uploader.inspector().checkOrigin(); // an empty mount point lists nothing either
       return null;

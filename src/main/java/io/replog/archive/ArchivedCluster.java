@@ -165,7 +165,7 @@ public final class ArchivedCluster {
   /**
    * Deletes the objects whose entries are trimmed in every log that has them. Keeps the entry just
    * before a log's first one, for its hash, and the eras below {@link #firstPrunedEra}. Also
-   * deletes the kept files that no restore needs any more.
+   * deletes the kept files that no restore needs any more, and all unfinished uploads.
    *
    * @param onDeleted receives each key
    */
@@ -220,6 +220,9 @@ public final class ArchivedCluster {
             onDeleted.accept(key);
           }
         });
+    if (!dryRun) {
+      directories.forEach(EraDirectory::settle);
+    }
   }
 
   /** Returns the sequence from which a replaced log still has its packs after a pruning. */

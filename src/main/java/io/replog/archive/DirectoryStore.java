@@ -2,48 +2,27 @@ package io.replog.archive;
 
 import static java.util.Objects.requireNonNull;
 
+import io.replog.storage.disk.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An {@link ObjectStore} with one file for each object. */
 record DirectoryStore(Path root) implements ObjectStore {
-  private static final String UPLOAD = ".upload-";
-
   @Override
   public boolean create(String key, ByteBuffer... content) {
     Path file = root.resolve(key);
-    Path directory = requireNonNull(file.getParent());
     try {
-      createDirectory(directory);
-      // unlike Files.createTempFile, this lets the umask decide who may read the object
-      Path temporary = Files.createFile(directory.resolve(UPLOAD + UUID.randomUUID()));
-      try (FileChannel out = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-        for (ByteBuffer part : content) {
-          // in small writes, because the JDK copies each one to a direct buffer and keeps that
-          for (int at = part.position(); at < part.limit(); ) {
-            at += out.write(part.slice(at, Math.min(part.limit() - at, 1 << 18)));
-          }
-        }
-        out.force(true);
-        boolean isNew = publish(temporary, file);
-        sync(directory);
-        return isNew;
-      } finally {
-        Files.deleteIfExists(temporary);
-      }
+      DurableFiles.createDirectories(requireNonNull(file.getParent()));
+      return DurableFiles.create(file, out -> write(content, out));
     } catch (IOException e) {
       throw failure("write", key, e);
     }
@@ -51,7 +30,7 @@ record DirectoryStore(Path root) implements ObjectStore {
 
   @Override
   public byte @Nullable [] read(String key, int position, int length) {
-    try (FileChannel in = FileChannel.open(root.resolve(key))) {
+    try (FileChannel in = DurableFiles.openForReading(root.resolve(key))) {
       byte[] bytes = new byte[Math.clamp(in.size() - position, 0, length)];
       for (int at = 0; at < bytes.length; ) {
         int read =
@@ -92,7 +71,7 @@ record DirectoryStore(Path root) implements ObjectStore {
   @Override
   public void delete(String key) {
     try {
-      Files.deleteIfExists(root.resolve(key));
+      DurableFiles.delete(root.resolve(key));
     } catch (IOException e) {
       throw failure("delete", key, e);
     }
@@ -100,42 +79,19 @@ record DirectoryStore(Path root) implements ObjectStore {
 
   @Override
   public void settle(String directory) {
-    Path path = root.resolve(directory);
-    if (Files.notExists(path)) {
-      return;
-    }
-    try (DirectoryStream<Path> unfinished = Files.newDirectoryStream(path, UPLOAD + "*")) {
-      for (Path file : unfinished) {
-        Files.deleteIfExists(file);
-      }
-      sync(path);
+    try {
+      DurableFiles.deleteUnfinished(root.resolve(directory));
     } catch (IOException e) {
       throw failure("clean", directory, e);
     }
   }
 
-  private static void createDirectory(Path directory) throws IOException {
-    Path parent = directory.getParent();
-    if (parent != null && !Files.isDirectory(directory)) {
-      createDirectory(parent);
-      Files.createDirectories(directory);
-      sync(parent);
-    }
-  }
-
-  /** A link fails if the file exists; a rename would replace the file. */
-  private static boolean publish(Path temporary, Path file) throws IOException {
-    try {
-      Files.createLink(file, temporary);
-      return true;
-    } catch (FileAlreadyExistsException e) {
-      return false;
-    }
-  }
-
-  private static void sync(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory)) {
-      channel.force(true);
+  private static void write(ByteBuffer[] content, FileChannel out) throws IOException {
+    for (ByteBuffer part : content) {
+      // in small writes, because the JDK copies each one to a direct buffer and keeps that
+      for (int at = part.position(); at < part.limit(); ) {
+        at += out.write(part.slice(at, Math.min(part.limit() - at, 1 << 18)));
+      }
     }
   }
 

@@ -109,6 +109,11 @@ record EraDirectory(ObjectStore store, UUID cluster, long era, IntSupplier versi
     var _ = store.create(key, bytes);
   }
 
+  /** Deletes the unfinished uploads that may have entries. See {@link ObjectStore#settle}. */
+  void settle() {
+    List.of(PACK, TAIL, KeptObjects.FILES, DAMAGED).forEach(kind -> store.settle(key(kind)));
+  }
+
   void accept(Gap gap) {
     String range = ObjectName.number(gap.last()) + "-" + ObjectName.number(gap.first());
     mark(key(GAP + range));

@@ -52,7 +52,7 @@ public interface ObjectStore {
     return names;
   }
 
-  /** Deletes an object, if it exists. */
+  /** Deletes an object durably, if it exists. */
   void delete(String key);
 
   /** Returns whether the store's answers so far show that it keeps deleted objects as versions. */

@@ -90,8 +90,14 @@ public record Restore(
     }
     if (!names.isEmpty()) {
       throw new ArchiveException(
-          "%s is not empty: it has '%s'; nothing was changed"
-              .formatted(disk.describe(""), names.getLast()));
+          "%s is not empty: it has '%s'; nothing was changed. %s"
+              .formatted(
+                  disk.describe(""),
+                  names.getLast(),
+                  names.contains(LogFiles.STATE)
+                      ? "If a restore has written this directory, it is complete: start the master"
+                          + " on it. Otherwise choose an empty directory"
+                      : "Choose an empty directory"));
     }
   }
 

@@ -180,6 +180,7 @@ public final class NodeServer {
     LogScrubber scrubber =
         new LogScrubber(node, disk, trust.peers(), settings, this::stopForDamage);
     Node.Cancellable masterSubscription = node.onClusterChange(() -> noteMaster(node));
+    trust.onStarted(settings); // its markers are durable before the node stores an entry
     // start the node only now: a node that cannot listen must not create a cluster or take over
     thread.start();
     scrubber.start();
@@ -199,7 +200,6 @@ public final class NodeServer {
           context.findBean(TokenRevocation.class).ifPresent(TokenRevocation::closeRevoked);
           transport.closeRevoked();
         });
-    trust.onStarted(settings);
     LOG.info(
         "listening node={} role={} url={} data={} version={}",
         node.id(),

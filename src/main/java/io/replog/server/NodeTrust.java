@@ -1,8 +1,5 @@
 package io.replog.server;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.WRITE;
-
 import io.replog.config.HostNames;
 import io.replog.config.NodeSettings;
 import io.replog.config.NodeSettings.Certificate;
@@ -13,8 +10,7 @@ import io.replog.http.access.AccessSettings;
 import io.replog.node.evidence.EvidenceKeys;
 import io.replog.replication.http.PeerHttp;
 import io.replog.storage.DataDirectory;
-import io.replog.storage.disk.FileDisk;
-import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.DurableFiles;
 import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
 import io.replog.trust.ClientPolicy;
@@ -393,14 +389,14 @@ final class NodeTrust {
     }
     try {
       if (!settings.sharedFiles()) {
-        reject(node.data(), FileAccess.createPrivate(node.data()));
+        reject(node.data(), FileAccess.createPrivate(node.data(), DurableFiles::createDirectories));
       }
       watched.forEach(file -> file.verify(this::requirePrivate));
       Optional.ofNullable(settings.evidenceKey()).ifPresent(this::requirePrivate);
       Path ring = settings.ring();
       if (ring != null) {
         try (Stream<Path> keys = Files.list(ring)) {
-          reject(ring, FileAccess.createPrivate(ring));
+          reject(ring, FileAccess.createPrivate(ring, DurableFiles::createDirectories));
           keys.forEach(this::requirePrivate);
         }
       }
@@ -429,15 +425,21 @@ final class NodeTrust {
   private void recordCredentials(Path data) {
     try {
       if (tls != null) {
-        FileDisk.open(data.resolve(NEEDS_CERTIFICATE), WRITE, CREATE).close();
+        mark(data.resolve(NEEDS_CERTIFICATE));
       }
       if (tokens != null) {
-        FileDisk.open(data.resolve(NEEDS_TOKENS), WRITE, CREATE).close();
+        mark(data.resolve(NEEDS_TOKENS));
       } else {
-        Files.deleteIfExists(data.resolve(NEEDS_TOKENS));
+        DurableFiles.delete(data.resolve(NEEDS_TOKENS));
       }
-    } catch (IOException | StorageException e) { // a node with a full disk must still start
+    } catch (IOException e) { // a node with a full disk must still start
       LOG.warn("cannot record that this node needs credentials: {}", e.getMessage());
+    }
+  }
+
+  private static void mark(Path marker) throws IOException {
+    if (!Files.exists(marker, LinkOption.NOFOLLOW_LINKS)) {
+      DurableFiles.replace(marker, "", DurableFiles.OWNER_ONLY);
     }
   }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
@@ -24,6 +25,12 @@ public final class FileAccess {
   private static final int ROOT = 0;
 
   private FileAccess() {}
+
+  /** Creates a directory and its parents. This package does not know how to do that durably. */
+  @FunctionalInterface
+  public interface DirectoryCreator {
+    void create(Path directory, FileAttribute<?> permissions) throws IOException;
+  }
 
   /** Returns whether the file belongs to another user, or users outside its group can read it. */
   public static boolean isReadableByOthers(Path file) throws IOException {
@@ -91,7 +98,8 @@ public final class FileAccess {
    * #replaceableAt}, or the directory itself if it is shared like {@code /tmp}: the sticky bit
    * protects existing files, but does not keep others from creating files.
    */
-  public static Optional<Path> createPrivate(Path directory) throws IOException {
+  public static Optional<Path> createPrivate(Path directory, DirectoryCreator creator)
+      throws IOException {
     Path existing = directory.toAbsolutePath();
     while (!Files.exists(existing)) {
       existing = Objects.requireNonNull(existing.getParent()); // the root exists
@@ -100,7 +108,7 @@ public final class FileAccess {
     if (replaceable.isPresent()) {
       return replaceable; // and create nothing behind another user's link
     }
-    Files.createDirectories(
+    creator.create(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     int mode = (Integer) Files.getAttribute(directory, "unix:mode");

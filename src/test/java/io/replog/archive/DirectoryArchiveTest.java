@@ -9,6 +9,8 @@ import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -47,7 +49,8 @@ class DirectoryArchiveTest extends ArchiveContract {
                 0,
                 "restore URL DIR --accept-data-loss --if-empty --to-time 1970-01-01T00:00:00.050Z"))
         .contains("Restored entries 1 to 10");
-    assertThat(replog(1, "restore URL DIR --accept-data-loss")).contains("is not empty");
+    assertThat(replog(1, "restore URL DIR --accept-data-loss"))
+        .contains("is not empty", "it is complete: start the master");
     assertThat(replog(0, "restore URL DIR --accept-data-loss --if-empty"))
         .contains("nothing was restored");
     assertThat(replog(0, "verify DIR")).contains(source.log.hashAt(10).orElseThrow().toString());
@@ -68,6 +71,22 @@ class DirectoryArchiveTest extends ArchiveContract {
     store().create(new UUID(1, 1) + "/x", ByteBuffer.allocate(1));
     assertThat(replog(1, "archive verify URL")).contains("choose one with --cluster");
     assertThat(replog(0, "archive verify URL --cluster " + SourceLog.CLUSTER)).contains("intact");
+  }
+
+  @Test
+  void pruneDeletesTheUploadsThatACrashHasLeftUnfinished() throws IOException {
+    new SourceLog(store()).fill(9).upload();
+    EraDirectory era = EraDirectory.all(store(), SourceLog.CLUSTER).getFirst();
+    List<Path> hidden = new ArrayList<>();
+    for (String kind : List.of("pack", "tail", "kept", "damaged")) {
+      Path place = Files.createDirectories(directory.resolve("the archive/" + era.key(kind)));
+      hidden.add(Files.writeString(place.resolve(".upload-1"), "trimmed"));
+    }
+
+    replog(0, "archive prune URL --dry-run");
+    assertThat(hidden).allMatch(Files::exists);
+    assertThat(replog(0, "archive prune URL")).contains("Objects deleted: 0");
+    assertThat(hidden).noneMatch(Files::exists);
   }
 
   @Test

@@ -350,6 +350,25 @@ class BackupCommandsTest {
   }
 
   @Test
+  void exportNamesTheRemedyForAFileInWhichAPowerCutHasLeftZeros() throws IOException {
+    exported("a", null);
+    int intact = lines().length();
+    exported("b", null);
+    exported("c", null);
+    byte[] content = lines().getBytes(UTF_8);
+    Arrays.fill(content, intact + 5, intact + 50, (byte) 0);
+    Files.write(file, content);
+
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("line 2", "truncate this file to its first " + intact);
+    assertThat(file).hasBinaryContent(content);
+
+    Files.write(file, new byte[100]);
+    assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("not an export of replog; export to a new file");
+  }
+
+  @Test
   void importsAnExportAsOtherProgramsSaveIt() throws IOException {
     exported("a", null);
     exported("b\u2028", null);

@@ -94,7 +94,7 @@ class EvidenceCommandsTest {
   void keygenNeverOverwritesKeys() throws IOException {
     String before = Files.readString(keys.resolve("b.key"));
     assertThat(replog("keygen", "--out", keys.toString(), "e", "b")).isEqualTo(1);
-    assertThat(err.toString()).contains("cannot write the keys").contains("b.key");
+    assertThat(err.toString()).contains("cannot write the keys", "b.key", "another directory");
     assertThat(Files.readString(keys.resolve("b.key"))).isEqualTo(before);
     assertThat(keys.resolve("e.key")).as("keygen writes all keys or none").doesNotExist();
     Files.delete(keys.resolve("b.key"));

@@ -1,39 +1,32 @@
 package io.replog.cli.access;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.replog.cli.terminal.CommandFailedException;
+import io.replog.evidence.BadKeyException;
 import io.replog.evidence.KeyRing;
 import io.replog.evidence.NodeKeys;
+import io.replog.evidence.NodeSigner;
+import io.replog.storage.disk.DurableFiles;
 import io.replog.trust.FileAccess;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * The keys with which the nodes of a cluster sign their statements, as files in one directory: a
  * private key {@code NODE.key} and a public key {@code ring/NODE.pub} for each node. {@code keygen}
- * and {@code cluster --certified} generate them.
+ * and {@code cluster --certified} generate them. The file {@code .unfinished} exists meanwhile, so
+ * that the next run completes the keys after a crash.
  */
 public final class KeyFiles {
-  /** Permissions of a file that only its owner may read. */
-  public static final FileAttribute<?> OWNER_ONLY =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-
   private final Path directory;
 
   public KeyFiles(Path directory) {
@@ -54,56 +47,88 @@ public final class KeyFiles {
     return publicKeyDirectory().resolve(node + KeyRing.SUFFIX);
   }
 
+  private Path unfinished() {
+    return directory.resolve(".unfinished");
+  }
+
   /**
    * Generates the keys of these nodes if the directory has no keys yet. Otherwise checks that it
    * has the keys of exactly these nodes.
    *
-   * @throws CommandFailedException if the keys belong to other nodes, or if a private key is
-   *     missing; the nodes of a key ring cannot change. Also if another user of this machine could
+   * @throws CommandFailedException if the keys belong to other nodes, or if a key is missing or
+   *     unusable; the nodes of a key ring cannot change. Also if another user of this machine could
    *     replace the keys
    */
   public void generateOrCheck(List<String> nodes) throws IOException {
-    if (!Files.exists(publicKeyDirectory())) {
+    if (Files.exists(unfinished()) || !hasKeys(nodes)) {
       generate(nodes);
-      return;
     }
-    refuseFilesOfOthers();
-    KeyRing existing = KeyRing.read(publicKeyDirectory());
-    boolean hasPrivateKeys = nodes.stream().allMatch(node -> Files.exists(privateKey(node)));
-    if (!hasPrivateKeys || !existing.nodes().equals(new TreeSet<>(nodes))) {
-      throw new CommandFailedException(
-          ("%s contains the keys of %s, but the nodes are %s; the nodes of a cluster cannot change"
-                  + " once it has keys")
-              .formatted(directory, existing.nodes(), nodes));
+    if (Files.exists(publicKeyDirectory())) {
+      refuseFilesOfOthers();
     }
+    try {
+      KeyRing ring = KeyRing.read(publicKeyDirectory());
+      if (!ring.nodes().equals(new TreeSet<>(nodes))) {
+        throw unusable(
+            ("%s contains the keys of %s, but the nodes are %s; the nodes of a cluster cannot"
+                    + " change once it has keys")
+                .formatted(directory, ring.nodes(), nodes));
+      }
+      nodes.forEach(node -> ring.requireKeyOf(NodeSigner.read(privateKey(node), node)));
+    } catch (BadKeyException e) {
+      throw unusable(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private boolean hasKeys(List<String> nodes) throws IOException {
+    if (Files.exists(publicKeyDirectory())) {
+      try (Stream<Path> files = Files.list(publicKeyDirectory())) {
+        if (files.findAny().isPresent()) {
+          return true;
+        }
+      }
+    }
+    return nodes.stream().anyMatch(node -> Files.exists(privateKey(node)));
+  }
+
+  private CommandFailedException unusable(String why) {
+    return new CommandFailedException(
+        ("%s%nIf keys are empty or gone, as after a power cut, put back a copy of %s. Or delete"
+                + " that directory and repeat the command: the cluster then keeps its messages and"
+                + " gets new keys, which do not fit earlier receipts")
+            .formatted(why, directory));
   }
 
   /**
    * Generates a key pair for each of these nodes. Writes nothing if one of the files exists
-   * already.
+   * already, unless the last run was interrupted: then it keeps that run's complete pairs.
    *
    * @throws IllegalArgumentException if a node id is not valid
    * @throws CommandFailedException if another user of this machine could replace the keys
    * @throws FileAlreadyExistsException if one of the files exists already
    */
   public void generate(List<String> nodes) throws IOException {
+    boolean wasInterrupted = Files.exists(unfinished());
     SecureRandom random = new SecureRandom();
     List<NodeKeys> keys = new ArrayList<>();
     for (String node : nodes) {
       keys.add(NodeKeys.generate(node, random));
       for (Path file : List.of(privateKey(node), publicKey(node))) {
-        if (Files.exists(file)) {
+        if (!wasInterrupted && Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
           throw new FileAlreadyExistsException(file.toString());
         }
       }
     }
-    Files.createDirectories(publicKeyDirectory());
+    DurableFiles.createDirectories(publicKeyDirectory());
     refuseFilesOfOthers();
+    DurableFiles.replace(unfinished(), "");
     for (NodeKeys one : keys) {
-      // create the file with its final mode: other users must not read the key at any moment
-      write(privateKey(one.node()), one.privatePem(), OWNER_ONLY);
-      write(publicKey(one.node()), one.publicPem());
+      if (!Files.exists(publicKey(one.node()))) { // the public key completes a pair
+        DurableFiles.replace(privateKey(one.node()), one.privatePem(), DurableFiles.OWNER_ONLY);
+        DurableFiles.replace(publicKey(one.node()), one.publicPem());
+      }
     }
+    DurableFiles.delete(unfinished());
   }
 
   private void refuseFilesOfOthers() throws IOException {
@@ -132,14 +157,6 @@ public final class KeyFiles {
       throw new CommandFailedException(
           "%s belongs to another user, or that user may write to it, and so could redirect or replace files in %s. Choose another directory"
               .formatted(replaceable.get(), parent));
-    }
-  }
-
-  static void write(Path file, String text, FileAttribute<?>... attributes) throws IOException {
-    var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    try (OutputStream out =
-        Channels.newOutputStream(Files.newByteChannel(file, options, attributes))) {
-      out.write(text.getBytes(UTF_8));
     }
   }
 }

@@ -4,6 +4,7 @@ import io.replog.cli.terminal.CommandFailedException;
 import io.replog.client.Credentials;
 import io.replog.config.AccessProperty;
 import io.replog.config.Property;
+import io.replog.storage.disk.DurableFiles;
 import io.replog.trust.BadTrustFileException;
 import io.replog.trust.Certificates;
 import io.replog.trust.ClusterAuthority;
@@ -18,7 +19,10 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -66,12 +70,11 @@ public record SecurityFiles(Path directory) {
    * Creates the missing files. Always writes the file of the certificate authority again.
    *
    * @throws CommandFailedException if another user could have written the files, or can replace
-   *     them
+   *     them; also if a secret is empty
    */
   public void createMissing() throws IOException {
     if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
-      Files.createDirectories(directory.toAbsolutePath().getParent(), OWNER_ALONE);
-      Files.createDirectory(directory, OWNER_ALONE);
+      DurableFiles.createDirectories(directory, OWNER_ALONE);
     }
     PosixFileAttributes found =
         Files.readAttributes(directory, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
@@ -88,17 +91,46 @@ public record SecurityFiles(Path directory) {
                   + " Run chmod go-w on it, or choose another directory with --data")
               .formatted(replaceable));
     }
+    refuseEmptySecrets();
     writeIfMissing(secretFile(), random() + "\n");
     if (!Files.exists(tokenFile())) {
-      Files.deleteIfExists(tokensFile()); // the nodes would accept only the earlier token
-      Files.deleteIfExists(authorizationFile());
-      KeyFiles.write(tokenFile(), random() + "\n", KeyFiles.OWNER_ONLY);
+      DurableFiles.delete(tokensFile()); // the nodes would accept only the earlier token
+      DurableFiles.delete(authorizationFile());
+      writeIfMissing(tokenFile(), random() + "\n");
     }
     String token = ConnectionOptions.readToken(tokenFile()) + "\n";
     writeIfMissing(tokensFile(), "admin operate " + token);
+    if (isEmpty(authorizationFile())) {
+      DurableFiles.delete(authorizationFile()); // no node reads it, and the token gives its content
+    }
     writeIfMissing(authorizationFile(), "Authorization: Bearer " + token);
-    Files.deleteIfExists(authorityFile());
-    KeyFiles.write(authorityFile(), authorityPem(secretFile()));
+    DurableFiles.replace(authorityFile(), authorityPem(secretFile()));
+  }
+
+  /** Releases up to 0.6.0 did not fsync these files. */
+  private void refuseEmptySecrets() throws IOException {
+    List<String> empty = new ArrayList<>();
+    for (Path file : List.of(secretFile(), tokenFile(), tokensFile())) {
+      if (isEmpty(file)) {
+        empty.add(file.toString());
+      }
+    }
+    if (!empty.isEmpty()) {
+      throw new CommandFailedException(
+          ("these files are empty, as after a power cut: %s%nPut back their copies. Or delete them"
+                  + " and repeat the command with --secure: the cluster then keeps its messages and"
+                  + " gets new secrets, and its clients need the new token and ca.pem")
+              .formatted(String.join(", ", empty)));
+    }
+  }
+
+  /** Also true for a file of zeros, which some file systems leave in place of lost content. */
+  private static boolean isEmpty(Path file) throws IOException {
+    if (!Files.isRegularFile(file)) {
+      return false;
+    }
+    byte[] content = Files.readAllBytes(file);
+    return Arrays.equals(content, new byte[content.length]);
   }
 
   /**
@@ -108,7 +140,7 @@ public record SecurityFiles(Path directory) {
    * @throws CommandFailedException if another user can create files in the directory, or replace it
    */
   public static void checkPrivate(Path directory) throws IOException {
-    Path shared = FileAccess.createPrivate(directory).orElse(null);
+    Path shared = FileAccess.createPrivate(directory, DurableFiles::createDirectories).orElse(null);
     if (shared != null) {
       throw new CommandFailedException(
           ("another user owns %s or may write to it, and could have planted links to your files."
@@ -120,7 +152,7 @@ public record SecurityFiles(Path directory) {
 
   private static void writeIfMissing(Path file, String text) throws IOException {
     if (!Files.exists(file)) {
-      KeyFiles.write(file, text, KeyFiles.OWNER_ONLY);
+      DurableFiles.replace(file, text, DurableFiles.OWNER_ONLY);
     }
   }
 

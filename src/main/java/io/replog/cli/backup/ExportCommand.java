@@ -22,6 +22,7 @@ import io.replog.client.ReplogClient;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
+import io.replog.storage.disk.DurableFiles;
 import io.replog.storage.log.EntryJsonLine;
 import io.replog.trust.FileAccess;
 import java.io.ByteArrayOutputStream;
@@ -103,54 +104,91 @@ public final class ExportCommand extends ReplogCommand {
   private void exportTo(ReplogClient client, Path file, PrintWriter err)
       throws ClientException, IOException {
     boolean isNew = !Files.exists(file, LinkOption.NOFOLLOW_LINKS);
-    FileChannel channel = isNew ? create(file) : open(file);
-    try (channel) {
-      ExportedLines existing = new ExportedLines(Channels.newInputStream(channel), output);
+    if (isNew) {
+      KeyFiles.refuseRedirection(file);
+    } else {
+      checkExisting(file);
+    }
+    StringBuilder result = new StringBuilder();
+    DurableFiles.edit(
+        file,
+        isNew ? Set.of(CREATE_NEW, READ, WRITE) : Set.of(READ, WRITE),
+        channel -> {
+          try {
+            result.append(complete(client, channel, err));
+          } catch (ClientException | IOException | RuntimeException e) {
+            if (isNew) {
+              deleteIfEmpty(file, e);
+            }
+            throw e;
+          }
+        },
+        DurableFiles.OWNER_ONLY);
+    err.println(result);
+  }
+
+  /** Appends the entries that the file lacks. Returns the report for the user. */
+  private String complete(ReplogClient client, FileChannel channel, PrintWriter err)
+      throws ClientException, IOException {
+    ExportedLines existing = verified(channel);
+    channel.position(existing.completeBytes());
+    Entry before = existing.last();
+    if (existing.firstSequence() > 1) {
+      err.printf("%s begins with entry %d%n", output, existing.firstSequence());
+    }
+    long last = export(client, before, new ExportSink.ToFile(channel));
+    channel.truncate(channel.position());
+    return before != null && before.sequence() == last
+        ? "%s already has all entries up to %d".formatted(output, last)
+        : "Exported the log up to entry %d to %s".formatted(last, output);
+  }
+
+  /** Reads the file to its end, and fails unless an export can continue it. */
+  private ExportedLines verified(FileChannel channel) throws IOException {
+    ExportedLines existing = new ExportedLines(Channels.newInputStream(channel), output);
+    try {
       while (existing.next() != null) {
         // next() verifies the entry
       }
-      if (existing.isBeforeLog()) {
-        throw new CommandFailedException(
-            output
-                + " ends within its kept entries, and cannot be continued; export to a new file");
-      }
-      if (existing.last() == null && !isPartOfLine(existing.incompleteLine())) {
-        throw new CommandFailedException(output + " exists and is not an export of replog");
-      }
-      channel.position(existing.completeBytes());
-      Entry before = existing.last();
-      if (existing.firstSequence() > 1) {
-        err.printf("%s begins with entry %d%n", output, existing.firstSequence());
-      }
-      long last = export(client, before, new ExportSink.ToFile(channel));
-      channel.truncate(channel.position());
-      channel.force(true);
-      err.println(
-          before != null && before.sequence() == last
-              ? "%s already has all entries up to %d".formatted(output, last)
-              : "Exported the log up to entry %d to %s".formatted(last, output));
-    } catch (ClientException | IOException | RuntimeException e) {
-      try {
-        if (isNew && Files.size(file) == 0) {
-          Files.delete(file); // an empty file looks like the export of an empty log
-        }
-      } catch (IOException notDeleted) {
-        e.addSuppressed(notDeleted);
-      }
-      throw e;
+    } catch (CommandFailedException e) {
+      // The command does not cut the file by itself: the rest may have entries that no node has.
+      throw new CommandFailedException(
+          "%s%nExport to a new file%s"
+              .formatted(
+                  e.getMessage(),
+                  existing.last() == null || existing.isBeforeLog()
+                      ? ""
+                      : (". Or, if a power cut has interrupted an export, truncate this file to its"
+                              + " first %d bytes, which are intact, and repeat the command")
+                          .formatted(existing.completeBytes())));
     }
+    if (existing.isBeforeLog()) {
+      throw new CommandFailedException(
+          output + " ends within its kept entries, and cannot be continued; export to a new file");
+    }
+    if (existing.last() == null && !isPartOfLine(existing.incompleteLine())) {
+      throw new CommandFailedException(
+          output + " exists and is not an export of replog; export to a new file");
+    }
+    return existing;
   }
 
-  private static FileChannel create(Path file) throws IOException {
-    KeyFiles.refuseRedirection(file);
-    return FileChannel.open(file, Set.of(CREATE_NEW, READ, WRITE), KeyFiles.OWNER_ONLY);
+  /** An empty file would look like the export of an empty log. */
+  private static void deleteIfEmpty(Path file, Exception failure) {
+    try {
+      if (Files.size(file) == 0) {
+        DurableFiles.delete(file);
+      }
+    } catch (IOException notDeleted) {
+      failure.addSuppressed(notDeleted);
+    }
   }
 
   /**
    * Checks an existing file before it is opened. The JDK cannot tell the owner of an open file, so
    * another user must not be able to replace the file between the check and the opening.
    */
-  private FileChannel open(Path file) throws IOException {
+  private void checkExisting(Path file) throws IOException {
     Optional<Path> replaceable = FileAccess.replaceableAt(file);
     if (replaceable.isPresent()) {
       throw new CommandFailedException(
@@ -164,7 +202,6 @@ public final class ExportCommand extends ReplogCommand {
               "Warning: every user of this machine can read %1$s; run chmod 600 %1$s"
                   .formatted(output));
     }
-    return FileChannel.open(file, READ, WRITE);
   }
 
   /** Returns whether the file may be an export that was interrupted in its first line. */

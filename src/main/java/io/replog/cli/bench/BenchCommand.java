@@ -17,14 +17,15 @@ import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.ReplogClient;
+import io.replog.storage.disk.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -137,7 +138,10 @@ public final class BenchCommand extends ReplogCommand {
     try {
       // another user may have planted a link
       KeyFiles.refuseRedirection(file);
-      Files.writeString(file, text, CREATE, TRUNCATE_EXISTING, WRITE, LinkOption.NOFOLLOW_LINKS);
+      DurableFiles.edit(
+          file,
+          Set.of(CREATE, TRUNCATE_EXISTING, WRITE, LinkOption.NOFOLLOW_LINKS),
+          DurableFiles.text(text));
     } catch (IOException e) {
       throw new CommandFailedException("cannot write " + file + ": " + e);
     }

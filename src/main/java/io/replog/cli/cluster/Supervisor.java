@@ -15,6 +15,7 @@ import io.replog.config.AppendLogMode;
 import io.replog.config.ClusterSettings;
 import io.replog.config.NodeKind;
 import io.replog.config.Property;
+import io.replog.storage.disk.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -107,7 +108,7 @@ final class Supervisor {
     if (security != null) {
       security.createMissing(); // first, so that a new data directory is private
     }
-    Files.createDirectories(directory);
+    DurableFiles.createDirectories(directory);
     if (keys != null) {
       keys.generateOrCheck(plans.stream().map(NodePlan::id).toList());
     }

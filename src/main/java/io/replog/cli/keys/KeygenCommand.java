@@ -8,6 +8,7 @@ import io.replog.evidence.BadKeyException;
 import io.replog.evidence.KeyRing;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -53,6 +54,11 @@ public final class KeygenCommand extends ReplogCommand {
       text.printf("digest of the public keys: %s%n%s%n", ring.digest(), tolerance(ring));
     } catch (IllegalArgumentException e) {
       throw usageError(String.valueOf(e.getMessage()));
+    } catch (FileAlreadyExistsException e) {
+      throw new CommandFailedException(
+          ("cannot write the keys: %s exists. Use the existing keys; or, if they are empty or no"
+                  + " node uses them, delete them or choose another directory")
+              .formatted(e.getFile()));
     } catch (IOException e) {
       throw new CommandFailedException("cannot write the keys: " + e);
     } catch (BadKeyException e) {

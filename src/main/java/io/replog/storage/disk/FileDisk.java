@@ -135,13 +135,13 @@ public final class FileDisk implements Disk {
     }
     checkLock();
     try {
-      Files.createDirectories(path, OWNER_ONLY_DIRECTORY);
+      if (directory.isEmpty()) { // no caller can fsync the directories above
+        DurableFiles.createDirectories(path, OWNER_ONLY_DIRECTORY);
+      } else {
+        Files.createDirectories(path, OWNER_ONLY_DIRECTORY);
+      }
     } catch (FileAlreadyExistsException e) {
       throw new NotDirectoryException(e.getFile());
-    }
-    Path parent = path.getParent();
-    if (directory.isEmpty() && parent != null) {
-      sync(parent);
     }
   }
 

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,41 @@ class SecurityFilesTest {
 
     assertThat(Files.readString(files.tokensFile()))
         .isEqualTo("admin operate " + Files.readString(files.tokenFile()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0", "44"})
+  void namesTheRemedyForSecretsThatAPowerCutHasEmptied(int zeros) throws IOException {
+    SecurityFiles files = new SecurityFiles(data.resolve("security"));
+    files.createMissing();
+    for (String name : files.directory().toFile().list()) {
+      Files.write(files.directory().resolve(name), new byte[zeros]);
+    }
+    List<Path> secrets = List.of(files.secretFile(), files.tokenFile(), files.tokensFile());
+
+    assertThatThrownBy(files::createMissing)
+        .hasMessageContainingAll(
+            "%s, %s, %s".formatted(secrets.get(0), secrets.get(1), secrets.get(2)),
+            "delete them and repeat the command");
+
+    for (Path secret : secrets) {
+      Files.delete(secret);
+    }
+    files.createMissing();
+    assertThat(Files.readString(files.authorizationFile()))
+        .isEqualTo("Authorization: Bearer " + Files.readString(files.tokenFile()));
+    assertThat(Files.readString(files.authorityFile())).contains("BEGIN CERTIFICATE");
+  }
+
+  @Test
+  void writesAnEmptyHeaderFileAgain() throws IOException {
+    SecurityFiles files = new SecurityFiles(data.resolve("security"));
+    files.createMissing();
+    String header = Files.readString(files.authorizationFile());
+    Files.writeString(files.authorizationFile(), "");
+    files.createMissing();
+
+    assertThat(Files.readString(files.authorizationFile())).isEqualTo(header);
   }
 
   /** Another user could rename a directory on the way, and put other tokens in its place. */

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
+import io.replog.storage.recovery.LogVerifier;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -125,6 +127,9 @@ class CrashTest {
       disk.crashAtOperation(k);
       runUntilCrash(() -> workload.run(STEPS));
       disk.crash(fate, random);
+      if (disk.exists(LogFiles.STATE)) {
+        assertThat(LogVerifier.verify(disk).damages()).as("a crash is no damage").isEmpty();
+      }
       if (again < Long.MAX_VALUE) {
         disk.crashAtOperation(again);
         runUntilCrash(

@@ -121,7 +121,7 @@ class DamageTest {
     assertThat(tried).isGreaterThan(1500);
     assertThat(repairs).isEqualTo(outcomes.get(Outcome.LOG_REFUSED));
     assertThat(tornTails)
-        .as("bytes after the end of the log, the only case that is not damage")
+        .as("bytes after the end of the log, the only change of a segment that is not damage")
         .isEqualTo(1);
     assertThat(outcomes.keySet()).containsExactly(Outcome.values());
   }
@@ -225,11 +225,17 @@ class DamageTest {
     try {
       VerifyReport report = LogVerifier.verify(damaged);
       Outcome outcome = outcome(damaged.copy("data"));
-      boolean tornTail = report.damages().isEmpty() && report.notes().size() == 1;
-      assertThat(tornTail ? outcome == Outcome.WHOLE : !report.damages().isEmpty())
-          .as("the verifier names the damaged file: %s", report)
-          .isTrue();
-      tornTails += tornTail ? 1 : 0;
+      if (report.damages().isEmpty()) { // a crash leaves the same
+        assertThat(outcome).as("%s", report).isEqualTo(Outcome.WHOLE);
+        assertThat(report.notes()).hasSize(1);
+        String note = report.notes().getFirst();
+        if (note.contains("torn tail")) {
+          tornTails++;
+        } else {
+          assertThat(note).matches("data/(mark: .*torn slot|log/\\d+\\.index does not match).*");
+          assertThat(what).endsWith(note.replaceFirst("data/([^: ]+).*", "$1"));
+        }
+      }
       outcomes.merge(outcome, 1, Integer::sum);
       if (outcome == Outcome.LOG_REFUSED) {
         alone += changesNothingAlone(damaged.copy("data")) ? 1 : 0;

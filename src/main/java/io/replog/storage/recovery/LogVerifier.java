@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * Verifies a data directory that no node uses, for {@code replog verify DIR}: framing, CRCs, hash
  * chain, gaps, headers, index files, durable mark, state file, kept files and rollback files.
  * Changes nothing. Continues after the first damage to find the rest. An invalid end above the
- * durable mark ({@link Mark}) is a torn tail, not damage.
+ * durable mark ({@link Mark}) is a torn tail, not damage. Neither is a stale index or one invalid
+ * slot of the mark: a crash leaves these too, and the node needs nobody to mend them.
  */
 public final class LogVerifier {
   /** Maximum number of damages, and of notes, in the report. */
@@ -167,10 +168,15 @@ public final class LogVerifier {
       return;
     }
     String name = disk.describe(LogFiles.MARK);
+    Optional<Mark> read = MarkFile.read(disk);
+    markKnown = read.isPresent();
     try (DiskFile file = disk.open(LogFiles.MARK, Disk.Access.READ)) {
       for (int slot = 0; slot < 2; slot++) {
-        if (!MarkFile.isValid(file, slot, name)) {
-          addDamage(LogFiles.MARK, (long) slot * MarkFile.SLOT_DISTANCE, "the slot is damaged");
+        long offset = (long) slot * MarkFile.SLOT_DISTANCE;
+        if (!markKnown) {
+          addDamage(LogFiles.MARK, offset, "the slot is damaged");
+        } else if (!MarkFile.isValid(file, slot, name)) {
+          addNote("%s: byte %d: torn slot; the node uses the other one".formatted(name, offset));
         }
       }
       long stray = ValidFrameSearch.firstNonZero(file, MarkFile.SLOT_BYTES, MarkFile.SLOT_DISTANCE);
@@ -181,8 +187,6 @@ public final class LogVerifier {
         addDamage(LogFiles.MARK, MarkFile.FILE_BYTES, "the file is too long; this is harmless");
       }
     }
-    Optional<Mark> read = MarkFile.read(disk);
-    markKnown = read.isPresent();
     mark =
         read.isPresent() ? read.get() : Mark.emptyAt(LogScan.start(disk, LogFiles.segments(disk)));
   }
@@ -363,10 +367,9 @@ public final class LogVerifier {
   private void checkIndex(SealedSegment segment, SparseIndex expected) throws IOException {
     if (disk.exists(LogFiles.index(segment.first()))
         && !expected.equals(SealedSegmentCache.readIndexFile(disk, segment))) {
-      addDamage(
-          LogFiles.index(segment.first()),
-          0,
-          "the index does not match its segment; the node will rebuild it");
+      addNote(
+          "%s does not match its segment; the node will rebuild this index"
+              .formatted(disk.describe(LogFiles.index(segment.first()))));
     }
   }
 

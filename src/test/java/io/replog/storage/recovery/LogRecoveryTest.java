@@ -305,7 +305,9 @@ class LogRecoveryTest {
     String index = LogFiles.index(1);
     byte[] sound = disk.content(index);
     disk.damage(index, 70, 4);
-    assertThat(LogVerifier.verify(disk).damages()).hasSize(1);
+    VerifyReport report = LogVerifier.verify(disk);
+    assertThat(report.damages()).isEmpty();
+    assertThat(report.notes()).singleElement().asString().contains(index, "will rebuild");
     try (DataDirectory directory = open()) {
       assertThat(directory.log().frameAt(3).orElseThrow()).isEqualTo(source.frames().get(2));
     }

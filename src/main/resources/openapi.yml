@@ -1994,7 +1994,11 @@ components:
         msg: {type: string}
         messages: {type: array, minItems: 1, items: {type: string}}
         w: {$ref: "#/components/schemas/WriteConcern"}
-        j: {type: boolean, description: "true: copies count once synced; false: once stored"}
+        j:
+          type: boolean
+          description: >-
+            true: copies count once synced; false: once stored, and the power cut of one machine can
+            lose an append with w=majority
         timeoutMs: {type: integer, format: int64, minimum: 0}
         expectedSequence: {type: integer, format: int64, minimum: 1}
         key:

@@ -73,7 +73,8 @@ public record NodeSettings(
       @Setting(name = "write-concern.journal", byDefault = "true")
           @Doc(
               "The value of `j` for an append without `j`. `true`: a copy counts when it is"
-                  + " fsynced. `false`: a copy counts when it is written.")
+                  + " fsynced. `false`: a copy counts when it is written, and the power cut of one"
+                  + " machine can lose an append with `w=majority`.")
           boolean journal,
       @Setting(name = "quorum-append.enabled", byDefault = "true")
           @Doc(

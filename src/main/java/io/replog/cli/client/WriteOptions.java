@@ -31,7 +31,8 @@ public final class WriteOptions {
       paramLabel = "true|false",
       arity = "1",
       description =
-          "Whether a node must have the message on disk (fsync) to count for -w. Default: the"
+          "Whether a node must have the message on disk (fsync) to count for -w. With false, the"
+              + " power cut of one machine can lose a message with -w majority. Default: the"
               + " cluster's setting.")
   public @Nullable Boolean journal;
 

@@ -1,0 +1,148 @@
+package io.replog.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.storage.disk.FileDisk;
+import io.replog.storage.recovery.LogVerifier;
+import io.replog.storage.recovery.VerifyReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * One node, a majority and all nodes lose power under writers, with compaction and an archive. Each
+ * node and the archive have a {@link LoopDisk}; {@link PowerCutFilesIT} has the control for it.
+ *
+ * <p>{@code -Dreplog.it.power.cuts=N} sets the number of cuts, {@code -Dreplog.it.seed=N} repeats
+ * the choice of nodes.
+ */
+@Tag("slow")
+@Tag("full")
+class PowerCutIT {
+  private static final int CUTS = Integer.getInteger("replog.it.power.cuts", 6);
+  private static final long SEED = Long.getLong("replog.it.seed", 1);
+
+  @RegisterExtension final Processes processes = Processes.ofOneTest();
+  private final LoopDisks disks = new LoopDisks(processes);
+  private final Map<TestNode, LoopDisk> diskOf = new HashMap<>();
+  private final Random random = new Random(SEED);
+  private LoopDisk archive;
+  private TestCluster cluster;
+
+  @AfterEach
+  void unmount() {
+    disks.unmount();
+  }
+
+  @Test
+  void noAcknowledgedAppendIsLostAndEveryNodeReturnsByItself() throws Exception {
+    System.out.println("replog.it.seed=" + SEED);
+    archive = disks.mount(processes.newDirectory("archive"));
+    String url = archive.path().resolve("log").toUri().toString();
+    cluster =
+        TestCluster.with(processes)
+            .masters(2)
+            .setting("REPLOG_SEGMENT_SIZE", "1MiB")
+            .setting("REPLOG_COMPACTION_ENABLED", "true")
+            .setting("REPLOG_ARCHIVE_URL", url)
+            .setting("REPLOG_ARCHIVE_INTERVAL", "300ms")
+            .make();
+    for (TestNode node : cluster.nodes()) {
+      diskOf.put(node, disks.mount(node.data()));
+    }
+    cluster.start();
+
+    try (PowerCutWriters writers = new PowerCutWriters(cluster)) {
+      for (int round = 0; round < CUTS; round++) {
+        awaitCompaction();
+        writers.awaitProgress(1 + random.nextInt(10));
+        List<TestNode> victims = victims(round);
+        cut(victims);
+        victims.forEach(node -> checkDisk(node, writers.durableOn(node)));
+        victims.forEach(TestNode::start);
+        victims.forEach(TestNode::awaitLive); // the other nodes may not be ready before that
+        cluster.awaitWhole();
+      }
+      writers.awaitProgress(1);
+      writers.finish();
+      cluster.assertEqualLogs();
+      for (TestNode node : cluster.nodes()) {
+        writers.assertAllAreOn(node.api());
+        assertThat(node.process().wholeOutput())
+            .doesNotContain(" ERROR ", "lost entries", "damaged", "has a gap", "has vanished");
+      }
+      System.out.println(CUTS + " cuts, " + writers);
+    }
+
+    NodeApi master = cluster.awaitActive().api();
+    long last = master.lastSequence();
+    Wait.untilAsserted(
+        "the archive has the log",
+        TestNode.TO_LOAD,
+        () ->
+            assertThat(master.cluster().number("archive", "archivedSequence"))
+                .isGreaterThanOrEqualTo(last));
+    cut(cluster.nodes());
+    Processes.Finished verified =
+        processes.run("archive", "verify", url, "--to-sequence", Long.toString(last));
+    assertThat(verified.exitCode()).as("%s", verified).isZero();
+  }
+
+  /** Waits until compaction takes another step, so that it is at work in every round. */
+  private void awaitCompaction() {
+    long[] before = {-1};
+    Wait.untilAsserted(
+        "compaction moves its boundary",
+        Duration.ofMinutes(3),
+        () -> {
+          Json compaction = cluster.active().api().cluster().at("compaction");
+          long boundary = compaction.has("boundary") ? compaction.number("boundary") : 0;
+          before[0] = before[0] < 0 ? boundary : before[0];
+          assertThat(boundary).as("%s", compaction).isGreaterThan(before[0]);
+        });
+  }
+
+  /** Returns one node, a majority of the copies, and all nodes, in turn. */
+  private List<TestNode> victims(int round) {
+    TestNode master = cluster.awaitActive();
+    TestNode secondary = cluster.secondary(random.nextInt(2));
+    return switch (round % 6) {
+      case 0 -> List.of(master);
+      case 1 -> List.of(master, secondary);
+      case 3 -> List.of(secondary);
+      case 4 -> cluster.secondaries();
+      default -> cluster.nodes();
+    };
+  }
+
+  /**
+   * Stops the processes first, so that they neither see the cut nor close a file before it. The
+   * archive loses power together with all nodes.
+   */
+  private void cut(List<TestNode> victims) {
+    List<LoopDisk> dark = new ArrayList<>(victims.stream().map(diskOf::get).toList());
+    if (victims.equals(cluster.nodes())) {
+      dark.add(archive);
+    }
+    victims.forEach(node -> node.process().pause());
+    dark.forEach(LoopDisk::shutDown);
+    victims.forEach(node -> node.process().kill());
+    dark.forEach(LoopDisk::remount);
+  }
+
+  /** Checks a disk before its node starts, because replication would hide a loss. */
+  private static void checkDisk(TestNode node, long durable) {
+    VerifyReport report = LogVerifier.verify(new FileDisk(node.data()));
+    System.out.printf("cut %s at %d; %d was durable%n", node.id(), report.lastSequence(), durable);
+    assertThat(report.lastSequence()).as("%s", report).isGreaterThanOrEqualTo(durable);
+    // a node that was still fetching kept files lacks them, with or without a cut
+    assertThat(report.damages()).allMatch(damage -> damage.file().endsWith("/kept"));
+  }
+}

@@ -181,7 +181,7 @@ recover:
 writeConcern:
   # -- Write concern of an append without `w`: `all`, `majority` or a number of copies. **With `all` an append waits while any pod is down**
   default: all
-  # -- `true`: a copy counts when it is fsynced. `false`: a copy counts when it is written
+  # -- `true`: a copy counts when it is fsynced. `false`: a copy counts when it is written, and the power cut of one machine can lose an append with `w=majority`
   journal: true
 
 quorumAppend:

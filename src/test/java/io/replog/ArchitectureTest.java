@@ -21,6 +21,8 @@ import java.net.http.HttpClient;
 import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +35,19 @@ import java.util.stream.Stream;
     cacheMode = CacheMode.PER_CLASS)
 class ArchitectureTest {
   private static final String ROOT = "io.replog";
+  private static final Pattern CHANGES_A_FILE =
+      Pattern.compile(
+          String.join(
+              "|",
+              "java.nio.file.Files.(write|create(?!Temp)|move|copy|delete|set)",
+              "java.nio.file.Files.new(OutputStream|BufferedWriter|ByteChannel)",
+              "java.nio.channels.(Asynchronous)?FileChannel.open",
+              "java.io.File.(createNewFile|mkdir|renameTo|delete)",
+              "java.io.(FileOutputStream|FileWriter|RandomAccessFile|PrintStream|PrintWriter)"
+                  + ".<init>[(](java.io.File|java.lang.String)[,)]",
+              "java.lang.ProcessBuilder[$]Redirect.(to|appendTo)[(]",
+              "java.net.http.HttpResponse[$]BodyHandlers.ofFile",
+              ROOT + ".storage.disk.FileDisk.open[(]java.nio.file.Path"));
 
   @ArchTest static final ArchRule coreKnowsOnlyItself = mayUse("core");
 
@@ -179,6 +194,31 @@ class ArchitectureTest {
           .callMethod(HttpClient.class, "newBuilder")
           .orShould()
           .callMethod(HttpClient.class, "newHttpClient");
+
+  /**
+   * All other code changes files through {@code Disk} or {@code DurableFiles}, so that the changes
+   * survive a power cut. Any class may create a temporary file.
+   */
+  @ArchTest
+  static final ArchRule filesChangeOnlyDurably =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(ROOT + ".storage.disk")
+          .and()
+          .haveNameNotMatching(
+              Stream.of(
+                      "NodeProcess", // log output
+                      "NodeOutputPrinter", // reads that output
+                      "TerminalLines", // the history of a terminal
+                      "DirectoryHandover", // a hint for a running process
+                      "OtherReplicas", // the hint last-master
+                      "FileAccess") // deletes its temporary file
+                  .collect(Collectors.joining("|", ".*[.](", ")")))
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "can change a file without an fsync",
+                  access -> CHANGES_A_FILE.matcher(access.getTarget().getFullName()).lookingAt()));
 
   /** Every holder of evidence can verify it without a node. */
   @ArchTest static final ArchRule evidenceKnowsOnlyTheRules = mayUse("evidence", "core", "trust");

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param messages at least one message; the node appends several messages atomically
  * @param w the write concern: a number of copies, {@code majority}, {@code all} or {@code
  *     certified}
- * @param journal whether a copy counts only when it is fsynced
+ * @param journal whether a copy counts only when it is fsynced. If not, the power cut of one
+ *     machine can lose an append that a majority had
  * @param timeout how long the node waits for the copies
  * @param key the idempotency key, by which the node recognizes a repeated append
  * @param expectedSequence the sequence that the first message must get; otherwise the node appends

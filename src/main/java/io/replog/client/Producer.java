@@ -47,7 +47,8 @@ public final class Producer<T, R> implements AutoCloseable {
    *
    * @param w the write concern; null for the node's default. Below {@code majority}, a takeover can
    *     lose messages that were confirmed
-   * @param journal whether a copy counts only when it is fsynced; null for the node's default
+   * @param journal whether a copy counts only when it is fsynced; null for the node's default. If
+   *     false, the power cut of one machine can lose an append that a majority had
    * @param timeout after this time a result may be not {@linkplain Appended#satisfied satisfied};
    *     null to wait for the copies without limit
    * @param bufferBytes {@link #send} waits while the unconfirmed items take this much memory

@@ -1,6 +1,6 @@
 // The installed package loads in the usual tools, and has the API of its releases.
 import assert from "node:assert/strict";
-import { cpSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -9,12 +9,20 @@ import * as sign from "replog/sign";
 import ts from "typescript";
 import { CHECKOUT, LIBRARIES, NODE, node, project, streamOf, valuesOf } from "./support.js";
 
-const released = readFileSync(`${CHECKOUT}/src/test/resources/released/typescript-0.5.0.d.ts`, "utf8");
-const declarations = ts.createSourceFile("released.d.ts", released, ts.ScriptTarget.Latest).statements;
+const RELEASED = `${CHECKOUT}/src/test/resources/released`;
 const tsc = (directory, ...args) => node(directory, ["node_modules/typescript/bin/tsc", "--strict", "--skipDefaultLibCheck", "--typeRoots", "none", ...args]);
 const isMethod = (member) => ts.isMethodDeclaration(member) || ts.isMethodSignature(member);
 
-test("the exports, methods and error classes of release 0.5.0 exist", () => {
+const releases = readdirSync(RELEASED).flatMap((file) => file.match(/^typescript-(.+)\.d\.ts$/)?.[1] ?? []);
+assert.ok(releases.length > 0);
+for (const release of releases) {
+  const released = readFileSync(`${RELEASED}/typescript-${release}.d.ts`, "utf8");
+  const declarations = ts.createSourceFile("released.d.ts", released, ts.ScriptTarget.Latest).statements;
+  test(`the exports, methods and error classes of release ${release} exist`, () => checkExports(declarations));
+  test(`the types of release ${release} fit today's`, (t) => checkTypes(t, released, declarations));
+}
+
+function checkExports(declarations) {
   const exported = { ...replog, ...sign };
   const prototypes = { Follower: Object.getPrototypeOf(new replog.Client().follow("a")) };
   for (const declaration of declarations) {
@@ -30,13 +38,15 @@ test("the exports, methods and error classes of release 0.5.0 exist", () => {
       const base = declaration.heritageClauses[0].types[0].expression.text;
       const error = new exported[name]("text", { status: 400 }, "a");
       assert.ok(error instanceof (exported[base] ?? globalThis[base]), `${name} extends ${base}`);
-      assert.deepEqual([error.name, error.message, error.status, error.stream], [name, "text", 400, "a"]);
+      const takesOnlyText = declaration.members.find(ts.isConstructorDeclaration)?.parameters.length === 1;
+      assert.deepEqual([error.name, error.message], [name, "text"]);
+      if (!takesOnlyText) assert.deepEqual([error.status, error.stream], [400, "a"]);
     }
   }
   for (const name of Object.keys(replog).filter((one) => /.Error$/.test(one))) assert.ok(new replog[name]("text") instanceof replog.ReplogError, name);
-});
+}
 
-test("the types of release 0.5.0 fit today's", async (t) => {
+async function checkTypes(t, released, declarations) {
   const lines = ['import * as Old from "./released.js";', 'import * as New from "replog";', 'import * as Sign from "replog/sign";'];
   lines.push("type Fits<A extends B, B> = [A, B];");
   const fits = (from, to) => lines.push(`export type Check${lines.length} = Fits<${from}, ${to}>;`);
@@ -56,7 +66,7 @@ test("the types of release 0.5.0 fit today's", async (t) => {
   files["old.cts"] = 'import { Client } from "replog"; export const client = new Client();';
   files["mixed.ts"] = 'import type { Client } from "replog"; import { client } from "./old.cjs"; export const same: Client = client;';
   await tsc(project(t, files), "--noEmit", "--module", "node16", "check.ts", "mixed.ts");
-});
+}
 
 test("tsc --module commonjs finds the types, and the result runs without require of ES modules", async (t) => {
   const name = await streamOf();

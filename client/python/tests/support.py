@@ -13,7 +13,7 @@ import time
 import unittest
 import uuid
 from concurrent.futures import Future
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -31,6 +31,11 @@ WAIT = 40  # for an event; less than the 50 s for which the client bears silence
 for variable in list(os.environ):
     if variable.lower().endswith("_proxy") or variable.startswith("REPLOG_"):
         del os.environ[variable]
+
+if os.environ.get("EVENT_LOOP") == "uvloop":
+    import uvloop
+
+    asyncio.set_event_loop_policy(uvloop.EventLoopPolicy())
 
 
 @dataclass
@@ -214,6 +219,14 @@ def wait_for(condition):
             raise AssertionError("the condition has not come true")
         time.sleep(0.01)
     return result
+
+
+@contextmanager
+def black_hole():
+    """Yields an address that drops all packets: its queue of connections is full."""
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as listener:
+        with socket.create_connection(listener.getsockname()):
+            yield listener.getsockname()
 
 
 def first_then_node(*answers, path=""):

@@ -15,7 +15,8 @@ from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 from pathlib import Path
 
-from support import CA_FILE, TLS_URL, TOKEN, URL, WAIT, Exchange, Test, background, values_of, wait_for
+import uvloop
+from support import CA_FILE, PORT, TLS_URL, TOKEN, URL, WAIT, Exchange, Test, background, values_of, wait_for
 
 import replog
 
@@ -94,8 +95,26 @@ class Fork(Test):
             self.fork(time.sleep, 2 * WAIT)
             read.cancel()
 
-        asyncio.run(run())
-        relay.left.get(timeout=WAIT)
+        for run_loop in asyncio.run, uvloop.run:
+            run_loop(run())
+            relay.left.get(timeout=WAIT)
+
+    def test_no_call_imports_a_module(self):
+        """A child would wait for ever for an import that another thread of its parent has begun."""
+        program = f"""
+import asyncio, sys, replog
+options = dict(urls="https://localhost:{PORT}", token={TOKEN!r}, ca_file={CA_FILE!r})
+blocking, asynchronous = replog.Client(**options), replog.AsyncClient(**options)
+async def main():
+    await asyncio.get_running_loop().getaddrinfo("localhost", 1)
+    before = set(sys.modules)
+    blocking.append({self.name!r}, 1, create=True)
+    await asynchronous.read({self.name!r})
+    print(sorted(set(sys.modules) - before))
+asyncio.run(main())
+"""
+        imported = subprocess.check_output([sys.executable, "-c", program], text=True, timeout=WAIT)
+        self.assertEqual(imported, "[]\n", imported)
 
     def test_gunicorn_with_preload_and_four_workers(self):
         with socket.create_server(("127.0.0.1", 0)) as listener:

@@ -33,6 +33,11 @@ def pipe_to_node(client):
             (node if source is client else client).sendall(data)
 
 
+def connect(request):
+    request.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+    pipe_to_node(request.connection)
+
+
 class Socks(socketserver.StreamRequestHandler):
     """Connects every client to the node, and notes its login and the host that it has named."""
 
@@ -130,11 +135,79 @@ class Blocking(Test):
             variables = {"ALL_PROXY": "socks4://127.0.0.1:1", **exceptions}
             self.assertIn("ALL_PROXY", str(self.raised(ValueError, self.with_variables, variables, "replog.test.")))
 
-    def test_tunnels_reach_the_node(self):
-        def connect(request):
-            request.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
-            pipe_to_node(request.connection)
+    def test_no_proxy_exempts_networks(self):
+        def client(entry, host):
+            return self.with_variables({"ALL_PROXY": "socks4://127.0.0.1:1", "NO_PROXY": entry}, host)
 
+        for entry in "10.0.0.0/8", "a b,10.9.9.9/8", "10.1.2.3/32", "10.1.2.3", "http://10.1.2.3/", "0.0.0.0/0":
+            client(entry, "10.1.2.3:8080")
+        for entry in "fd00::/8", "[fd00::]/8", "fd00:0::1", "[fd00::1]:8080":
+            client(entry, "[fd00::1]:8080")
+        for entry in "10.0.0.0/16", "11.0.0.0/8", "10.0.0.0/33", "::/0", "https://10.0.0.0/8":
+            self.raised(ValueError, client, entry, "10.1.2.3:8080")
+        self.raised(ValueError, client, "0.0.0.0/0", "replog.test")
+
+    def test_a_proxy_gets_an_ipv6_address_in_brackets(self):
+        proxy = self.relay(lambda _: Reply(403))
+        for url in "http://[fd00::1]:8080", "https://[fd00::1]":
+            with self.assertRaises(replog.ReplogError):
+                self.with_variables({"ALL_PROXY": proxy.url}, url).append("a", b"POST http://fd00::1")
+        self.assertEqual(
+            [(request.path, request.headers["Host"], request.body) for request in proxy.requests],
+            [
+                ("http://[fd00::1]:8080/v1/stream/a", "[fd00::1]:8080", b"POST http://fd00::1"),
+                ("[fd00::1]:443", "[fd00::1]:443", b""),
+            ],
+        )
+
+    def test_a_tunnel_that_fails_has_stored_nothing_and_a_lost_response_in_one_may_have(self):
+        class Broken(socketserver.StreamRequestHandler):
+            def handle(self):
+                self.wfile.write(self.server.answer)
+                self.connection.shutdown(socket.SHUT_WR)
+                self.rfile.read()
+
+        for answer in b"", b"\5\xff", b"HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n":
+            address = self.relay(answer, Broken).url.removeprefix("http://")
+            for scheme, url in ("http", "https://replog.test"), ("socks5", "replog.test"), ("https", "replog.test"):
+                client = self.with_variables({"ALL_PROXY": f"{scheme}://{address}"}, url)
+                self.assertIn("through the proxy", str(self.raised(replog.UnavailableError, client.append, "a", 1)))
+
+        variables = {"ALL_PROXY": self.relay(None, Socks).url.replace("http://", "socks5h://ann:pw@")}
+        with mock.patch("replog._proxies._is_loopback", return_value=False):
+            self.with_variables(variables, "localhost").append(self.name, 1, create=True)
+            client = self.with_variables(variables, "localhost", patience=0)
+        with mock.patch(f"{__name__}.pipe_to_node", lambda connection: connection.recv(1 << 16)):
+            self.raised(replog.OutcomeUnknownError, client.append, self.name, 2)
+
+    def test_a_proxy_with_tls_may_have_an_authority_of_the_system(self):
+        class Secure(Exchange):
+            def setup(self):
+                self.request = context.wrap_socket(self.request, server_side=True)
+                super().setup()
+
+            def finish(self):
+                super().finish()
+                self.request.close()
+
+        system = Path(self.file(b"")).parent
+        key, certificate = system / "key", system / "proxy.pem"
+        options = "-x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=proxy".split()
+        options += ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate]
+        for command in ["req", *options], ["rehash", system]:
+            subprocess.run(["openssl", *command], check=True, capture_output=True)
+        (context := ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)).load_cert_chain(certificate, key)
+        proxy = self.relay(lambda one: connect(one) if one.method == "CONNECT" else one.forward(), Secure)
+        # httpx would trust only the file, but OpenSSL also has the system's directory
+        variables = {"ALL_PROXY": proxy.url.replace("http", "https"), "SSL_CERT_FILE": CA_FILE}
+        variables["SSL_CERT_DIR"] = str(system)
+        with mock.patch("replog._proxies._is_loopback", return_value=False):
+            for url in "http://replog.test", "https://localhost":
+                self.with_variables(variables, url).append(self.name, url, create=True)
+        self.assertEqual(self.values(), ["http://replog.test", "https://localhost"])
+        self.assertEqual(proxy.requests[-1].method, "CONNECT")
+
+    def test_tunnels_reach_the_node(self):
         self.fill(self.name, 1)
         http, socks = self.relay(connect), self.relay(None, Socks)
         for variables in {"HTTPS_PROXY": http.url}, {"ALL_PROXY": socks.url.replace("http://", "socks5://ann:pw@")}:
@@ -170,10 +243,11 @@ with replog.Client() as client:
     print(client.read({self.name!r}).values, replog.__file__)
 """
         from_git = os.environ["PACKAGE_FROM_GIT"]
-        for path, expected in ("", f"[1] {sys.prefix}"), (from_git, f"[1, 1] {from_git}"):
+        # with -S, Python has only what a plain `pip install` of the git URL has brought
+        for flag, path, expected in ("-s", "", f"[1] {sys.prefix}"), ("-S", from_git, f"[1, 1] {from_git}"):
             with tempfile.TemporaryDirectory() as outside:
                 variables = {**os.environ, "PYTHONPATH": path, "REPLOG_URL": URL, "REPLOG_TOKEN": TOKEN}
                 output = subprocess.check_output(
-                    [sys.executable, "-c", program], cwd=outside, env=variables, text=True, timeout=WAIT
+                    [sys.executable, flag, "-c", program], cwd=outside, env=variables, text=True, timeout=WAIT
                 )
             self.assertTrue(output.startswith(expected), output)

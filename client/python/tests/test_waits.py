@@ -16,6 +16,7 @@ from unittest import mock
 
 from support import (
     CA_FILE,
+    PORT,
     TLS_URL,
     TOKEN,
     URL,
@@ -25,6 +26,7 @@ from support import (
     Test,
     ask_node,
     background,
+    black_hole,
     first_then_node,
     open_sockets,
     values_of,
@@ -89,6 +91,40 @@ class Blocking(Test):
         with mock.patch("socket.getaddrinfo", hang):
             append = background(self.client("localhost:1").append, "a", 1, deadline=0.1)
             self.assertIs(type(append.exception(WAIT)), replog.UnavailableError)
+
+    def test_a_silent_or_refusing_address_leaves_its_name_to_the_next(self):
+        def look_up(host, port, *args, flags=0, **options):
+            if host != b"localhost" or flags:
+                return real(host, port, *args, flags=flags, **options)
+            return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", address) for address in addresses]
+
+        self.fill(self.name, 1)
+        real = socket.getaddrinfo
+        with black_hole() as silent, socket.socket() as refusing, mock.patch("socket.getaddrinfo", look_up):
+            refusing.bind(("127.0.0.1", 0))
+            addresses = silent, refusing.getsockname(), silent, ("127.0.0.1", PORT)
+            client, before = self.client("localhost"), len(os.listdir("/dev/fd"))
+            with mock.patch("replog._connection._CONNECT_TIMEOUT", 3600):
+                self.assertEqual(client.read(self.name, deadline=WAIT).values, [1])
+            self.assertLessEqual(len(os.listdir("/dev/fd")), before + 1)
+            addresses = silent, refusing.getsockname()
+            with mock.patch("replog._connection._CONNECT_TIMEOUT", 0.5):
+                error = self.raised(replog.UnavailableError, self.client("localhost").append, self.name, 2)
+            self.assertIn("timed out", str(error))
+
+    def test_close_ends_a_wait_where_shutdown_wakes_nobody(self):
+        """As on Windows."""
+        relay = self.relay(Exchange.stay_silent)
+        with black_hole() as (host, port), mock.patch("replog._connection._CONNECT_TIMEOUT", 3600):
+            clients = self.client(f"{host}:{port}"), self.client(relay.url)
+            loops = [background(list, client.follow("a")) for client in clients]
+            relay.silent.get(timeout=WAIT)
+            wait_for(lambda: getattr(clients[0], "target", clients[0])._cluster.transport._process().busy)
+            with mock.patch("socket.socket.shutdown"):
+                for client in clients:
+                    client.close()
+            self.assertEqual([loop.result(WAIT) for loop in loops], [[], []])
+        relay.left.get(timeout=WAIT)
 
     def test_close_ends_all_calls_and_closes_their_sockets(self):
         relay = self.relay(Exchange.stay_silent)
@@ -201,7 +237,7 @@ class Asyncio(Blocking):
             async with replog.AsyncClient(URL, token=TOKEN) as client:
                 await asyncio.gather(client.append(self.name, 1, create=True), block())
 
-        with mock.patch("replog._transport._CONNECT_TIMEOUT", 0.1):
+        with mock.patch("replog._connection._CONNECT_TIMEOUT", 0.1):
             asyncio.run(run())
         self.assertEqual(self.values(), [1])
 

@@ -10,6 +10,7 @@ from typing import TypeVar
 
 import httpx
 
+from ._connection import NoResponse
 from ._credentials import checked_token
 from ._errors import (
     ClientClosedError,
@@ -25,7 +26,7 @@ from ._errors import (
 from ._gates import Gate
 from ._outcomes import Failure, refusal, unreadable
 from ._runtime import Interrupted
-from ._transport import NoResponse, Transport
+from ._transport import Transport
 
 T = TypeVar("T")
 
@@ -36,7 +37,6 @@ Token = str | Callable[[], str | Awaitable[str]]
 _LANE_WIDTH = 32
 _TIME_AFTER_CLOSE = 2
 _LEAST_PATIENCE_IN_QUEUE = 1  # so that one lost response does not fail the calls behind it
-_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip", "User-Agent": "replog-python"}
 
 
 @dataclass
@@ -228,18 +228,19 @@ class Cluster:
             return result
 
     async def _attempt(self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
-        headers = {**_HEADERS, **{name: value for name, value in request.headers.items() if value is not None}}
+        headers = {name: value for name, value in request.headers.items() if value is not None}
         if token := self._token or await self._new_token(request):
             headers["Authorization"] = f"Bearer {token}"
         query = {name: value for name, value in request.query.items() if value is not None}
-        message = httpx.Request(request.method, url + request.path, params=query, headers=headers, content=request.body)
         self._check_time(request)
+        limits = request.timeout, self._until(request), request.outlives_close
         try:
             response = await self.transport.exchange(
-                url, message, request.timeout, self._until(request), request.outlives_close
+                url, request.method, request.path, *limits, params=query, headers=headers, content=request.body
             )
         except NoResponse as error:
-            return Failure(named(UnavailableError, str(error), request.stream), error.was_sent, error.was_sent)
+            text = f"no response from {self.transport.describe(url)}: {error}"
+            return Failure(named(UnavailableError, text, request.stream), error.was_sent, error.was_sent)
         if not response.is_success:
             return refusal(self.transport.describe(url), response, request.stream)
         try:

@@ -1,181 +1,140 @@
-"""One HTTP/1.1 connection, on a socket that the client owns.
+"""One connection: a client of httpx, whose network is one Socket.
 
-The pools of httpx hide their sockets. With them, `close` could not wake a reader, a forked child could not drop its
-copies, and a cancelled task would leave a socket open. So h11 speaks the protocol here, and httpx only builds and
-decodes the messages.
+Requests take the whole way through httpx, because mocks and tracers hook into it at different depths.
 """
 
-import encodings.idna  # noqa: F401  a child would wait for ever for an import that another thread has begun
-import os
-import socket
 import ssl
-import threading
-import time
-from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import Any, TypeVar
+from http.cookiejar import CookieJar
+from typing import Any
 
-import h11
+import httpcore
 import httpx
+import socksio
 
-from ._runtime import Runtime
+from ._proxies import Proxy, is_handshake, with_brackets
+from ._runtime import Runtime, finish
+from ._socket import Socket, Tls
 
-T = TypeVar("T")
-
-_RECORDS = 1 << 18
-
-# A fork waits for the step of OpenSSL that runs, so that the child inherits none of its locks. No step blocks.
-_openssl = threading.RLock()
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(before=_openssl.acquire, after_in_parent=_openssl.release, after_in_child=_openssl.release)
+_CONNECT_TIMEOUT = 5
+_HEADERS = {"Accept-Encoding": "gzip", "User-Agent": "replog-python"}
+_LIMITS = httpx.Limits(max_connections=1, keepalive_expiry=None)
+_NOT_SENT = httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError
 
 
-class _Tls:
-    def __init__(self, below: "Connection | _Tls", context: ssl.SSLContext, host: str) -> None:
-        self._below = below
-        self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
-        with _openssl:
-            self._session = context.wrap_bio(self._incoming, self._outgoing, server_hostname=host)
-
-    async def shake_hands(self) -> None:
-        await self._run(self._session.do_handshake)
-
-    async def write(self, data: bytes) -> None:
-        for start in range(0, len(data), _RECORDS):
-            await self._run(self._session.write, data[start : start + _RECORDS])
-            await self._below.write(self._outgoing.read())
-
-    async def read(self) -> bytes:
-        try:
-            return await self._run(self._session.read, _RECORDS)
-        except ssl.SSLEOFError:  # h11 knows whether the response is whole
-            return b""
-
-    async def _run(self, step: Callable[..., T], *args: Any) -> T:
-        while True:
-            with suppress(ssl.SSLWantReadError), _openssl:
-                return step(*args)
-            await self._below.write(self._outgoing.read())
-            if data := await self._below.read():
-                self._incoming.write(data)
-            else:
-                self._incoming.write_eof()
+class NoResponse(Exception):
+    def __init__(self, text: str, was_sent: bool) -> None:
+        super().__init__(text)
+        self.was_sent = was_sent
 
 
 class Connection:
-    """One call uses it at a time. Failures are OSError and h11.ProtocolError."""
+    """One call uses it at a time. Only its socket needs closing."""
 
-    def __init__(self, runtime: Runtime, url: str) -> None:
-        self._socket: socket.socket | None = None
+    def __init__(
+        self, runtime: Runtime, url: str, trust: ssl.SSLContext, proxy: Proxy | None, cookies: CookieJar
+    ) -> None:
+        self.socket = Socket(runtime)
         self.url = url
         self.loop = runtime.loop()
-        self.idle_since: float | None = None
-        """Is set while the connection can take another request."""
-        self.timeout = 0.0
-        """The longest silence."""
-        self.until = 0.0
-        self._tls: _Tls | None = None
-        self._runtime = runtime
-        self._lock = threading.RLock()  # or else `abort` could hit the next socket with the same number
-        self._is_aborted = False
+        self.idle_since = 0.0
+        self._network = _Network(self.socket, httpx.URL(url).raw_host if proxy else b"")
+        route: dict[str, Any] = {"verify": trust, "limits": _LIMITS, "proxy": proxy and proxy.for_httpx}
+        transport: Any = httpx.AsyncHTTPTransport(**route) if self.loop else httpx.HTTPTransport(**route)
+        # httpx has no option for this
+        transport._pool._network_backend = self._network if self.loop else _BlockingNetwork(self._network)
+        self._http = (httpx.AsyncClient if self.loop else httpx.Client)(
+            transport=transport, headers=_HEADERS, cookies=cookies, timeout=None, trust_env=False
+        )
 
-    @property
-    def top(self) -> "Connection | _Tls":
-        """Reads and writes through all layers of TLS."""
-        return self._tls or self
-
-    async def connect(self, addresses: Iterable[tuple[Any, ...]]) -> None:
-        failure = OSError("the host has no address")
-        for family, kind, protocol, _, address in addresses:
-            try:
-                self._socket = socket.socket(family, kind, protocol)
-                self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                return await self._runtime.connect(self._socket, address, self._seconds())
-            except OSError as error:
-                self.close()
-                failure = error
-        raise failure
-
-    async def start_tls(self, context: ssl.SSLContext, url: httpx.URL) -> None:
-        self._tls = _Tls(self.top, context, url.raw_host.decode())
-        await self._tls.shake_hands()
-
-    async def exchange(
-        self, method: str, target: bytes, headers: list[tuple[bytes, bytes]], body: bytes
-    ) -> tuple[h11.Response, bytes]:
-        self.idle_since = None
-        http = h11.Connection(h11.CLIENT, max_incomplete_event_size=100 << 10)
-        events = h11.Request(method=method, target=target, headers=headers), h11.Data(body), h11.EndOfMessage()
-        is_sent = False
-        with suppress(ConnectionError):  # a node may refuse a request before it has read the body
-            await self.top.write(b"".join(http.send(event) or b"" for event in events))
-            is_sent = True
-        head, parts = None, []
-        while True:
-            event = http.next_event()
-            if event is h11.NEED_DATA:
-                data = await self.top.read()
-                if not data and head is None:
-                    raise ConnectionError("the connection has ended without a response")
-                http.receive_data(data)
-            elif isinstance(event, h11.Response):
-                head = event
-            elif isinstance(event, h11.Data):
-                parts.append(event.data)
-            elif not isinstance(event, h11.InformationalResponse):
-                break
-        if head is None:
-            raise ConnectionError("the server has switched to another protocol")
-        if is_sent and http.their_state is h11.DONE and http.trailing_data == (b"", False):
-            self.idle_since = time.monotonic()
-        return head, b"".join(parts)
-
-    async def write(self, data: bytes) -> None:
-        assert self._socket
-        rest = memoryview(data)
-        while rest:
-            rest = rest[await self._runtime.send(self._socket, rest, self._seconds()) :]
-
-    async def read(self) -> bytes:
-        assert self._socket
-        data = await self._runtime.receive(self._socket, self._seconds())
-        if not data and self._is_aborted:
-            raise ConnectionAbortedError("the client is closed")
-        return data
-
-    def is_silent(self) -> bool:
-        """An idle connection that has something to read has been closed by the other side."""
-        assert self._socket
+    async def exchange(self, method: str, path: str, timeout: float, until: float, **parts: Any) -> httpx.Response:
+        self.socket.begin_call(until)
+        self.socket.timeout = self._network.timeout = timeout
         try:
-            self._socket.setblocking(False)
-            self._socket.recv(1, socket.MSG_PEEK)
-        except OSError as error:
-            return isinstance(error, BlockingIOError)
-        return False
-
-    def abort(self) -> None:
-        """Wakes the call that uses the connection, from any thread. That call then closes it."""
-        with self._lock, suppress(OSError):  # it is not connected
-            self._is_aborted = True
-            if self._socket:
-                self._socket.shutdown(socket.SHUT_RDWR)
-
-    def close(self) -> None:
-        with self._lock, suppress(OSError):  # the other side has reset it
-            if self._socket:
-                self._socket.close()
-
-    def disown(self) -> None:
-        """Closes a forked child's copy of the socket. That sends nothing, so the parent's connection stays."""
-        self._lock = threading.RLock()
-        self.close()
+            if isinstance(self._http, httpx.AsyncClient):
+                return await self._http.request(method, self.url + path, **parts)
+            return self._http.request(method, self.url + path, **parts)
+        except httpx.LocalProtocolError as error:
+            raise ValueError(f"the request is not valid: {error}") from error
+        except (httpx.RequestError, socksio.SOCKSError) as error:
+            raise NoResponse(repr(error), not self._network.is_opening and not isinstance(error, _NOT_SENT)) from error
 
     def __del__(self) -> None:
-        self.disown()
+        self.socket.disown()
 
-    def _seconds(self) -> float:
-        if self._is_aborted:
-            raise ConnectionAbortedError("the client is closed")
-        if (left := self.until - time.monotonic()) <= 0:
-            raise TimeoutError("timed out")
-        return min(self.timeout, left)
+
+class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
+    """Serves httpcore as its backend, and as the one stream of that backend. The socket has its own timeouts."""
+
+    def __init__(self, socket: Socket, proxied_host: bytes) -> None:
+        self.is_opening = False
+        """Nothing but handshakes has left."""
+        self.timeout = 0.0
+        self._socket = socket
+        self._top: Socket | Tls = socket
+        self._proxied_host = proxied_host
+        self._unsent: list[bytes] = []
+
+    async def connect_tcp(self, host: str, port: int, *_: Any, **__: Any) -> "_Network":
+        self.is_opening, self._top, self._socket.timeout = True, self._socket, _CONNECT_TIMEOUT
+        try:
+            await self._socket.connect(host, port)
+        except OSError as error:
+            raise _translated(error, httpcore.ConnectError, httpcore.ConnectTimeout) from error
+        return self
+
+    async def start_tls(
+        self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
+    ) -> "_Network":
+        try:
+            self._top = Tls(self._top, ssl_context, server_hostname)
+            await self._top.shake_hands()
+        except OSError as error:
+            raise _translated(error, httpcore.ConnectError, httpcore.ConnectTimeout) from error
+        return self
+
+    async def write(self, buffer: bytes, timeout: float | None = None) -> None:
+        """The next `read` sends the data, so that a head and its body share a packet."""
+        self._unsent.append(buffer if self._unsent else with_brackets(buffer, self._proxied_host))
+
+    async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
+        data, self._unsent = b"".join(self._unsent), []
+        if data and self.is_opening and not is_handshake(data):
+            self.is_opening, self._socket.timeout = False, self.timeout
+        try:
+            with suppress(ConnectionError):  # a node may refuse a request before it has read the body
+                await self._top.write(data)
+            return await self._top.read()
+        except OSError as error:
+            raise _translated(error, httpcore.ReadError, httpcore.ReadTimeout) from error
+
+    async def aclose(self) -> None:
+        self._socket.close()
+
+
+class _BlockingNetwork(httpcore.NetworkBackend, httpcore.NetworkStream):
+    def __init__(self, network: _Network) -> None:
+        self._network = network
+
+    def connect_tcp(self, host: str, port: int, *_: Any, **__: Any) -> "_BlockingNetwork":
+        finish(self._network.connect_tcp(host, port))
+        return self
+
+    def start_tls(
+        self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
+    ) -> "_BlockingNetwork":
+        finish(self._network.start_tls(ssl_context, server_hostname))
+        return self
+
+    def write(self, buffer: bytes, timeout: float | None = None) -> None:
+        finish(self._network.write(buffer))
+
+    def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
+        return finish(self._network.read(max_bytes))
+
+    def close(self) -> None:
+        finish(self._network.aclose())
+
+
+def _translated(error: OSError, kind: type[Exception], kind_of_timeout: type[Exception]) -> Exception:
+    return (kind_of_timeout if isinstance(error, TimeoutError) else kind)(str(error))

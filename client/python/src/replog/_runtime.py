@@ -5,18 +5,24 @@ so `finish` runs them to their end without an event loop. Each `until` is a time
 """
 
 import asyncio
+import importlib
 import inspect
+import os
+import selectors
 import socket
 import threading
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coroutine, Iterator
 from contextlib import suppress
 from typing import Any, Protocol, TypeVar, cast
+
+import anyio
 
 T = TypeVar("T")
 
 _CHUNK = 1 << 16
 _LONGEST_WAIT = 3600
+_SLICE = 0.1  # a thread that waits for a socket looks at its alarm this often
 _TURNS_AFTER_TIMEOUT = 3  # a loop that was blocked needs these to notice that a socket is ready
 
 
@@ -35,18 +41,33 @@ class Alarm(Protocol):
     async def wait(self, until: float) -> None: ...
 
 
+class Dialer(Protocol):
+    """Connects several sockets at once."""
+
+    def add(self, sock: socket.socket, address: Any) -> None: ...
+
+    def is_waiting(self) -> bool: ...
+
+    async def wait(self, until: float, alarm: Alarm) -> socket.socket | None:
+        """Returns the next socket that connects, or raises the next failure. Returns None at the alarm or `until`."""
+
+    async def close(self) -> None:
+        """Lets go of all sockets, so that their owner may close them."""
+
+
 class Runtime(Protocol):
     def loop(self) -> object:
         """Returns the caller's event loop, if the runtime needs one."""
 
     def alarm(self) -> Alarm: ...
 
-    async def connect(self, sock: socket.socket, address: Any, seconds: float) -> None: ...
+    def dialer(self) -> Dialer: ...
 
-    async def send(self, sock: socket.socket, data: memoryview, seconds: float) -> int:
-        """Sends a part of the data, and returns its length."""
+    async def send(self, sock: socket.socket, data: memoryview, until: float, alarm: Alarm) -> int:
+        """Sends a part of the data, and returns its length. Raises TimeoutError at the alarm or at `until`."""
 
-    async def receive(self, sock: socket.socket, seconds: float) -> bytes: ...
+    async def receive(self, sock: socket.socket, until: float, alarm: Alarm) -> bytes:
+        """Raises TimeoutError at the alarm or at `until`."""
 
     async def call(self, function: Callable[[], Any]) -> Any:
         """Calls a function of the user."""
@@ -77,6 +98,31 @@ class _ThreadAlarm:
             self._lock.acquire(timeout=min(left, _LONGEST_WAIT))
 
 
+class _ThreadDialer:
+    def __init__(self) -> None:
+        self._selector = selectors.DefaultSelector()
+
+    def add(self, sock: socket.socket, address: Any) -> None:
+        with suppress(BlockingIOError):  # it has begun
+            sock.connect(address)
+        self._selector.register(sock, selectors.EVENT_WRITE, sock)
+
+    def is_waiting(self) -> bool:
+        return bool(self._selector.get_map())
+
+    async def wait(self, until: float, alarm: Alarm) -> socket.socket | None:
+        for seconds in _slices(until, alarm):
+            for key, _ in self._selector.select(seconds):
+                sock: socket.socket = self._selector.unregister(key.fileobj).data
+                if code := sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+                    raise OSError(code, os.strerror(code))
+                return sock
+        return None
+
+    async def close(self) -> None:
+        self._selector.close()
+
+
 class Blocking:
     def loop(self) -> object:
         return None
@@ -84,17 +130,14 @@ class Blocking:
     def alarm(self) -> Alarm:
         return _ThreadAlarm()
 
-    async def connect(self, sock: socket.socket, address: Any, seconds: float) -> None:
-        sock.settimeout(seconds)
-        sock.connect(address)
+    def dialer(self) -> Dialer:
+        return _ThreadDialer()
 
-    async def send(self, sock: socket.socket, data: memoryview, seconds: float) -> int:
-        sock.settimeout(seconds)
-        return sock.send(data)
+    async def send(self, sock: socket.socket, data: memoryview, until: float, alarm: Alarm) -> int:
+        return _in_slices(sock, lambda: sock.send(data), until, alarm)
 
-    async def receive(self, sock: socket.socket, seconds: float) -> bytes:
-        sock.settimeout(seconds)
-        return sock.recv(_CHUNK)
+    async def receive(self, sock: socket.socket, until: float, alarm: Alarm) -> bytes:
+        return _in_slices(sock, lambda: sock.recv(_CHUNK), until, alarm)
 
     async def call(self, function: Callable[[], Any]) -> Any:
         result = function()
@@ -113,19 +156,53 @@ class Blocking:
         return lambda: None
 
 
+def _in_slices(sock: socket.socket, operation: Callable[[], T], until: float, alarm: Alarm) -> T:
+    for seconds in _slices(until, alarm):
+        sock.settimeout(seconds)
+        with suppress(TimeoutError):
+            return operation()
+    raise TimeoutError("timed out")
+
+
+def _slices(until: float, alarm: Alarm) -> Iterator[float]:
+    while not alarm.has_rung and (left := until - time.monotonic()) > 0:
+        yield min(left, _SLICE)
+
+
 class _LoopAlarm:
     def __init__(self) -> None:
         self.has_rung = False
-        self._future: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self.future: asyncio.Future[None] = asyncio.get_running_loop().create_future()
 
     def ring(self) -> None:
         self.has_rung = True
         with suppress(RuntimeError):  # the loop is closed
-            self._future.get_loop().call_soon_threadsafe(self._future.cancel)
+            self.future.get_loop().call_soon_threadsafe(self.future.cancel)
 
     async def wait(self, until: float) -> None:
         while not self.has_rung and (left := until - time.monotonic()) > 0:
-            await asyncio.wait([self._future], timeout=min(left, _LONGEST_WAIT))
+            await asyncio.wait([self.future], timeout=min(left, _LONGEST_WAIT))
+
+
+class _LoopDialer:
+    def __init__(self) -> None:
+        self._attempts: dict[asyncio.Future[None], socket.socket] = {}
+
+    def add(self, sock: socket.socket, address: Any) -> None:
+        self._attempts[asyncio.ensure_future(asyncio.get_running_loop().sock_connect(sock, address))] = sock
+
+    def is_waiting(self) -> bool:
+        return bool(self._attempts)
+
+    async def wait(self, until: float, alarm: Alarm) -> socket.socket | None:
+        if not (attempt := await _first_of(self._attempts, until, alarm)):
+            return None
+        sock = self._attempts.pop(attempt)
+        attempt.result()
+        return sock
+
+    async def close(self) -> None:
+        await _cancel(*self._attempts)
 
 
 class Asyncio:
@@ -133,6 +210,10 @@ class Asyncio:
 
     def __init__(self) -> None:
         self._tasks: set[asyncio.Task[None]] = set()  # a loop has only weak references to them
+        # httpcore would import these in the first call, and a child would wait for ever for an import of another thread
+        _ = anyio.CancelScope, anyio.Event, anyio.Lock
+        with suppress(ModuleNotFoundError):  # the name is private
+            importlib.import_module("anyio._backends._asyncio")
 
     def loop(self) -> object:
         return asyncio.get_running_loop()
@@ -140,18 +221,17 @@ class Asyncio:
     def alarm(self) -> Alarm:
         return _LoopAlarm()
 
-    async def connect(self, sock: socket.socket, address: Any, seconds: float) -> None:
-        sock.setblocking(False)
-        await _within(seconds, asyncio.get_running_loop().sock_connect(sock, address))
+    def dialer(self) -> Dialer:
+        return _LoopDialer()
 
-    async def send(self, sock: socket.socket, data: memoryview, seconds: float) -> int:
+    async def send(self, sock: socket.socket, data: memoryview, until: float, alarm: Alarm) -> int:
         with suppress(BlockingIOError):
             return sock.send(data)
-        await _within(seconds, asyncio.get_running_loop().sock_sendall(sock, part := data[:_CHUNK]))
+        await _within(asyncio.get_running_loop().sock_sendall(sock, part := data[:_CHUNK]), until, alarm)
         return len(part)
 
-    async def receive(self, sock: socket.socket, seconds: float) -> bytes:
-        return await _within(seconds, asyncio.get_running_loop().sock_recv(sock, _CHUNK))
+    async def receive(self, sock: socket.socket, until: float, alarm: Alarm) -> bytes:
+        return await _within(asyncio.get_running_loop().sock_recv(sock, _CHUNK), until, alarm)
 
     async def call(self, function: Callable[[], Any]) -> Any:
         result = function()
@@ -194,14 +274,11 @@ class Asyncio:
         return task.cancel
 
 
-async def _within(seconds: float, operation: Awaitable[T]) -> T:
+async def _within(operation: Awaitable[T], until: float, alarm: Alarm) -> T:
     """Ends only when the loop has let go of the socket. Before Python 3.12, wait_for can swallow a cancellation."""
     task = asyncio.ensure_future(operation)
     try:
-        await asyncio.wait([task], timeout=seconds)
-        for _ in range(_TURNS_AFTER_TIMEOUT):
-            if not task.done():
-                await asyncio.sleep(0)
+        await _first_of([task], until, alarm)
     except asyncio.CancelledError:
         await _cancel(task)
         raise
@@ -212,9 +289,24 @@ async def _within(seconds: float, operation: Awaitable[T]) -> T:
     return task.result()
 
 
-async def _cancel(task: asyncio.Future[Any]) -> None:
-    task.cancel()
-    await asyncio.gather(task, return_exceptions=True)
+async def _first_of(tasks: Collection[asyncio.Future[Any]], until: float, alarm: Alarm) -> asyncio.Future[Any] | None:
+    """Returns a task that is done, or None at the alarm or at `until`."""
+    turns = _TURNS_AFTER_TIMEOUT
+    while not (done := next((task for task in tasks if task.done()), None)) and turns:
+        if not alarm.has_rung and (left := until - time.monotonic()) > 0:
+            events = [*tasks, cast(_LoopAlarm, alarm).future]
+            await asyncio.wait(events, timeout=min(left, _LONGEST_WAIT), return_when=asyncio.FIRST_COMPLETED)
+        else:
+            turns -= 1
+            await asyncio.sleep(0)
+    return done
+
+
+async def _cancel(*tasks: asyncio.Future[Any]) -> None:
+    for task in tasks:
+        task.cancel()
+    if tasks:
+        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 def finish(work: Awaitable[T]) -> T:

@@ -8,6 +8,7 @@ import io.replog.trust.TestJwt;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -73,8 +74,31 @@ class PythonClientIT {
   @ParameterizedTest
   @MethodSource("modules")
   void thePackagePassesItsTests(String module) {
+    passes(module, Map.of());
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @MethodSource("modules")
+  void itPassesThemOnUvloop(String module) {
+    passes(module, Map.of("EVENT_LOOP", "uvloop"));
+  }
+
+  /** The package sets a private member of httpx, so each version needs a test. */
+  @Tag("full")
+  @ParameterizedTest
+  @MethodSource("modules")
+  void itPassesThemWithTheLowestHttpx(String module) {
+    Path lowest = PrintedPrograms.LIBRARIES.resolve("lowest");
+    assertThat(lowest.resolve("httpx")).isDirectory();
+    passes(module, Map.of("PYTHONPATH", "" + lowest));
+  }
+
+  private static void passes(String module, Map<String, String> variant) {
+    Map<String, String> variables = new HashMap<>(environment);
+    variables.putAll(variant);
     Processes.Finished run =
-        processes.shell(environment, "exec \"$PYTHON\" client/python/tests " + module);
+        processes.shell(variables, "exec \"$PYTHON\" client/python/tests " + module);
 
     assertThat(run.exitCode()).as(run.err()).isZero();
     assertThat(run.err()).containsPattern("Ran [1-9]\\d* tests").endsWith("\nOK\n");

@@ -76,9 +76,10 @@ export class Replog {
         throw mayPass ? new Error(`${status} ${text}`) : new Refused(`${status} ${text}`);
       } catch (failure) {
         if (failure instanceof Refused && isInDoubt) throw new Error(`an earlier attempt may be stored: ${failure.message}`);
-        if (failure instanceof Refused || performance.now() > deadline) throw failure;
+        if (failure instanceof Refused) throw failure;
+        if (url === this.urls[0]) this.#nextNode(); // unless a parallel call has moved on
+        if (performance.now() > deadline) throw failure;
       }
-      if (url === this.urls[0]) this.#nextNode(); // unless a parallel call has moved on
       await new Promise((resume) => setTimeout(resume, 500));
     }
   }

@@ -7,7 +7,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import http.client
+import ipaddress
 import json
 import os
 import sys
@@ -60,8 +62,8 @@ class Replog:
         refusal = Refused
         while True:
             request = urllib.request.Request(self.urls[0] + path, body, {**self.headers, "Accept": accept})
-            is_local = urllib.parse.urlsplit(self.urls[0]).hostname in ("localhost", "127.0.0.1", "::1")
-            opener = urllib.request.build_opener(urllib.request.ProxyHandler({} if is_local else None))
+            is_direct = _needs_no_proxy(urllib.parse.urlsplit(self.urls[0]).hostname or "")
+            opener = urllib.request.build_opener(urllib.request.ProxyHandler({} if is_direct else None))
             try:
                 with opener.open(request, timeout=15) as response:
                     if response.status != 202:
@@ -75,13 +77,22 @@ class Replog:
             except (OSError, http.client.HTTPException) as error:
                 failure = str(error)
             refusal = Unknown if body else Refused
-            if time.monotonic() > deadline:
-                raise TimeoutError(f"{self.urls[0]}: {failure}")
             self._next_node()
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"{self.urls[-1]}: {failure}")
             time.sleep(0.5)
 
     def _next_node(self) -> None:
         self.urls = self.urls[1:] + self.urls[:1]
+
+
+def _needs_no_proxy(host: str) -> bool:
+    """urllib follows NO_PROXY itself, but not its networks, such as 10.0.0.0/8."""
+    for entry in urllib.request.getproxies().get("no", "").split(","):
+        with contextlib.suppress(ValueError):  # one of them is a name
+            if ipaddress.ip_address(host) in ipaddress.ip_network(entry.strip(), strict=False):
+                return True
+    return host in ("localhost", "127.0.0.1", "::1")
 
 
 if __name__ == "__main__":

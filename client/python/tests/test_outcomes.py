@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from unittest import mock
 
-from support import CHECKOUT, TOKEN, URL, Reply, Test, first_then_node
+from support import CHECKOUT, PORT, TOKEN, URL, Reply, Test, first_then_node
 
 import replog
 
@@ -177,3 +177,11 @@ class Recipe(Test):
         with mock.patch.dict(os.environ, http_proxy=proxy.url):
             sequence = recipe.Replog([URL], TOKEN).append(self.name, self.name)
         self.assertEqual([one.text for one in self.node.read_messages(sequence)].count(self.name), 1)
+
+        with mock.patch.dict(os.environ, http_proxy=proxy.url, no_proxy="a, 127.0.0.0/8"):
+            self.raised(TimeoutError, recipe.Replog([f"http://127.0.0.2:{PORT}"], patience=0).append, "a", "a")
+        self.assertEqual(proxy.requests, [])
+
+        log = recipe.Replog([self.relay(lambda _: None).url, URL], TOKEN, patience=0)
+        self.raised(TimeoutError, log.append, self.name, self.name)
+        self.assertEqual(log.append(self.name, self.name), sequence)

@@ -50,7 +50,7 @@ export class Client {
     this.#appends = new Appends(this.#cluster);
   }
 
-  /** The node that has answered last. */
+  /** The node that gets the next call: the one that has served a call last, unless it has been silent since. */
   get url(): string {
     return this.#cluster.url;
   }

@@ -54,17 +54,17 @@ const REQUESTS_IN_A_LANE = 64;
 const SLOW_MS = 1000;
 const LONGEST_PAUSE_AFTER_MISHAP_MS = 10_000;
 
-/** Stays with the node that has answered last. */
+/** A node that serves a call comes first for the next ones, and a silent node comes last. */
 export class Cluster {
   readonly warn: (text: string, cause?: unknown) => void;
   readonly tokens: Tokens;
-  readonly #urls: string[];
+  /** In the order in which the next call tries them. */
+  #urls: string[];
   readonly #patienceMs: number;
   readonly #fetch: NonNullable<ClientOptions["fetch"]>;
   readonly #lanes = { reads: new Queue(REQUESTS_IN_A_LANE), writes: new Queue(REQUESTS_IN_A_LANE), messages: new Queue(REQUESTS_IN_A_LANE) };
   /** A browser sends a request again if its response is lost, and shows only the last response. */
   readonly #isInBrowser = "document" in globalThis || "WorkerGlobalScope" in globalThis;
-  #current = 0;
   #hasReachedNode = false;
   #hasBeenServed = false;
   #isInOutage = false;
@@ -79,7 +79,7 @@ export class Cluster {
   }
 
   get url(): string {
-    return this.#urls[this.#current] ?? "";
+    return this.#urls[0] ?? "";
   }
 
   /** Returns what `parse` makes of the first response with a status of 2xx. */
@@ -97,14 +97,16 @@ export class Cluster {
   }
 
   async #repeat<T>(request: Request<T>): Promise<T> {
-    const ready = this.#urls.map(() => 0); // when each node's Retry-After ends
-    let [node, failures, hasRenewed] = [this.#current, 0, false];
+    const urls = this.#urls;
+    const ready = urls.map(() => 0); // when each node's Retry-After ends
+    let [node, failures, hasRenewed] = [0, 0, false];
     let cause: ReplogError | undefined;
     for (;;) {
-      const token = await this.#token(request);
-      const result = await this.#attemptInLane(this.#urls[node] ?? "", request, token);
+      const [url = "", token] = [urls[node], await this.#token(request)];
+      const result = await this.#attemptInLane(url, request, token);
       if ("value" in result) {
-        [this.#current, this.#hasReachedNode, this.#hasBeenServed] = [node, true, true];
+        this.#putFirst(url);
+        [this.#hasReachedNode, this.#hasBeenServed] = [true, true];
         if (this.#isInOutage) this.warn("the cluster is back");
         this.#isInOutage = false;
         return result.value;
@@ -118,11 +120,12 @@ export class Cluster {
       ready[node] = now + (result.retryAfterMs ?? 0);
       node = nextNode(node, ready, now);
       const resume = Math.max(ready[node] ?? 0, now + Math.min(10 * 2 ** failures++, 500));
-      if (!this.#isTransient(result, request, failures)) {
-        if (this.#isMishap(result) && (await outlast(request, result.error))) continue;
+      const isTransient = this.#isTransient(result, request, failures);
+      if (!isTransient && this.#isMishap(result) && (await outlast(request, result.error))) continue;
+      if (!isTransient || resume - began >= request.patienceMs) {
+        if (result.error instanceof UnavailableError) this.#putLast(url); // a call without patience would never get past this node
         throw cause;
       }
-      if (resume - began >= request.patienceMs) throw cause;
       if (now - began >= 1000 && !this.#isInOutage) {
         this.#isInOutage = true;
         this.warn(`waiting for the cluster: ${cause.message}`);
@@ -130,6 +133,14 @@ export class Cluster {
       if (now - began >= 1000 && request.takesTurns && cause.status === 503) throw cause;
       if (!(await pause(request, resume))) throw cause;
     }
+  }
+
+  #putFirst(url: string): void {
+    this.#urls = [...this.#urls].sort((one, other) => Number(other === url) - Number(one === url));
+  }
+
+  #putLast(url: string): void {
+    this.#urls = [...this.#urls].sort((one, other) => Number(one === url) - Number(other === url));
   }
 
   #isTransient({ error, wasSent, isUnknown }: Failure, call: Call, failures: number): boolean {
@@ -194,6 +205,7 @@ export class Cluster {
       const response = await this.#fetch(url + path + (query && `?${query}`), { method, headers, body, signal: attempt.signal, redirect: "manual" });
       answer = { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) };
     } catch (error) {
+      if (request.lane || !signal?.aborted) this.#putLast(url); // a healthy node lets followers and workers wait too
       return absence(url, error, stream);
     } finally {
       clearTimeout(timer);

@@ -74,16 +74,15 @@ def until(deadline: float | None) -> float:
 
 
 class Cluster:
-    """Stays with the node that has answered last. Threads may share it."""
+    """A node that serves a call comes first for the next ones, and a silent node comes last. Threads may share it."""
 
     def __init__(self, transport: Transport, urls: list[str], token: Token | None, patience: float) -> None:
         self.transport = transport
         self.runtime = transport.runtime
-        self._urls = urls
+        self._urls = urls  # in the order in which the next call tries them
         self._patience = patience
         self._token_source = token if callable(token) else None
         self._token = None if token is None or callable(token) else checked_token(token)
-        self._current = 0
         self._has_reached_node = False
         self._has_been_served = False
         self._is_in_outage = False
@@ -151,14 +150,16 @@ class Cluster:
 
     async def _repeat(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
         patience = self._patience if request.patience is None else request.patience
-        ready = [0.0] * len(self._urls)  # when each node's Retry-After ends
-        node, failures, has_renewed = self._current, 0, False
+        urls = self._urls
+        ready = [0.0] * len(urls)  # when each node's Retry-After ends
+        node, failures, has_renewed = 0, 0, False
         cause: ReplogError | None = None
         while True:
             self._check_time(request, cause)
-            result = await self._attempt_in_lane(self._urls[node], request, parse)
+            result = await self._attempt_in_lane(url := urls[node], request, parse)
             if not isinstance(result, Failure):
-                self._current, self._has_reached_node, self._has_been_served = node, True, True
+                self._put_first(url)
+                self._has_reached_node, self._has_been_served = True, True
                 if self._is_in_outage:
                     self._is_in_outage = False
                     log.warning("the cluster is back")
@@ -181,6 +182,8 @@ class Cluster:
             if not (
                 self._is_transient(result, request, failures) and (request.is_endless or resume - began < patience)
             ):
+                if isinstance(result.error, UnavailableError):  # a call without patience would never get past this node
+                    self._put_last(url)
                 raise cause
             if now - began >= 1 and not self._is_in_outage:
                 self._is_in_outage = True
@@ -192,6 +195,12 @@ class Cluster:
                 await self.transport.pause(min(resume, now + 0.5, self._until(request)), request.outlives_close)
             if request.gives_up():
                 raise cause
+
+    def _put_first(self, url: str) -> None:
+        self._urls = sorted(self._urls, key=lambda other: other != url)
+
+    def _put_last(self, url: str) -> None:
+        self._urls = sorted(self._urls, key=lambda other: other == url)
 
     def _until(self, request: Request) -> float:
         closed_at = self.transport.closed_at
@@ -238,7 +247,14 @@ class Cluster:
             response = await self.transport.exchange(
                 url, request.method, request.path, *limits, params=query, headers=headers, content=request.body
             )
-        except NoResponse as error:
+        except (ValueError, httpx.InvalidURL):  # the request's own fault
+            raise
+        except BaseException as error:  # also a cancellation, which is how asyncio's timeouts end a call
+            is_cut_short = not isinstance(error, NoResponse) or self.is_closed or time.monotonic() >= request.until
+            if request.lane or not is_cut_short:  # a healthy node lets followers and workers wait too
+                self._put_last(url)
+            if not isinstance(error, NoResponse):
+                raise
             text = f"no response from {self.transport.describe(url)}: {error}"
             return Failure(named(UnavailableError, text, request.stream), error.was_sent, error.was_sent)
         if not response.is_success:

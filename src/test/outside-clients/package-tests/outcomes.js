@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { runInNewContext } from "node:vm";
 import { NOW, NotFoundError, ReplogError, StreamClosedError } from "replog";
-import { CHECKOUT, TOKEN, connect, direct, html, listen, problem, relay, streamOf, valuesOf } from "./support.js";
+import { CHECKOUT, NODE, TOKEN, connect, direct, html, listen, problem, relay, streamOf, valuesOf } from "./support.js";
 
 const { answers, cases } = JSON.parse(readFileSync(`${CHECKOUT}/src/test/resources/client-outcomes.json`, "utf8"));
 const ERRORS = {
@@ -215,4 +215,8 @@ test("the one-file recipe calls only a certain failure Refused, and outlasts a c
 
   const cutting = await relay(t, async ({ forward }, count) => (count === 1 ? { ...(await forward()), chunksUpTo: 10 } : undefined));
   assert.equal((await new Replog([cutting.url], TOKEN).follow().next()).value.sequence, 1);
+
+  const impatient = new Replog([(await relay(t, () => "drop")).url, NODE], TOKEN, 0);
+  await assert.rejects(impatient.append(text, text), (error) => !(error instanceof Refused));
+  assert.ok((await impatient.append(text, text)) > 0);
 });

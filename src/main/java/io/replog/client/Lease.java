@@ -42,7 +42,7 @@ final class Lease {
 
   /** Returns false if the lease has ended. */
   boolean renew() throws ClientException {
-    return send(retries.call(Kind.READ), "renew", out -> {});
+    return send(retries.call(Kind.POLL), "renew", out -> {});
   }
 
   void release() throws ClientException {

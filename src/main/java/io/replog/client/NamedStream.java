@@ -353,7 +353,7 @@ public final class NamedStream {
     String target = path + "?" + start;
     String[] live = {cursor == null ? "" : "&live=long-poll&cursor=" + encode(cursor)};
     return retries.send(
-        Kind.READ,
+        cursor == null ? Kind.READ : Kind.POLL,
         node -> {
           try {
             return answer(node, request(node, "GET", target + live[0], NO_BODY));

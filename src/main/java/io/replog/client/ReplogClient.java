@@ -42,6 +42,7 @@ public final class ReplogClient implements AutoCloseable {
   private final Limits limits;
   private final Map<URI, ReplogClient> others = new HashMap<>();
   private final CountDownLatch closed = new CountDownLatch(1);
+  private final NodeOrder nodeOrder = new NodeOrder();
   private final Failover failover;
   private final Retries retries;
 
@@ -566,6 +567,10 @@ public final class ReplogClient implements AutoCloseable {
     return node.equals(url()) || closed.getCount() == 0
         ? transport
         : others.computeIfAbsent(node, this::at).transport;
+  }
+
+  NodeOrder nodeOrder() {
+    return nodeOrder;
   }
 
   Limits limits() {

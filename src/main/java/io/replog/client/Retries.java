@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The retry policy of every call: which failure is repeated, on which node, and after which pause.
- * It stays with the node that answered last. If no node has ever answered, it tries each only once,
- * so that a wrong URL fails at once; only a worker waits for its first node. Thread-safe.
+ * A node that serves a call comes first for the next ones, and a silent node comes last. If no node
+ * has ever answered, it tries each only once, so that a wrong URL fails at once; only a worker
+ * waits for its first node. Thread-safe.
  */
 final class Retries {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
@@ -27,19 +28,21 @@ final class Retries {
   private final ReplogClient client;
   private final @Nullable Failover failover;
   private final List<URI> urls = new ArrayList<>();
+  private final NodeOrder order;
 
   /** Set if calls wait without a time limit. */
   private final @Nullable OutageListener outages;
 
   private final boolean waitsForFirstNode;
   private final AtomicBoolean isInOutage = new AtomicBoolean();
-  private volatile int current;
   private volatile boolean hasReachedNode;
 
   /** What a request does, which decides whether it may be repeated after a lost answer. */
   enum Kind {
     READ,
-    /** A read that is repeated without a time limit, and after any error of a server. */
+    /** A read of a follower or a worker. An interrupt says nothing about its node. */
+    POLL,
+    /** A poll that is repeated without a time limit, and after any error of a server. */
     ENDLESS_READ,
     /** A write that the node recognizes when it arrives again. */
     REPEATABLE_WRITE,
@@ -71,6 +74,8 @@ final class Retries {
     if (failover != null) {
       failover.otherNodes().stream().filter(url -> !url.equals(client.url())).forEach(urls::add);
     }
+    // a call that has no choice says nothing about which node is the better one
+    order = urls.size() > 1 ? client.nodeOrder() : new NodeOrder();
   }
 
   /** Returns this policy without the time limit of its failover. */
@@ -89,7 +94,7 @@ final class Retries {
   }
 
   URI currentUrl() {
-    return urls.get(current);
+    return order.sort(urls).getFirst();
   }
 
   Call call(Kind kind) {
@@ -109,6 +114,9 @@ final class Retries {
     private long firstFailureNanos;
     private boolean isInDoubt;
 
+    /** The node of the present attempt, until it has answered. */
+    private @Nullable URI awaited;
+
     /** For each node, the end of its {@code Retry-After}, counted from the first failure. */
     private long[] readyNanos = {};
 
@@ -126,9 +134,12 @@ final class Retries {
     <T> T send(Request<T> request) throws ClientException {
       ClientException cause = null;
       int causeIndex = -1;
-      for (int index = current; ; ) {
+      List<URI> nodes = order.sort(urls);
+      for (int index = 0; ; ) {
+        URI node = nodes.get(index);
         try {
-          T result = request.sendTo(client.transport(urls.get(index)));
+          awaited = node;
+          T result = request.sendTo(client.transport(node));
           onProgress(kind);
           isInDoubt = isWrite(); // for a caller that sends the same write again
           return result;
@@ -139,19 +150,22 @@ final class Retries {
             causeIndex = index;
           }
           boolean wasInDoubt = isInDoubt;
+          if (isSilence(e)) {
+            order.putLast(node);
+          }
           index = pauseAfter(e, index);
           if (index < 0) {
+            rankAfterLastAttempt(node, e);
             ClientException failure =
                 wasInDoubt && !isLost(cause)
                     ? new LostAnswerException(
-                        urls.get(causeIndex),
+                        nodes.get(causeIndex),
                         "the outcome is unknown; a repetition failed: " + cause.getMessage(),
                         cause)
                     : cause;
             failure.setOutcomeUnknown(isInDoubt);
             throw failure;
           }
-          current = index;
         }
       }
     }
@@ -161,6 +175,10 @@ final class Retries {
       kind = ofRest;
       failures = 0;
       hasReachedNode = true;
+      if (awaited != null) {
+        order.putFirst(awaited);
+        awaited = null;
+      }
       if (outages != null && isInOutage.getAndSet(false)) {
         outages.onOutageEnd();
       }
@@ -169,6 +187,23 @@ final class Retries {
     /** Returns whether an earlier attempt of this write may have succeeded. */
     boolean isInDoubt() {
       return isInDoubt;
+    }
+
+    private boolean isSilence(ClientException failure) {
+      boolean isPoll = kind == Kind.POLL || kind == Kind.ENDLESS_READ;
+      return (failure instanceof UnreachableException || failure instanceof LostAnswerException)
+          && !(isPoll && Thread.currentThread().isInterrupted());
+    }
+
+    /** A call without patience would never get past a node that keeps refusing. */
+    private void rankAfterLastAttempt(URI node, ClientException failure) {
+      if (failure instanceof ProblemException) {
+        if (isTransient(failure) || isLost(failure)) {
+          order.putLast(node);
+        } else {
+          order.putFirst(node);
+        }
+      }
     }
 
     /** Waits for the next attempt, and returns the index of its node; -1 if there is none. */
@@ -230,7 +265,7 @@ final class Retries {
         case 429 -> true;
         case 421 -> urls.size() > 1;
         case 503 -> isPatient || failure.retryAfter() != null;
-        case 500 -> kind == Kind.ENDLESS_READ || (kind == Kind.READ && outages != null);
+        case 500 -> kind == Kind.ENDLESS_READ || (!isWrite() && outages != null);
         default -> failure.status() >= 500 && kind == Kind.ENDLESS_READ;
       };
     }

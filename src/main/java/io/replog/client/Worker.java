@@ -142,7 +142,7 @@ public final class Worker {
   private Optional<JsonPage> claim() throws ClientException {
     try {
       // a claim writes nothing, and the lease of a lost one expires
-      return retries.send(Retries.Kind.READ, this::claimAt);
+      return retries.send(Retries.Kind.POLL, this::claimAt);
     } catch (ClientException e) {
       if (thread.isCutShort()) {
         return Optional.empty();

@@ -2,6 +2,7 @@ package io.replog.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.replog.client.ReplogClientTest.RecordingListener;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.AutoClose;
@@ -95,7 +97,9 @@ class RetriesTest {
     for (var write : SINGLE_WRITES) {
       first.answers(504, PROBLEM, "{}").answers(503, HTML, "proxy", Map.of("Retry-After", "0"));
       for (int i = 0; i < 3; i++) { // the third connection closes without an answer
-        assertThatThrownBy(() -> write.accept(both)).isInstanceOf(ClientException.class);
+        try (ReplogClient client = ofBoth()) {
+          assertThatThrownBy(() -> write.accept(client)).isInstanceOf(ClientException.class);
+        }
       }
     }
     assertThat(first.requests()).hasSize(3 * SINGLE_WRITES.size());
@@ -166,6 +170,74 @@ class RetriesTest {
     second.answers(503, PROBLEM, "{}").answers(200, JSON, VIEW);
     assertThat(both.cluster().node()).isEqualTo("m");
     assertThat(first.requests()).hasSize(2);
+  }
+
+  @Test
+  void afterAnInterruptAtASilentNodeEveryCallBeginsAtTheNextOne() throws Exception {
+    var calls = new ArrayList<>(SINGLE_WRITES);
+    calls.addAll(OTHER_CALLS.subList(0, OTHER_CALLS.size() - 1)); // a producer has its own thread
+    for (var call : calls) {
+      try (ReplogClient client = ofBoth()) {
+        interruptAtSilence(client, call, 1);
+        second.answers(400, PROBLEM, "{\"title\":\"Second\"}");
+        int before = first.requests().size();
+
+        assertThatThrownBy(() -> client.stream("other").metadata()).hasMessage("Second");
+        assertThat(first.requests()).hasSize(before);
+        assertThat(client.currentUrl()).isEqualTo(second.url());
+      }
+    }
+  }
+
+  @Test
+  void theStreamsOfAClientWithoutAFailoverShareWhatTheyLearn() throws Exception {
+    Failover failover = Failover.to(second.url());
+    interruptAtSilence(plain, client -> client.stream("a", failover).metadata(), 1);
+    first.answers(200, JSON, VIEW);
+    plain.cluster();
+    second.answers(400, PROBLEM, "{\"title\":\"Second\"}");
+
+    assertThatThrownBy(() -> plain.stream("b", failover).metadata()).hasMessage("Second");
+    assertThat(first.requests()).hasSize(2);
+  }
+
+  @Test
+  void anInterruptedPollMovesNothing() throws Exception {
+    first.answers(200, JSON, "[]", Map.of("Stream-Next-Offset", "1"));
+    interruptAtSilence(both, client -> client.stream("s").follow("1", _ -> true), 2);
+    assertThat(first.requests().getLast().line()).contains("live=");
+    Claim.Handler handler = _ -> Claim.Result.DONE;
+    interruptAtSilence(both, client -> client.work("r", "", Claim.Options.DEFAULT, handler), 1);
+
+    assertThat(both.currentUrl()).isEqualTo(first.url());
+  }
+
+  @Test
+  void aCallWithoutPatienceLeavesTheNextNodeToTheNextCall() {
+    NamedStream stream = plain.stream("s", new Failover(Duration.ZERO, List.of(second.url())));
+    first.answers(421, PROBLEM, "{\"title\":\"First\"}");
+    second.answers(404, PROBLEM, "{\"title\":\"Second\"}");
+    second.answers(404, PROBLEM, "{\"title\":\"Second\"}");
+    for (String expected : List.of("First", "Second", "Second")) {
+      assertThatThrownBy(stream::metadata).hasMessage(expected);
+    }
+  }
+
+  /** Interrupts a call when the first node has got this many requests of it. */
+  private void interruptAtSilence(
+      ReplogClient client, ThrowingConsumer<ReplogClient> call, int requests) throws Exception {
+    var never = new CompletableFuture<Void>();
+    int expected = first.requests().size() + requests;
+    first.answersOnce(never, 200, JSON, "");
+    var failure = new FutureTask<>(() -> catchThrowable(() -> call.accept(client)));
+    Thread thread = Thread.ofPlatform().daemon().start(failure);
+    await()
+        .pollInterval(Duration.ofMillis(5))
+        .forever()
+        .until(() -> first.requests().size() == expected && !first.hasPreparedAnswers());
+    thread.interrupt();
+    assertThat(failure.get()).isInstanceOf(LostAnswerException.class);
+    never.complete(null);
   }
 
   @Test

@@ -87,6 +87,10 @@ public final class StubNode implements AutoCloseable {
     return this;
   }
 
+  public boolean hasPreparedAnswers() {
+    return !answers.isEmpty();
+  }
+
   public List<Request> requests() {
     return requests;
   }

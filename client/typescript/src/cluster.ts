@@ -3,6 +3,7 @@ import { LoggedOutError, OutcomeUnknownError, ReplogError, TokenError, Unavailab
 import { type ClientOptions, tokenOf, urlsOf, warnOf } from "./options.js";
 import { type Answer, type Failure, absence, malformed, refusal } from "./outcomes.js";
 import { type Outage, Queue } from "./queue.js";
+import { Resends } from "./resends.js";
 import { Tokens } from "./tokens.js";
 import type { Bytes } from "./values.js";
 import { onAbort, sleep } from "./waits.js";
@@ -63,8 +64,7 @@ export class Cluster {
   readonly #patienceMs: number;
   readonly #fetch: NonNullable<ClientOptions["fetch"]>;
   readonly #lanes = { reads: new Queue(REQUESTS_IN_A_LANE), writes: new Queue(REQUESTS_IN_A_LANE), messages: new Queue(REQUESTS_IN_A_LANE) };
-  /** A browser sends a request again if its response is lost, and shows only the last response. */
-  readonly #isInBrowser = "document" in globalThis || "WorkerGlobalScope" in globalThis;
+  readonly #resends = new Resends();
   #hasReachedNode = false;
   #hasBeenServed = false;
   #isInOutage = false;
@@ -178,8 +178,7 @@ export class Cluster {
       const start = performance.now();
       const result = await this.#attempt(url, request, token);
       if ("error" in result) {
-        const mayHideAttempt = this.#isInBrowser && [421, 429, 503].includes(result.error.status ?? 0);
-        request.isInDoubt ||= request.isWrite && (result.isUnknown || mayHideAttempt);
+        request.isInDoubt ||= request.isWrite && result.isUnknown;
         request.signal?.throwIfAborted();
       }
       for (const queue of [lane, request.turn?.queue]) {
@@ -193,8 +192,18 @@ export class Cluster {
   }
 
   async #attempt<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure> {
-    const { method, path, body, stream, signal } = request;
     const headers = new Headers(defined({ ...request.headers, Authorization: token && `Bearer ${token}` }));
+    const init: RequestInit = { method: request.method, headers, body: request.body, redirect: "manual" };
+    if (!request.isWrite) return this.#exchange(url, request, init);
+    const write = this.#resends.prepare(url, init, request.isRepeatable !== false);
+    const result = await this.#exchange(url, request, write.init);
+    this.#resends.note(url, !("error" in result && result.error instanceof UnavailableError));
+    if ("error" in result) request.isInDoubt ||= this.#resends.mayHideAttempt(write, result);
+    return result;
+  }
+
+  async #exchange<T>(url: string, request: Request<T>, init: RequestInit): Promise<{ value: T } | Failure> {
+    const { path, stream, signal } = request;
     const query = new URLSearchParams(defined(request.query ?? {})).toString();
     signal?.throwIfAborted();
     const attempt = new AbortController();
@@ -202,7 +211,7 @@ export class Cluster {
     const timer = setTimeout(() => attempt.abort(new Error("timeout")), request.timeoutMs ?? TIMEOUT_MS);
     let answer: Answer;
     try {
-      const response = await this.#fetch(url + path + (query && `?${query}`), { method, headers, body, signal: attempt.signal, redirect: "manual" });
+      const response = await this.#fetch(url + path + (query && `?${query}`), { ...init, signal: attempt.signal });
       answer = { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) };
     } catch (error) {
       if (request.lane || !signal?.aborted) this.#putLast(url); // a healthy node lets followers and workers wait too

@@ -19,14 +19,28 @@ export interface Failure {
   retryAfterMs?: number;
 }
 
-/** The codes of Node.js for a request that has not left. A browser does not tell. */
-const NOT_SENT = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR_SSL_WRONG_VERSION_NUMBER)$/;
+/** What fetch throws, or the cause of that. */
+interface Cause {
+  code?: string;
+  message?: string;
+  syscall?: string;
+  /** Node has tried several addresses. */
+  errors?: Cause[];
+}
+
+/** The codes of Node and Bun for a request that has not left. A browser does not tell. */
+const NOT_SENT = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR_SSL_WRONG_VERSION_NUMBER|ConnectionRefused|FailedToOpenSocket)$/;
+/** Deno has no codes, and neither has Node for a port that fetch bars. */
+const NOT_SENT_TEXT = /^error sending request for url \S+ client error \(Connect\)|^Requires net access |^bad port$|^Requests to port \d+ are blocked/;
 const NOT_TRUSTED = /CERT|UNABLE_TO_VERIFY/;
 
 export function absence(url: string, error: unknown, stream?: string): Failure {
-  const { code = "", message, syscall } = ((error as Error | undefined)?.cause ?? error ?? {}) as { code?: string; message?: string; syscall?: string };
-  const hint = NOT_TRUSTED.test(code) ? "; name a private authority in NODE_EXTRA_CA_CERTS" : "";
-  const wasSent = !hint && !NOT_SENT.test(code) && syscall !== "connect";
+  const cause = ((error as Error | undefined)?.cause ?? error ?? {}) as Cause;
+  const { code = "", message = "" } = cause;
+  const variable = NOT_TRUSTED.test(code) ? "NODE_EXTRA_CA_CERTS" : /invalid peer certificate/.test(message) ? "DENO_CERT" : "";
+  const hint = variable && `; name a private authority in ${variable}`;
+  const hasNotConnected = (Array.isArray(cause.errors) && cause.errors.length > 0 ? cause.errors : [cause]).every(({ syscall }) => syscall === "connect");
+  const wasSent = !NOT_TRUSTED.test(code) && !NOT_SENT.test(code) && !NOT_SENT_TEXT.test(message) && !hasNotConnected;
   const text = named(stream, `no response from ${url}: ${message || code}${hint}`);
   return { error: new UnavailableError(text, undefined, stream, { cause: error }), wasSent, isUnknown: wasSent };
 }

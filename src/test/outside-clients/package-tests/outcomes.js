@@ -4,11 +4,11 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
-import { test } from "node:test";
+import { describe, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { runInNewContext } from "node:vm";
 import { NOW, NotFoundError, ReplogError, StreamClosedError } from "replog";
-import { CHECKOUT, NODE, TOKEN, connect, direct, html, listen, problem, relay, streamOf, valuesOf } from "./support.js";
+import { CHECKOUT, NODE, TOKEN, connect, direct, html, listen, problem, relay, streamOf, unusedUrl, valuesOf } from "./support.js";
 
 const { answers, cases } = JSON.parse(readFileSync(`${CHECKOUT}/src/test/resources/client-outcomes.json`, "utf8"));
 const ERRORS = {
@@ -28,7 +28,11 @@ function connectAsPage(options) {
   return client;
 }
 
-test("each case of the table has its outcome", { concurrency: 8 }, async (t) => {
+// All cases share one real refusal, because another case may get the port of a closed server.
+const refusal = await fetch(await unusedUrl()).catch((error) => error);
+assert.match(`${refusal.cause?.code ?? refusal.code ?? refusal.message}`, /refused/i);
+
+describe("each case of the table has its outcome", { concurrency: 8 }, () => {
   const play = async (t, { call, attempts, requests, error, urls = 1, browser }) => {
     // The client's calls of fetch count, because fetch itself repeats a request after 421.
     let [sent, tried] = [0, 0];
@@ -61,13 +65,65 @@ test("each case of the table has its outcome", { concurrency: 8 }, async (t) => 
     if (requests === "until-patience") assert.ok(tried >= 2);
     else assert.equal(sent, requests);
   };
-  // All cases share one real refusal, because another case may get the port of a closed server.
-  const closed = createServer();
-  const nowhere = await listen(t, closed);
-  closed.close();
-  const refusal = await fetch(nowhere).catch((error) => error);
-  assert.equal(refusal.cause.code, "ECONNREFUSED");
-  await Promise.all(cases.map((one) => t.test(one.name, (t) => play(t, one))));
+  for (const one of cases) test(one.name, (t) => play(t, one));
+});
+
+test("a write that is stored on a reused connection, which then ends, is not called unavailable", async (t) => {
+  for (const afterwards of ["no connection", 421, 429, 503]) {
+    const name = await streamOf();
+    const { url, server } = await relay(t, async ({ forward }, count) => {
+      if (count > 3) return problem(afterwards, "refused");
+      if (count < 3) return undefined;
+      await forward();
+      if (afterwards === "no connection") server.close();
+      return "drop";
+    });
+    const client = connect({ urls: url, patienceMs: 0 });
+    for (const value of [1, 2]) await client.append(name, value);
+    await assert.rejects(client.append(name, 3), { name: "OutcomeUnknownError" }, `${afterwards}`);
+    await assert.rejects(client.append(name, 4), { name: "UnavailableError" }, `${afterwards}`);
+    assert.deepEqual(await valuesOf(name), [1, 2, 3]);
+  }
+});
+
+test("a delete whose reused connection ends spares a new stream", async (t) => {
+  const name = await streamOf();
+  const { url, requests } = await relay(t, async ({ method, forward }) => {
+    if (method !== "DELETE") return undefined;
+    await forward();
+    await direct.append(name, "new", { create: true });
+    return "drop";
+  });
+  const client = connect({ urls: url });
+  for (const value of [1, 2]) await client.append(name, value);
+  await assert.rejects(client.delete(name), { name: "OutcomeUnknownError" });
+  assert.deepEqual([requests.filter(({ method }) => method === "DELETE").length, await valuesOf(name)], [1, ["new"]]);
+});
+
+test("a wrong URL fails at once, and has stored nothing", async () => {
+  const nowhere = await unusedUrl();
+  // a port that fetch bars, and a certificate of a private authority
+  for (const urls of [nowhere, nowhere.replace("127.0.0.1", "localhost"), "http://127.0.0.1:1", NODE.replace("http:", "https:")]) {
+    const client = connect({ urls, patienceMs: Infinity });
+    for (const call of [() => client.append("a", 1), () => client.delete("a"), () => client.read("a")]) await assert.rejects(call, { name: "UnavailableError" }, urls);
+  }
+  const errors = ["ETIMEDOUT", "ENETUNREACH"].map((code) => Object.assign(new Error(code), { code, syscall: "connect" }));
+  const cause = Object.assign(new AggregateError(errors), { code: "ETIMEDOUT" }); // as Node reports a name with two addresses
+  await assert.rejects(connect({ fetch: () => Promise.reject(new TypeError("fetch failed", { cause })) }).append("a", 1), { name: "UnavailableError" });
+});
+
+test("each write reaches the node with its whole body", async () => {
+  const [name, bytes] = [`${await streamOf()}/bytes`, randomBytes(3_000_000)];
+  const client = connect();
+  await client.create(name, { contentType: "application/octet-stream" });
+  await client.append(name, bytes);
+  await assert.rejects(client.append(name, new Uint8Array(9 << 20)), { name: "ReplogError", status: 413 });
+  await client.read(name, NOW, { signal: AbortSignal.timeout(40_000) }); // would be taken for the rest of that body
+  await client.closeStream(name);
+  const { data, closed } = await client.read(name);
+  assert.deepEqual([bytes.equals(data), closed], [true, true]);
+  await client.delete(name);
+  await assert.rejects(client.read(name), NotFoundError);
 });
 
 test("a proxy's error after it has forwarded a write counts like 504", async (t) => {
@@ -164,6 +220,7 @@ test("a value that JSON would empty is refused", async () => {
   const name = await streamOf();
   const values = [NaN, -Infinity, Object(NaN), 1n, Symbol(), new Map([[1, 2]]), new Set([1]), new WeakMap(), new Date(NaN), /a/, new Error("a")];
   values.push(new URLSearchParams("a=1"), new Blob(["a"]), Promise.resolve(1), [1].values(), [() => 1], runInNewContext("new Map([[1, 2]])"));
+  if (process.versions.bun) values.splice(values.findIndex((value) => value instanceof URLSearchParams), 1); // there it has toJSON
   for (const value of values) {
     await assert.rejects(direct.append(name, value), TypeError);
     await assert.rejects(direct.appendAll(name, [1, { order: [{ total: value }] }]), (error) => error instanceof TypeError && error.message.startsWith(name));

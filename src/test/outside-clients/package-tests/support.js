@@ -47,8 +47,17 @@ export function connect(options = {}) {
 
 export async function listen(t, server) {
   await once(server.listen(0, "127.0.0.1"), "listening");
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => (server.close(), server.closeAllConnections()));
   return `http://127.0.0.1:${server.address().port}`;
+}
+
+/** Returns a URL at which nothing listens. */
+export async function unusedUrl() {
+  const server = createServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const url = `http://127.0.0.1:${server.address().port}`;
+  await new Promise((closed) => server.close(closed));
+  return url;
 }
 
 /**
@@ -84,7 +93,7 @@ export async function relay(t, rule = () => {}) {
   });
   server.on("connection", (socket) => sockets.add(socket.on("close", () => sockets.delete(socket))));
   t.after(() => agent.destroy());
-  return { url: await listen(t, server), requests, sockets };
+  return { url: await listen(t, server), requests, sockets, server };
 }
 
 /** Returns a directory outside the checkout, with these files and the installed libraries. */

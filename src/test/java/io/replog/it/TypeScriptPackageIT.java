@@ -7,6 +7,7 @@ import io.replog.trust.TestJwt;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the tests in {@code src/test/outside-clients/package-tests} against one node. They use the
@@ -71,19 +73,51 @@ class TypeScriptPackageIT {
         "the pages are not tested: there is no /usr/bin/chromium (apt-get install chromium)");
 
     // with --test, Node would count a file without tests as one that has passed
-    Processes.Finished run =
-        processes.shell(
-            Map.of(
-                "REPLOG_URL", "" + node.url(),
-                "REPLOG_TOKEN", TOKEN,
-                "JWT_SECRET", TestJwt.SECRET,
-                "CHECKOUT", "" + Path.of("").toAbsolutePath(),
-                "LIBRARIES", "" + PrintedPrograms.LIBRARIES),
-            "cd \"$LIBRARIES\" && exec node --test-reporter=tap package-tests/" + file);
+    Processes.Finished run = passes("node --test-reporter=tap package-tests/" + file);
 
-    assertThat(run.exitCode()).as("%s%s", run.out(), run.err()).isZero();
     assertThat(run.out())
         .containsPattern("(?m)^# pass [1-9]")
         .contains("\n# fail 0\n", "\n# cancelled 0\n", "\n# skipped 0\n", "\n# todo 0\n");
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "{0}")
+  @ValueSource(strings = {"outcomes.js", "failover.js"})
+  void theOutcomesHoldOnBun(String file) {
+    Processes.Finished run = passes("\"$BUN\" test --timeout 120000 ./package-tests/" + file);
+
+    assertThat(run.err()).containsPattern("\n [1-9]\\d* pass\n 0 fail\nRan ");
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "{0}")
+  @ValueSource(strings = {"outcomes.js", "failover.js"})
+  void theOutcomesHoldOnDeno(String file) {
+    Processes.Finished run = passes("\"$DENO\" test --allow-all --no-check package-tests/" + file);
+
+    assertThat(run.out()).containsPattern("(?m)^ok \\| [1-9]\\d* passed[^|]*\\| 0 failed \\(");
+  }
+
+  private static Processes.Finished passes(String command) {
+    Map<String, String> variables = new HashMap<>(OtherRuntimes.ENVIRONMENT);
+    variables.putAll(
+        Map.of(
+            "REPLOG_URL",
+            "" + node.url(),
+            "REPLOG_TOKEN",
+            TOKEN,
+            "JWT_SECRET",
+            TestJwt.SECRET,
+            "CHECKOUT",
+            "" + Path.of("").toAbsolutePath(),
+            "LIBRARIES",
+            "" + PrintedPrograms.LIBRARIES,
+            "BUN",
+            OtherRuntimes.BUN,
+            "DENO",
+            OtherRuntimes.DENO));
+    Processes.Finished run = processes.shell(variables, "cd \"$LIBRARIES\" && exec " + command);
+    assertThat(run.exitCode()).as("%s%s", run.out(), run.err()).isZero();
+    return run;
   }
 }

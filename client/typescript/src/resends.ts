@@ -1,0 +1,40 @@
+// Most runtimes send a request again if its connection ends, and show only what has become of the last one.
+import type { Failure } from "./outcomes.js";
+
+const { undici, bun, deno } = (globalThis as { process?: { versions?: Record<string, string | undefined> } }).process?.versions ?? {};
+/** Other runtimes imitate Node's `process`. */
+const isNode = Boolean(undici) && !bun && !deno;
+/** If a node refuses a longer body early, Bun reuses the connection with the rest unsent, and the next request hangs. */
+const SHORT_BODY = 1 << 16;
+
+/** An attempt of a write. */
+export interface Write {
+  init: RequestInit;
+  /** The runtime will not send it again. */
+  isSingle: boolean;
+}
+
+/** Keeps the runtime from sending a write again, or else says which failures may hide a write that is stored. */
+export class Resends {
+  readonly #isInBrowser = "document" in globalThis || "WorkerGlobalScope" in globalThis;
+  /** The nodes that have served the last write that they got. */
+  readonly #serving = new Set<string>();
+
+  prepare(url: string, init: RequestInit, isRepeatable: boolean): Write {
+    // Deno resends on any connection, but cannot read a stream twice
+    if (deno) return { init: { ...init, body: new Blob(init.body ? [init.body as BlobPart] : []).stream(), duplex: "half" } as RequestInit, isSingle: true };
+    // Bun resends only on a connection that it reuses. A new one for every write would be slow.
+    const mayReuse = isRepeatable && this.#serving.has(url) && ((init.body as ArrayLike<unknown> | undefined)?.length ?? 0) <= SHORT_BODY;
+    if (bun && !mayReuse) return { init: { ...init, keepalive: false }, isSingle: true };
+    return { init, isSingle: isNode };
+  }
+
+  note(url: string, isServing: boolean): void {
+    if (isServing) this.#serving.add(url);
+    else this.#serving.delete(url);
+  }
+
+  mayHideAttempt({ isSingle }: Write, { error, wasSent }: Failure): boolean {
+    return wasSent ? (!isSingle || this.#isInBrowser) && [421, 429, 503].includes(error.status ?? 0) : !isSingle;
+  }
+}

@@ -45,7 +45,8 @@ function work(id, client, [reader, prefix], options) {
   return client.work(reader, prefix, handler, options);
 }
 
-async function serve({ id, client: name, call, args, options }) {
+async function serve({ id, client: name, call, args, options: { deadlineMs, ...options } }) {
+  if (deadlineMs) options.signal = AbortSignal.timeout(deadlineMs);
   const client = clients.get(name);
   if (call === "connect") return connect(id, name, options);
   if (call === "proceed") return gates.get(args[0])();

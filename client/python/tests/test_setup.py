@@ -201,9 +201,9 @@ class Blocking(Test):
         # httpx would trust only the file, but OpenSSL also has the system's directory
         variables = {"ALL_PROXY": proxy.url.replace("http", "https"), "SSL_CERT_FILE": CA_FILE}
         variables["SSL_CERT_DIR"] = str(system)
-        with mock.patch("replog._proxies._is_loopback", return_value=False):
+        with mock.patch("replog._proxies._is_loopback", return_value=False), mock.patch.dict(os.environ, variables):
             for url in "http://replog.test", "https://localhost":
-                self.with_variables(variables, url).append(self.name, url, create=True)
+                self.client(url).append(self.name, url, create=True)
         self.assertEqual(self.values(), ["http://replog.test", "https://localhost"])
         self.assertEqual(proxy.requests[-1].method, "CONNECT")
 

@@ -143,6 +143,10 @@ class PowerCutIT {
     System.out.printf("cut %s at %d; %d was durable%n", node.id(), report.lastSequence(), durable);
     assertThat(report.lastSequence()).as("%s", report).isGreaterThanOrEqualTo(durable);
     // a node that was still fetching kept files lacks them, with or without a cut
-    assertThat(report.damages()).allMatch(damage -> damage.file().endsWith("/kept"));
+    assertThat(report.damages())
+        .allMatch(damage -> damage.file().endsWith("/kept"))
+        .allMatch(
+            damage ->
+                damage.what().matches("(?!the catalog).*is missing.*|the kept files end before.*"));
   }
 }

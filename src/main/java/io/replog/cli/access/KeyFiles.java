@@ -17,14 +17,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
  * The keys with which the nodes of a cluster sign their statements, as files in one directory: a
  * private key {@code NODE.key} and a public key {@code ring/NODE.pub} for each node. {@code keygen}
- * and {@code cluster --certified} generate them. The file {@code .unfinished} exists meanwhile, so
- * that the next run completes the keys after a crash.
+ * and {@code cluster --certified} generate them. The file {@code .unfinished} names the nodes
+ * meanwhile, so that the next run completes their keys after a crash.
  */
 public final class KeyFiles {
   private final Path directory;
@@ -69,7 +70,7 @@ public final class KeyFiles {
     try {
       KeyRing ring = KeyRing.read(publicKeyDirectory());
       if (!ring.nodes().equals(new TreeSet<>(nodes))) {
-        throw unusable(
+        throw new CommandFailedException(
             ("%s contains the keys of %s, but the nodes are %s; the nodes of a cluster cannot"
                     + " change once it has keys")
                 .formatted(directory, ring.nodes(), nodes));
@@ -93,9 +94,9 @@ public final class KeyFiles {
 
   private CommandFailedException unusable(String why) {
     return new CommandFailedException(
-        ("%s%nIf keys are empty or gone, as after a power cut, put back a copy of %s. Or delete"
-                + " that directory and repeat the command: the cluster then keeps its messages and"
-                + " gets new keys, which do not fit earlier receipts")
+        ("%s%nIf keys are empty or gone, as after a power cut, put back a copy of %s. Or move that"
+             + " directory aside and repeat the command: the cluster then keeps its messages and"
+             + " gets new keys, which do not fit earlier receipts")
             .formatted(why, directory));
   }
 
@@ -108,27 +109,34 @@ public final class KeyFiles {
    * @throws FileAlreadyExistsException if one of the files exists already
    */
   public void generate(List<String> nodes) throws IOException {
-    boolean wasInterrupted = Files.exists(unfinished());
+    Set<String> interrupted =
+        new TreeSet<>(Files.exists(unfinished()) ? Files.readAllLines(unfinished()) : List.of());
     SecureRandom random = new SecureRandom();
     List<NodeKeys> keys = new ArrayList<>();
     for (String node : nodes) {
       keys.add(NodeKeys.generate(node, random));
       for (Path file : List.of(privateKey(node), publicKey(node))) {
-        if (!wasInterrupted && Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+        if (!interrupted.contains(node) && Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
           throw new FileAlreadyExistsException(file.toString());
         }
       }
     }
     DurableFiles.createDirectories(publicKeyDirectory());
     refuseFilesOfOthers();
-    DurableFiles.replace(unfinished(), "");
+    interrupted.addAll(nodes);
+    DurableFiles.replace(unfinished(), String.join("\n", interrupted));
     for (NodeKeys one : keys) {
       if (!Files.exists(publicKey(one.node()))) { // the public key completes a pair
         DurableFiles.replace(privateKey(one.node()), one.privatePem(), DurableFiles.OWNER_ONLY);
         DurableFiles.replace(publicKey(one.node()), one.publicPem());
       }
     }
-    DurableFiles.delete(unfinished());
+    nodes.forEach(interrupted::remove);
+    if (interrupted.isEmpty()) {
+      DurableFiles.delete(unfinished());
+    } else {
+      DurableFiles.replace(unfinished(), String.join("\n", interrupted));
+    }
   }
 
   private void refuseFilesOfOthers() throws IOException {

@@ -158,8 +158,10 @@ public final class ExportCommand extends ReplogCommand {
                   e.getMessage(),
                   existing.last() == null || existing.isBeforeLog()
                       ? ""
-                      : (". Or, if a power cut has interrupted an export, truncate this file to its"
-                              + " first %d bytes, which are intact, and repeat the command")
+                      : (". Or, if a power cut has interrupted an export, keep a copy of this file,"
+                             + " whose later lines may have entries that no node has. Then truncate"
+                             + " this file to its first %d bytes, which are intact, and repeat the"
+                             + " command")
                           .formatted(existing.completeBytes())));
     }
     if (existing.isBeforeLog()) {

@@ -182,12 +182,15 @@ public final class DurableFiles {
     }
   }
 
-  /** Like PostgreSQL, skips a directory that this user may write to, but may not open. */
+  /**
+   * Like PostgreSQL, skips a directory that this user may not open, and one whose file system has
+   * no fsync for directories (EINVAL), as a folder that a virtual machine shares.
+   */
   private static void syncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory)) {
       channel.force(true);
-    } catch (AccessDeniedException e) {
-      if (!Files.isWritable(directory)) {
+    } catch (IOException e) {
+      if (!(e instanceof AccessDeniedException || "Invalid argument".equals(e.getMessage()))) {
         throw e;
       }
     }

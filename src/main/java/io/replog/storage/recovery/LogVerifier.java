@@ -173,9 +173,10 @@ public final class LogVerifier {
     try (DiskFile file = disk.open(LogFiles.MARK, Disk.Access.READ)) {
       for (int slot = 0; slot < 2; slot++) {
         long offset = (long) slot * MarkFile.SLOT_DISTANCE;
-        if (!markKnown) {
+        boolean isValid = MarkFile.isValid(file, slot, name);
+        if (!markKnown || (!isValid && file.size() < MarkFile.FILE_BYTES)) { // no crash cuts it
           addDamage(LogFiles.MARK, offset, "the slot is damaged");
-        } else if (!MarkFile.isValid(file, slot, name)) {
+        } else if (!isValid) {
           addNote("%s: byte %d: torn slot; the node uses the other one".formatted(name, offset));
         }
       }

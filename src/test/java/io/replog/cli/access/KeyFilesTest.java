@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.replog.cli.terminal.CommandFailedException;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,13 +35,24 @@ class KeyFilesTest {
           directory.resolve(lost),
           directory.resolve(lost).resolveSibling("." + Path.of(lost).getFileName() + ".tmp"));
     }
-    Files.createFile(directory.resolve(".unfinished"));
+    Files.write(directory.resolve(".unfinished"), nodes);
 
     files.generateOrCheck(nodes);
 
     assertThat(directory.toFile().list()).containsExactlyInAnyOrder("a.key", "b.key", "ring");
     assertThat(files.publicKeyDirectory().toFile().list()).hasSize(2);
     assertThat(Files.readString(files.privateKey("a")).equals(first)).isEqualTo(written >= 2);
+  }
+
+  @Test
+  void anInterruptedRunExcusesOnlyItsOwnNodes() throws IOException {
+    KeyFiles files = new KeyFiles(directory);
+    Files.write(directory.resolve(".unfinished"), List.of("a"));
+    Files.writeString(files.privateKey("b"), "mine");
+
+    assertThatThrownBy(() -> files.generate(List.of("a", "b")))
+        .isInstanceOf(FileAlreadyExistsException.class);
+    assertThat(files.privateKey("b")).hasContent("mine");
   }
 
   @Test
@@ -57,7 +69,7 @@ class KeyFilesTest {
     List<String> nodes = List.of("a", "b");
     KeyFiles files = new KeyFiles(directory);
     files.generate(nodes);
-    String remedy = "put back a copy of " + directory + ". Or delete that directory";
+    String remedy = "put back a copy of " + directory + ". Or move that directory aside";
 
     Files.writeString(directory.resolve(name), "");
     assertThatThrownBy(() -> files.generateOrCheck(nodes))

@@ -6,6 +6,7 @@ import io.replog.node.local.StreamApplier;
 import io.replog.node.master.ActiveMaster;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.lang.reflect.Field;
@@ -75,6 +76,13 @@ public final class NodeProbe {
     } catch (ReflectiveOperationException e) {
       throw new LinkageError(e.getMessage(), e);
     }
+  }
+
+  /** Returns the replicators of the active master. */
+  public static Replicators replicators(Node master) throws ReflectiveOperationException {
+    Field replicators = ActiveMaster.class.getDeclaredField("replicators");
+    replicators.setAccessible(true);
+    return (Replicators) replicators.get(((MasterNode) master).phase());
   }
 
   /** Returns a master's session with a secondary. */

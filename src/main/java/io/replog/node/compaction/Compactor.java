@@ -21,7 +21,7 @@ import io.replog.node.kept.KeptCopies.Finding;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.membership.MasterContext;
-import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.retention.Absences;
 import io.replog.node.retention.Obstacle;
 import io.replog.node.retention.Retention;
@@ -33,7 +33,6 @@ import io.replog.storage.kept.CatalogRebuild;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -80,13 +79,10 @@ public final class Compactor {
   private @Nullable String rebuildFailure;
   private long freeNanos;
 
-  /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
-   */
   public Compactor(
       MasterContext context,
       Mastership mastership,
-      Collection<SecondaryReplicator> replicators,
+      Replicators replicators,
       MasterLog log,
       AnchorMover anchors,
       Retention retention,

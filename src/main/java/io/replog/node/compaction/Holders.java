@@ -10,6 +10,7 @@ import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.DiskSpace;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.node.retention.Absences;
 import io.replog.node.retention.Obstacle;
@@ -46,9 +47,9 @@ final class Holders {
   private final MasterContext context;
   private final KeptReplica own;
   private final Absences absences;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
 
-  Holders(MasterContext context, Collection<SecondaryReplicator> replicators, Absences absences) {
+  Holders(MasterContext context, Replicators replicators, Absences absences) {
     this.context = context;
     this.absences = absences;
     this.own = context.kept();
@@ -138,7 +139,7 @@ final class Holders {
       return unlessOwnFilesLack(why);
     }
     for (PeerSession session : context.secondaries().all()) {
-      if (replicators.stream().noneMatch(one -> one.session() == session)) {
+      if (replicators.bySession(session) == null) {
         return unlessOwnFilesLack(new Obstacle.Absent(session.node()));
       }
     }
@@ -163,13 +164,7 @@ final class Holders {
   /** Explains a missing majority. A returning secondary may restore it without an operator. */
   Obstacle withoutMajority() {
     Map<String, KeptStatus> statuses = statuses();
-    List<UUID> following =
-        replicators.stream()
-            .filter(
-                one -> one.isStreaming() && one.isWritable() && statuses.containsKey(one.node()))
-            .map(SecondaryReplicator::store)
-            .toList();
-    if (context.state().membership().writeQuorum(following::contains)) {
+    if (replicators.isWriteQuorum(replicators::canFetchFiles)) {
       for (String node : own.copies().seats()) {
         KeptStatus status = statuses.get(node);
         if (status != null
@@ -311,9 +306,7 @@ final class Holders {
   private @Nullable Obstacle firstObjectionOf(Predicate<String> nodes, Check check) {
     for (Configuration configuration : context.state().membership().inForce()) {
       for (Seat seat : configuration.seats()) {
-        if (nodes.test(seat.node())
-            && replicators.stream()
-                .noneMatch(replicator -> replicator.node().equals(seat.node()))) {
+        if (nodes.test(seat.node()) && replicators.byNode(seat.node()) == null) {
           return new Obstacle.Absent(seat.node());
         }
       }

@@ -28,6 +28,7 @@ import io.replog.node.membership.MasterContext;
 import io.replog.node.membership.Reconfiguration;
 import io.replog.node.membership.SecondaryRegistry;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.node.retention.Absences;
 import io.replog.node.retention.Retention;
@@ -47,7 +48,6 @@ import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -73,7 +73,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   private final PhaseMachine phases;
   private final MasterContext context;
   private final Mastership mastership;
-  private final Map<PeerSession, SecondaryReplicator> replicators = new LinkedHashMap<>();
+  private final Replicators replicators;
   private final CommitTracker<Appends.Pending> tracker;
   private final Appends appends;
   private final LinearizableReads reads;
@@ -105,11 +105,12 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   ActiveMaster(
       PhaseMachine phases,
       Mastership mastership,
-      Collection<SecondaryReplicator> startedReplicators,
+      Replicators startedReplicators,
       DeduplicationWindow window) {
     this.phases = phases;
     this.context = phases.context();
     this.mastership = mastership;
+    this.replicators = context.newReplicators();
     LocalLog localLog = context.localLog();
     this.tracker =
         new CommitTracker<>(
@@ -117,7 +118,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             localLog.lastSequence(),
             localLog.durableSequence(),
             localLog.lastSequence()); // a takeover commits the whole log
-    this.timeline = new ReplicationTimeline(context, replicators.values());
+    this.timeline = new ReplicationTimeline(context, replicators);
     this.overlay = new StreamOverlay(localLog);
     this.appends =
         new Appends(
@@ -131,12 +132,12 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             this::onStored,
             overlay::onRefused,
             this::scheduleEvaluation);
-    this.absences = new Absences(context, replicators.values());
+    this.absences = new Absences(context, replicators);
     this.headroom =
         new StreamHeadroom(
-            context, overlay, replicators.values(), absences::needsRoomOn, appends::assignedBytes);
+            context, overlay, replicators, absences::needsRoomOn, appends::assignedBytes);
     timeline.setMasterTimes(appends.appendedTimes(), appends.durableTimes());
-    this.reads = new LinearizableReads(context, replicators.values(), this::nextHeartbeat);
+    this.reads = new LinearizableReads(context, replicators, this::nextHeartbeat);
     this.recordUpdater =
         new ClusterRecordUpdater(
             context, mastership, () -> phases.phase() == this, this::onBootstrapLost);
@@ -147,10 +148,10 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             replicators,
             this::onMembershipChanged,
             recordUpdater::isConfirmed);
-    this.logComparison = new LogComparison(context, replicators.values());
+    this.logComparison = new LogComparison(context, replicators);
     this.registry = new SecondaryRegistry(context);
     this.leaveRequests = new LeaveRequests(context);
-    this.handover = new Handover(context, mastership, replicators.values(), appends);
+    this.handover = new Handover(context, mastership, replicators, appends);
     this.availability =
         new Availability(
             context,
@@ -167,24 +168,18 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     this.streamWrites =
         new StreamWrites(context, log, headroom, overlay, () -> compactor().admitForgetting());
     this.certification =
-        new Certification(
-            context, mastership, replicators.values(), tracker, this::scheduleEvaluation);
+        new Certification(context, mastership, replicators, tracker, this::scheduleEvaluation);
     AnchorMover anchors = new AnchorMover(context, log, overlay, streamWrites);
     this.retention =
         new Retention(
-            context,
-            replicators.values(),
-            appends::deduplicationWindowStart,
-            tracker,
-            anchors,
-            absences);
+            context, replicators, appends::deduplicationWindowStart, tracker, anchors, absences);
     this.compactor =
-        new Compactor(context, mastership, replicators.values(), log, anchors, retention, absences);
+        new Compactor(context, mastership, replicators, log, anchors, retention, absences);
     this.commitNotifier =
-        new CommitNotifier(context.loop(), localLog, replicators.values(), this::sendHeartbeats);
+        new CommitNotifier(context.loop(), localLog, replicators, this::sendHeartbeats);
     for (SecondaryReplicator replicator : startedReplicators) {
       replicator.setListener(this);
-      replicators.put(replicator.session(), replicator);
+      replicators.getOrAdd(replicator.session(), _ -> replicator);
       UUID store = replicator.store();
       // with kept files, the next acknowledgement counts: the takeover has yet to commit its keeps
       if (replicator.isStreaming() && store != null && !context.state().usesKeptFiles()) {
@@ -213,7 +208,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     reconfiguration.proposeOpenTransition();
     for (PeerSession session : context.secondaries().all()) {
       ReplicaStatus status = session.replicaStatus();
-      if (!replicators.containsKey(session) && session.hasReported() && status != null) {
+      if (replicators.bySession(session) == null && session.hasReported() && status != null) {
         onStatus(session, status);
       }
       if (phases.phase() != this) {
@@ -238,7 +233,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     certification.failPending();
     reads.failPending();
     logComparison.failPending();
-    replicators.values().forEach(SecondaryReplicator::onDisconnected);
+    replicators.forEach(SecondaryReplicator::onDisconnected);
   }
 
   public Compactor compactor() {
@@ -303,7 +298,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   private void onStored() {
     overlay.onWritten();
     headroom.onWritten();
-    replicators.values().forEach(SecondaryReplicator::sendPending);
+    replicators.forEach(SecondaryReplicator::sendPending);
     scheduleEvaluation();
   }
 
@@ -343,7 +338,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   @Override
   public void onStatus(PeerSession session, ReplicaStatus status) {
     SecondaryReplicator replicator =
-        replicators.computeIfAbsent(
+        replicators.getOrAdd(
             session,
             s ->
                 new SecondaryReplicator(
@@ -378,7 +373,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
           fenced(session, fenced.promisedEpoch());
         }
       }
-      case ReadIndexRequest asked -> reads.onRequest(replicators.get(session), mastership, asked);
+      case ReadIndexRequest asked ->
+          reads.onRequest(replicators.bySession(session), mastership, asked);
       case LeaveRequest leave -> session.send(leaveRequests.respond(leave, mastership));
       case Attest(Signed<Attestation> attestation) -> certification.onAttestation(attestation);
       case HashResponse answer -> { // either the comparison or the replicator has requested it
@@ -390,7 +386,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   }
 
   private void forwardToReplicator(PeerSession session, FromSecondary message) {
-    SecondaryReplicator replicator = replicators.get(session);
+    SecondaryReplicator replicator = replicators.bySession(session);
     if (replicator != null) {
       replicator.onMessage(message);
     }
@@ -398,7 +394,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   @Override
   public void onDisconnected(PeerSession session) {
-    SecondaryReplicator replicator = replicators.get(session);
+    SecondaryReplicator replicator = replicators.bySession(session);
     if (replicator != null) {
       replicator.onDisconnected();
     }
@@ -406,7 +402,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   @Override
   public void onAcknowledged(SecondaryReplicator replicator, Acknowledge acknowledge) {
-    if (availability.standingOf(replicator) == Standing.COUNTS) {
+    if (replicators.standingOf(replicator) == Standing.COUNTS) {
       tracker.acknowledged(
           replicator.node(),
           acknowledge.store(),
@@ -483,8 +479,8 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
       return;
     }
     context.localLog().saveMark();
-    replicators.keySet().removeIf(session -> !context.secondaries().all().contains(session));
-    replicators.values().forEach(SecondaryReplicator::tick);
+    replicators.retain(context.secondaries().all());
+    replicators.forEach(SecondaryReplicator::tick);
     reads.tick();
     appends.steps().tick();
     absences.tick();
@@ -507,7 +503,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   }
 
   private void tickArchive() {
-    var sessions = replicators.keySet();
+    var sessions = replicators.stream().map(SecondaryReplicator::session).toList();
     var reported =
         sessions.stream().map(PeerSession::replicaStatus).filter(Objects::nonNull).toList();
     context
@@ -518,7 +514,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   private void sendHeartbeats() {
     Heartbeat heartbeat = nextHeartbeat();
-    replicators.values().forEach(replicator -> replicator.heartbeat(heartbeat));
+    replicators.forEach(replicator -> replicator.heartbeat(heartbeat));
   }
 
   private Heartbeat nextHeartbeat() {
@@ -578,9 +574,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   /** Returns the bytes sent to each secondary and not yet acknowledged, by node id. */
   public Map<String, Long> inFlightBytes() {
     Map<String, Long> bytes = new LinkedHashMap<>();
-    replicators
-        .values()
-        .forEach(replicator -> bytes.put(replicator.node(), replicator.inFlightBytes()));
+    replicators.forEach(replicator -> bytes.put(replicator.node(), replicator.inFlightBytes()));
     return bytes;
   }
 

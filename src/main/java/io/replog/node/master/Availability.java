@@ -16,13 +16,13 @@ import io.replog.node.kept.KeptCopies;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.node.stream.StreamHeadroom;
 import io.replog.replication.PeerMessage.Mastership;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -43,7 +43,7 @@ final class Availability {
 
   private final MasterContext context;
   private final Mastership mastership;
-  private final Map<PeerSession, SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final ConfirmedEntries confirmed;
   private final Predicate<String> isLeaving;
   private final StreamHeadroom headroom;
@@ -53,14 +53,13 @@ final class Availability {
   private @Nullable ReadOnlyReason logged;
 
   /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
    * @param confirmed live view: the entries that this master has confirmed
    * @param isLeaving returns whether the node with this id is being removed
    */
   Availability(
       MasterContext context,
       Mastership mastership,
-      Map<PeerSession, SecondaryReplicator> replicators,
+      Replicators replicators,
       ConfirmedEntries confirmed,
       Predicate<String> isLeaving,
       StreamHeadroom headroom,
@@ -147,25 +146,9 @@ final class Availability {
     return context.hasDeclaredMembers() && noConfiguration && !(noSecondaries && founded);
   }
 
-  /** Returns whether a store is in contact and can write entries. */
   private boolean canStoreEntries(UUID store) {
-    for (SecondaryReplicator replicator : replicators.values()) {
-      if (store.equals(replicator.store())) {
-        return canStoreEntries(replicator);
-      }
-    }
-    return false;
-  }
-
-  private boolean canStoreEntries(SecondaryReplicator replicator) {
-    return replicator.isWritable()
-        && replicator.session().status() != NodeStatus.UNHEALTHY
-        && standingOf(replicator) != Standing.LACKS_FILES;
-  }
-
-  /** Returns whether a secondary has the kept files that its acknowledgements stand for. */
-  Standing standingOf(SecondaryReplicator replicator) {
-    return context.kept().stores().standingOf(replicator.node(), replicator.store());
+    SecondaryReplicator replicator = replicators.byStore(store);
+    return replicator != null && replicators.canStoreEntries(replicator);
   }
 
   /** Counts the voting secondaries of a configuration that are in contact and can write entries. */
@@ -252,7 +235,7 @@ final class Availability {
     List<LossForecast.Copy> copies = new ArrayList<>();
     List<KeptCopies.Log> logs = new ArrayList<>();
     for (PeerSession session : context.secondaries().all()) {
-      SecondaryReplicator replicator = replicators.get(session);
+      SecondaryReplicator replicator = replicators.bySession(session);
       if (replicator != null) {
         logs.add(ReplicationTimeline.logOf(replicator));
       }
@@ -260,12 +243,7 @@ final class Availability {
       copies.add(
           new LossForecast.Copy(
               session.node(),
-              replicator != null
-                      && session.hasReported()
-                      && canStoreEntries(replicator)
-                      && context.health().canSave(session.node())
-                  ? replicator.store()
-                  : null,
+              replicator != null && replicators.isReliable(replicator) ? replicator.store() : null,
               durable,
               confirmed.count(Math.max(first, durable + 1), last)));
     }
@@ -290,7 +268,7 @@ final class Availability {
   }
 
   private ClusterView.Secondary secondary(PeerSession session, Membership membership) {
-    SecondaryReplicator replicator = replicators.get(session);
+    SecondaryReplicator replicator = replicators.bySession(session);
     long contact = session.lastContactMillis();
     long last = replicator == null ? 0 : replicator.progress().stored();
     return new ClusterView.Secondary(
@@ -320,7 +298,8 @@ final class Availability {
       return ReplicationState.RETRYING;
     }
     ReplicationState state = replicator.reportedState();
-    return state == ReplicationState.STREAMING && standingOf(replicator) == Standing.LACKS_FILES
+    return state == ReplicationState.STREAMING
+            && replicators.standingOf(replicator) == Standing.LACKS_FILES
         ? ReplicationState.CATCHING_UP
         : state;
   }

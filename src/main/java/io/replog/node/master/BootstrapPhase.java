@@ -372,7 +372,7 @@ public final class BootstrapPhase extends NonLeadingPhase {
     while (!window.isLoaded()) { // a new cluster has no other master that could take over
       window.loadPart();
     }
-    phases().become(new ActiveMaster(phases(), mastership, List.of(), window));
+    phases().become(new ActiveMaster(phases(), mastership, context().newReplicators(), window));
   }
 
   private static NodeState foundedState(NodeState state, ClusterRecord mine) {

@@ -16,6 +16,7 @@ import io.replog.node.evidence.Attestor;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.CertifyRequest;
 import io.replog.replication.PeerMessage.Heads;
@@ -24,7 +25,6 @@ import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptMessages.Message;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -106,7 +106,7 @@ final class Certification {
 
   private final MasterContext context;
   private final Mastership mastership;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final CommitTracker<?> tracker;
   private final Runnable scheduleEvaluation;
   private final Attestor localAttestor;
@@ -141,14 +141,13 @@ final class Certification {
   private long announcedSequence;
 
   /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
    * @param tracker is notified of each certified sequence
    * @param scheduleEvaluation schedules the answers to appends for the end of this turn
    */
   Certification(
       MasterContext context,
       Mastership mastership,
-      Collection<SecondaryReplicator> replicators,
+      Replicators replicators,
       CommitTracker<?> tracker,
       Runnable scheduleEvaluation) {
     this.context = context;

@@ -2,9 +2,8 @@ package io.replog.node.master;
 
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;
-import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.replicator.Replicators;
 import java.time.Duration;
-import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +32,7 @@ final class CommitNotifier {
 
   private final NodeLoop loop;
   private final LocalLog localLog;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final Runnable sendHeartbeats;
   private boolean scheduled;
   private boolean ended;
@@ -43,14 +42,10 @@ final class CommitNotifier {
   private NodeLoop.@Nullable Timer seriesTimer;
 
   /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
    * @param sendHeartbeats sends a heartbeat to all secondaries
    */
   CommitNotifier(
-      NodeLoop loop,
-      LocalLog localLog,
-      Collection<SecondaryReplicator> replicators,
-      Runnable sendHeartbeats) {
+      NodeLoop loop, LocalLog localLog, Replicators replicators, Runnable sendHeartbeats) {
     this.loop = loop;
     this.localLog = localLog;
     this.replicators = replicators;

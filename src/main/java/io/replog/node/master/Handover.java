@@ -1,19 +1,15 @@
 package io.replog.node.master;
 
 import io.replog.core.Condition.Kind;
-import io.replog.core.NodeStatus;
 import io.replog.node.health.Health;
 import io.replog.node.health.Health.Successor;
 import io.replog.node.health.Succession;
 import io.replog.node.membership.MasterContext;
-import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.replicator.Replicators;
 import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.StepDown;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
-import java.util.UUID;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,7 +46,7 @@ final class Handover {
   private final MasterContext context;
   private final Health health;
   private final Mastership mastership;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final Appends appends;
   private Step step = Step.WATCHING;
   private long stepBeganNanos;
@@ -60,14 +56,7 @@ final class Handover {
   private long nextNeededSequence;
   private long neededAtNanos;
 
-  /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
-   */
-  Handover(
-      MasterContext context,
-      Mastership mastership,
-      Collection<SecondaryReplicator> replicators,
-      Appends appends) {
+  Handover(MasterContext context, Mastership mastership, Replicators replicators, Appends appends) {
     this.context = context;
     this.health = context.health();
     this.mastership = mastership;
@@ -129,7 +118,7 @@ final class Handover {
   /** Called after acknowledgements. Appends that wait get an election timeout to finish. */
   void inviteIfDrained() {
     if (step == Step.DRAINING
-        && context.state().membership().writeQuorum(storeWith(this::hasLastEntry))
+        && replicators.isWriteQuorum(one -> replicators.hasStored(one, lastSequence()))
         && (appends.waiting() == 0 || hasLasted(context.config().detection().electionTimeout()))) {
       if (hasTakeoverQuorum()) {
         begin(Step.INVITING);
@@ -198,24 +187,12 @@ final class Handover {
 
   /** A takeover that fences this master and then cannot finish would leave no master at all. */
   private boolean hasTakeoverQuorum() {
-    return context.state().membership().takeoverQuorum(storeWith(this::canBeReconciled));
+    return replicators.isTakeoverQuorum(
+        one -> replicators.canBeReconciled(one, neededSequence, lastSequence()));
   }
 
-  private boolean canBeReconciled(SecondaryReplicator secondary) {
-    return secondary.isStreaming()
-        && secondary.session().status() != NodeStatus.UNHEALTHY
-        && health.canSave(secondary.node())
-        && secondary.progress().stored() >= neededSequence
-        && (secondary.isWritable() || hasLastEntry(secondary));
-  }
-
-  private boolean hasLastEntry(SecondaryReplicator secondary) {
-    return secondary.isStreaming() && secondary.progress().stored() + 1 >= appends.nextSequence();
-  }
-
-  private Predicate<UUID> storeWith(Predicate<SecondaryReplicator> condition) {
-    return store ->
-        replicators.stream().anyMatch(one -> store.equals(one.store()) && condition.test(one));
+  private long lastSequence() {
+    return appends.nextSequence() - 1;
   }
 
   /** Returns the additional time that a standby with a slow disk needs. */

@@ -4,6 +4,7 @@ import io.replog.core.Configuration;
 import io.replog.node.api.MasterApi.NotMaster;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.Heartbeat;
 import io.replog.replication.PeerMessage.Mastership;
@@ -12,7 +13,6 @@ import io.replog.replication.PeerMessage.ReadIndexResponse;
 import io.replog.replication.PeerMessage.ToSecondary;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -46,7 +46,7 @@ final class LinearizableReads {
       long round, long committedSequence, long deadlineNanos, Consumer<ReadPermit> onResult) {}
 
   private final MasterContext context;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final Supplier<Heartbeat> nextHeartbeat;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private boolean roundScheduled;
@@ -58,13 +58,10 @@ final class LinearizableReads {
   private boolean isWatching;
 
   /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
    * @param nextHeartbeat returns the heartbeat of a new round
    */
   LinearizableReads(
-      MasterContext context,
-      Collection<SecondaryReplicator> replicators,
-      Supplier<Heartbeat> nextHeartbeat) {
+      MasterContext context, Replicators replicators, Supplier<Heartbeat> nextHeartbeat) {
     this.context = context;
     this.replicators = replicators;
     this.nextHeartbeat = nextHeartbeat;
@@ -174,17 +171,8 @@ final class LinearizableReads {
 
   private boolean confirmed(long wantedRound) {
     return wantedRound <= context.heartbeatRound()
-        && context
-            .state()
-            .membership()
-            .writeQuorum(
-                store ->
-                    replicators.stream()
-                        .anyMatch(
-                            replicator ->
-                                store.equals(replicator.store())
-                                    && replicator.isStreaming()
-                                    && replicator.storeAcks().round() >= wantedRound));
+        && replicators.isWriteQuorum(
+            one -> one.isStreaming() && one.storeAcks().round() >= wantedRound);
   }
 
   /** Called once per heartbeat interval. Refuses reads that have waited too long for a quorum. */

@@ -7,11 +7,11 @@ import io.replog.node.api.MasterApi.VerifyReport.NodeReport;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class LogComparison {
   }
 
   private final MasterContext context;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final List<Consumer<@Nullable VerifyReport>> waiting = new ArrayList<>();
   private final List<Consumer<@Nullable VerifyReport>> nextWaiting = new ArrayList<>();
   private final Map<PeerSession, Comparison> comparisons = new LinkedHashMap<>();
@@ -55,10 +55,7 @@ final class LogComparison {
    */
   private long heartbeatsLeft;
 
-  /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
-   */
-  LogComparison(MasterContext context, Collection<SecondaryReplicator> replicators) {
+  LogComparison(MasterContext context, Replicators replicators) {
     this.context = context;
     this.replicators = replicators;
   }

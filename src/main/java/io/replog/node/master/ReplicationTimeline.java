@@ -6,9 +6,9 @@ import io.replog.node.api.MasterApi.EntryTimeline;
 import io.replog.node.kept.KeptCopies;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicationTimeline {
   private final MasterContext context;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
 
   /**
    * Wall-clock time at which the loop's monotonic clock was zero, in milliseconds since 1970. It is
@@ -34,10 +34,7 @@ final class ReplicationTimeline {
   private SequenceTimes appended = new SequenceTimes(1);
   private SequenceTimes durable = new SequenceTimes(1);
 
-  /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
-   */
-  ReplicationTimeline(MasterContext context, Collection<SecondaryReplicator> replicators) {
+  ReplicationTimeline(MasterContext context, Replicators replicators) {
     this.context = context;
     this.replicators = replicators;
     this.clockOffsetMillis =
@@ -76,7 +73,7 @@ final class ReplicationTimeline {
           new Copy(replicator.node(), stored, isDurable, stored ? millis(appendedAt, at) : -1));
     }
     for (PeerSession session : context.secondaries().all()) {
-      if (!hasReplicator(session)) {
+      if (replicators.bySession(session) == null) {
         copies.add(new Copy(session.node(), false, false, -1));
       }
     }
@@ -99,15 +96,6 @@ final class ReplicationTimeline {
     return sequence < replicator.firstSequence()
         && context.state().usesKeptFiles()
         && context.kept().copies().heldUpTo(logOf(replicator)) < sequence;
-  }
-
-  private boolean hasReplicator(PeerSession session) {
-    for (SecondaryReplicator replicator : replicators) {
-      if (replicator.session() == session) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /** Returns the remembered history of a sequence, null if the log ends before it. */

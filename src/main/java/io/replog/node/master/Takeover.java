@@ -4,6 +4,7 @@ import io.replog.core.Membership;
 import io.replog.core.NodeState;
 import io.replog.node.local.LocalLog;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.Fenced;
@@ -53,7 +54,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   }
 
   private final Map<UUID, VoteResponse> votes = new LinkedHashMap<>();
-  private final Map<PeerSession, SecondaryReplicator> replicators = new LinkedHashMap<>();
+  private final Replicators replicators = context().newReplicators();
   private final Set<UUID> reconciled = new HashSet<>();
   private final Set<String> refusedBy = new HashSet<>();
   private final Set<UUID> avoided;
@@ -98,7 +99,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   public void leave() {
     context().kept().postponeFetching(false);
     if (!succeeded) {
-      replicators.values().forEach(SecondaryReplicator::onDisconnected);
+      replicators.forEach(SecondaryReplicator::onDisconnected);
     }
   }
 
@@ -116,7 +117,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   @Override
   public void tick() {
     logMissingVoters();
-    replicators.values().forEach(SecondaryReplicator::tick);
+    replicators.forEach(SecondaryReplicator::tick);
     if (step instanceof Step.Adopting(LogAdoption adoption)) {
       adoption.tick();
     }
@@ -126,9 +127,8 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     }
     if (step instanceof Step.Reconciling) {
       Heartbeat heartbeat = nextHeartbeat();
-      replicators.values().forEach(replicator -> replicator.heartbeat(heartbeat));
-      long copied =
-          replicators.values().stream().mapToLong(SecondaryReplicator::unneededUpTo).sum();
+      replicators.forEach(replicator -> replicator.heartbeat(heartbeat));
+      long copied = replicators.stream().mapToLong(SecondaryReplicator::unneededUpTo).sum();
       if (copied > mostCopied) {
         mostCopied = copied;
         extendDeadline();
@@ -169,7 +169,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
       case FetchResponse fetched when step instanceof Step.Adopting(LogAdoption adoption) ->
           adoption.onFetchResponse(session, fetched);
       default -> {
-        SecondaryReplicator replicator = replicators.get(session);
+        SecondaryReplicator replicator = replicators.bySession(session);
         if (replicator != null) {
           replicator.onMessage(message);
         }
@@ -179,7 +179,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
 
   @Override
   public void onDisconnected(PeerSession session) {
-    SecondaryReplicator replicator = replicators.get(session);
+    SecondaryReplicator replicator = replicators.bySession(session);
     if (replicator != null) {
       replicator.onDisconnected();
     }
@@ -394,8 +394,8 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
 
   /** The votes have fixed the log, so any seat may take it. A sick voter then holds nobody up. */
   private void reconcile(PeerSession session, ReplicaStatus status) {
-    if (membership.votes(status.store()) || replicators.containsKey(session)) {
-      replicators.computeIfAbsent(session, this::newReplicator).onStatus(status);
+    if (membership.votes(status.store()) || replicators.bySession(session) != null) {
+      replicators.getOrAdd(session, this::newReplicator).onStatus(status);
     }
   }
 
@@ -423,7 +423,8 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   }
 
   private boolean isConnectedVoter(UUID store) {
-    return replicators.keySet().stream()
+    return replicators.stream()
+        .map(SecondaryReplicator::session)
         .filter(PeerSession::hasReported)
         .map(PeerSession::replicaStatus)
         .anyMatch(status -> status != null && store.equals(status.store()));
@@ -473,7 +474,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
       window = new DeduplicationWindow(context().config(), localLog);
       load(window);
     } else if (window.isLoaded()) {
-      ActiveMaster active = new ActiveMaster(phases(), mastership, replicators.values(), window);
+      ActiveMaster active = new ActiveMaster(phases(), mastership, replicators, window);
       localLog.commit(localLog.lastSequence());
       succeeded = true;
       phases().become(active);

@@ -21,6 +21,7 @@ import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.local.StoreSteps;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondarySessions;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
@@ -156,6 +157,11 @@ public final class MasterContext {
     health
         .report(copiedSequence)
         .ifPresent(report -> secondaries().all().forEach(session -> session.send(report)));
+  }
+
+  /** Returns an empty set of replicators, for one epoch. */
+  public Replicators newReplicators() {
+    return new Replicators(localLog, health, kept);
   }
 
   public FaultGate faults() {

@@ -4,13 +4,12 @@ import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.Seat;
 import io.replog.node.api.MasterApi.RegistrationResult;
-import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.Configure;
 import io.replog.replication.PeerMessage.Mastership;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -35,7 +34,7 @@ public final class Reconfiguration {
 
   private final MasterContext context;
   private final Mastership mastership;
-  private final Map<PeerSession, SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final Consumer<Membership> onChange;
   private final BooleanSupplier isFounded;
   private final SeatPlanner seatPlanner;
@@ -44,7 +43,6 @@ public final class Reconfiguration {
   private int ticks;
 
   /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
    * @param onChange called with the new membership once it is on this node's disk
    * @param isFounded returns whether the master may propose a configuration; if not, starts to
    *     complete the founding
@@ -52,7 +50,7 @@ public final class Reconfiguration {
   public Reconfiguration(
       MasterContext context,
       Mastership mastership,
-      Map<PeerSession, SecondaryReplicator> replicators,
+      Replicators replicators,
       Consumer<Membership> onChange,
       BooleanSupplier isFounded) {
     this.context = context;
@@ -140,7 +138,7 @@ public final class Reconfiguration {
             seat ->
                 replicatorOf(seat)
                     .filter(SecondaryReplicator::isStreaming)
-                    .filter(seatPlanner::hasAllFiles)
+                    .filter(replicators::hasAllFiles)
                     .filter(replicator -> replicator.progress().durable() >= proposalSequence)
                     .filter(
                         replicator ->
@@ -152,9 +150,7 @@ public final class Reconfiguration {
   }
 
   private Optional<SecondaryReplicator> replicatorOf(Seat seat) {
-    return replicators.values().stream()
-        .filter(replicator -> seat.heldBy(replicator.store()))
-        .findFirst();
+    return Optional.ofNullable(seat.store()).map(replicators::byStore);
   }
 
   private void forgetRemovedNodes() {
@@ -168,7 +164,7 @@ public final class Reconfiguration {
 
   private void sendConfiguration() {
     Configure configure = new Configure(mastership, membership());
-    for (SecondaryReplicator replicator : replicators.values()) {
+    for (SecondaryReplicator replicator : replicators) {
       if (replicator.isStreaming()) {
         replicator.session().send(configure);
       }

@@ -3,17 +3,16 @@ package io.replog.node.membership;
 import io.replog.config.Home;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
-import io.replog.core.NodeStatus;
 import io.replog.core.Seat;
 import io.replog.node.local.BootstrapMode;
 import io.replog.node.replicator.PeerSession;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -32,13 +31,10 @@ final class SeatPlanner {
   private static final long MAX_LEARNER_LAG = 1000;
 
   private final MasterContext context;
-  private final Map<PeerSession, SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final long createdAtNanos;
 
-  /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
-   */
-  SeatPlanner(MasterContext context, Map<PeerSession, SecondaryReplicator> replicators) {
+  SeatPlanner(MasterContext context, Replicators replicators) {
     this.context = context;
     this.replicators = replicators;
     this.createdAtNanos = context.loop().nanoTime();
@@ -46,19 +42,8 @@ final class SeatPlanner {
 
   /** Returns whether a store is healthy and could acknowledge a proposal now. */
   boolean canAcknowledge(UUID store) {
-    return replicators.values().stream()
-        .filter(replicator -> store.equals(replicator.store()))
-        .anyMatch(replicator -> healthy(replicator) && hasAllFiles(replicator));
-  }
-
-  boolean hasAllFiles(SecondaryReplicator replicator) {
-    return context.kept().stores().hasAllFiles(replicator.node(), replicator.store());
-  }
-
-  private static boolean healthy(SecondaryReplicator replicator) {
-    return replicator.isStreaming()
-        && replicator.isWritable()
-        && replicator.session().status() == NodeStatus.HEALTHY;
+    return replicators.meets(
+        store, one -> replicators.isHealthy(one) && replicators.hasAllFiles(one));
   }
 
   /**
@@ -77,8 +62,9 @@ final class SeatPlanner {
       if (context.desired().isConfigured() && context.desired().member(session.node()).isEmpty()) {
         continue;
       }
-      SecondaryReplicator replicator = replicators.get(session);
-      boolean fills = replicator != null && healthy(replicator) && caughtUp(replicator);
+      SecondaryReplicator replicator = replicators.bySession(session);
+      boolean fills =
+          replicator != null && replicators.isHealthy(replicator) && caughtUp(replicator);
       if (fills) {
         caughtUpSessions.add(session);
       }
@@ -150,10 +136,10 @@ final class SeatPlanner {
 
   private List<Seat> fillOneSeat(List<Seat> seats, Set<String> leaving) {
     for (PeerSession session : context.secondaries().all()) {
-      SecondaryReplicator replicator = replicators.get(session);
+      SecondaryReplicator replicator = replicators.bySession(session);
       if (replicator != null
           && session.isIdentified()
-          && healthy(replicator)
+          && replicators.isHealthy(replicator)
           && caughtUp(replicator)
           && !leaving.contains(session.node())
           && isDesired(session)) {
@@ -231,7 +217,7 @@ final class SeatPlanner {
 
   private boolean caughtUp(SecondaryReplicator replicator) {
     return context.localLog().lastSequence() - replicator.progress().durable() <= MAX_LEARNER_LAG
-        && hasAllFiles(replicator);
+        && replicators.hasAllFiles(replicator);
   }
 
   private static List<Seat> without(List<Seat> seats, Seat gone) {

@@ -3,7 +3,6 @@ package io.replog.node.retention;
 import io.replog.config.NodeSettings;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
-import io.replog.core.NodeStatus;
 import io.replog.core.Seat;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.StorageApi.LeftBehind;
@@ -11,13 +10,11 @@ import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.DiskSpace;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.KeptStatus;
-import io.replog.replication.PeerRelease;
-import io.replog.replication.PeerRelease.Capability;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,13 +39,10 @@ public final class Absences {
 
   private final MasterContext context;
   private final LocalLog localLog;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final Map<String, Patience> byNode = new TreeMap<>();
 
-  /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
-   */
-  public Absences(MasterContext context, Collection<SecondaryReplicator> replicators) {
+  public Absences(MasterContext context, Replicators replicators) {
     this.context = context;
     this.localLog = context.localLog();
     this.replicators = replicators;
@@ -93,12 +87,13 @@ public final class Absences {
    * may be low too, because a disk that has used up its reserve must not hold their steps.
    */
   public boolean needsRoomOn(String node) {
-    SecondaryReplicator replicator = replicatorOf(node);
+    SecondaryReplicator replicator = replicators.byNode(node);
     boolean mayFillUp =
         replicator != null
             && !context.config().retention().absentAfter().equals(NodeSettings.Retention.NEVER)
             && isLow(replicator)
-            && isQuorum(other -> freeBytes(other) > freeBytes(replicator) && canStandIn(other));
+            && isQuorum(
+                other -> freeBytes(other) > freeBytes(replicator) && replicators.canStandIn(other));
     return isAwaited(node) && !mayFillUp;
   }
 
@@ -122,13 +117,13 @@ public final class Absences {
 
   private void observe(String node, Patience patience, Patience.Beat beat) {
     boolean wasLeftBehind = patience.isLeftBehind();
-    SecondaryReplicator replicator = replicatorOf(node);
+    SecondaryReplicator replicator = replicators.byNode(node);
     UUID store = replicator == null ? null : replicator.store();
     patience.onLog(
         beat,
         store,
         replicator == null ? 0 : replicator.unneededUpTo(),
-        replicator != null && isFollowing(replicator));
+        replicator != null && replicators.isFollowing(replicator));
     patience.onSeat(
         beat, seats().stream().anyMatch(seat -> seat.node().equals(node) && !seat.heldBy(store)));
     KeptReplica own = context.kept();
@@ -173,32 +168,9 @@ public final class Absences {
     return report == null ? Long.MAX_VALUE : report.usableBytes();
   }
 
-  private static boolean isFollowing(SecondaryReplicator replicator) {
-    return replicator.isStreaming() && replicator.session().status() != NodeStatus.UNHEALTHY;
-  }
-
-  /** Beside a node of release 0.4.0, a keep waits for every seat. */
-  private boolean canStandIn(SecondaryReplicator replicator) {
-    KeptStatus status = context.kept().statusOf(replicator.node(), replicator.store());
-    return status != null
-        && isFollowing(replicator)
-        && replicator.isWritable()
-        && replicator.session().can(Capability.REPORTS_EARLIER_MASTERS)
-        && PeerRelease.masterWithout(Capability.COUNTS_ONLY_COMPLETE_STORES, status) == null;
-  }
-
   /** Returns whether such secondaries are a write quorum without those that are left behind. */
   private boolean isQuorum(Predicate<SecondaryReplicator> condition) {
-    List<UUID> stores =
-        replicators.stream()
-            .filter(one -> !isLeftBehind(one.node()) && condition.test(one))
-            .map(SecondaryReplicator::store)
-            .toList();
-    return context.state().membership().writeQuorum(stores::contains);
-  }
-
-  private @Nullable SecondaryReplicator replicatorOf(String node) {
-    return replicators.stream().filter(one -> one.node().equals(node)).findFirst().orElse(null);
+    return replicators.isWriteQuorum(one -> !isLeftBehind(one.node()) && condition.test(one));
   }
 
   private long bytesToCopy(Patience patience) {

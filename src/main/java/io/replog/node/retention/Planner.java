@@ -5,9 +5,8 @@ import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.StreamHold;
 import io.replog.node.membership.MasterContext;
-import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.replicator.Replicators;
 import io.replog.storage.kept.Catalog;
-import java.util.Collection;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,7 +14,7 @@ import java.util.function.LongSupplier;
  */
 final class Planner {
   private final MasterContext context;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final LongSupplier oldestKey;
   private final CommitTracker<?> tracker;
   private final Imports imports;
@@ -24,7 +23,7 @@ final class Planner {
 
   Planner(
       MasterContext context,
-      Collection<SecondaryReplicator> replicators,
+      Replicators replicators,
       LongSupplier oldestKey,
       CommitTracker<?> tracker,
       Imports imports,

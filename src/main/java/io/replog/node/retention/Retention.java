@@ -5,9 +5,8 @@ import io.replog.core.CommitTracker;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.local.LocalHistory;
 import io.replog.node.membership.MasterContext;
-import io.replog.node.replicator.SecondaryReplicator;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.stream.AnchorMover;
-import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -34,13 +33,12 @@ public final class Retention {
   private final OldestEntry oldest;
 
   /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
    * @param oldestKey returns the oldest sequence in the deduplication window
    * @param tracker knows the appends that wait
    */
   public Retention(
       MasterContext context,
-      Collection<SecondaryReplicator> replicators,
+      Replicators replicators,
       LongSupplier oldestKey,
       CommitTracker<?> tracker,
       AnchorMover anchors,

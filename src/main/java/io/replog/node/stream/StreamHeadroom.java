@@ -7,10 +7,10 @@ import io.replog.node.api.StreamApi.Disk;
 import io.replog.node.local.DiskSpace;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.FreeSpace;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +45,7 @@ public final class StreamHeadroom {
   private final MasterContext context;
   private final LocalLog localLog;
   private final StreamOverlay overlay;
-  private final Collection<SecondaryReplicator> replicators;
+  private final Replicators replicators;
   private final Predicate<String> needsRoomOn;
   private final LongSupplier position;
   private final long segmentBytes;
@@ -61,14 +61,13 @@ public final class StreamHeadroom {
   private @Nullable Limit limit;
 
   /**
-   * @param replicators live view: one replicator for each secondary that has reported its status
    * @param needsRoomOn whether the steps of compaction need room on a secondary
    * @param assignedBytes returns the size of all frames that have got a sequence from this master
    */
   public StreamHeadroom(
       MasterContext context,
       StreamOverlay overlay,
-      Collection<SecondaryReplicator> replicators,
+      Replicators replicators,
       Predicate<String> needsRoomOn,
       LongSupplier assignedBytes) {
     this.context = context;

@@ -33,6 +33,9 @@ public final class Health {
   /** The copied sequence of a node that cannot take over. */
   public static final long NO_CANDIDATE = -1;
 
+  /** A standby that lacks more entries than this is far behind. */
+  public static final long FAR_BEHIND = 1000;
+
   /** A node repeats the report of its recovery so often, in case one is lost. */
   private static final int REPORTS_OF_RECOVERY = 4;
 
@@ -182,6 +185,10 @@ public final class Health {
     return conditionsOf(node).stream().noneMatch(one -> one.condition().stopsWork());
   }
 
+  public static boolean canWork(HealthReport report) {
+    return report.conditions().stream().noneMatch(one -> one.condition().stopsWork());
+  }
+
   /** Returns whether a node's fsyncs end. A full disk still saves a vote. */
   public boolean canSave(String node) {
     return conditionsOf(node).stream()
@@ -198,6 +205,10 @@ public final class Health {
             : heard == null ? 0 : heard.report().fsyncMillis());
   }
 
+  public static Duration allowanceOf(HealthReport report) {
+    return Diagnosis.allowance(report.fsyncMillis());
+  }
+
   /** Returns the time to add to a wait for a node, for the saves of that node or of this one. */
   public Duration allowanceFor(@Nullable String node) {
     return Collections.max(List.of(allowanceOf(id), allowanceOf(node)));
@@ -210,26 +221,18 @@ public final class Health {
     heartbeatsToStandBack = HEARTBEATS_TO_STAND_BACK;
   }
 
-  /**
-   * Returns whether other masters should try to lead before this one. Otherwise the voters could
-   * elect this node again and again.
-   *
-   * @param rivals the other masters that are alive
-   */
-  public boolean shouldStandBack(List<String> rivals) {
-    HealthReport mine = lastReport;
-    return heartbeatsToStandBack > 0
-        || (mine != null
-            && masters()
-                .anyMatch(one -> rivals.contains(one.node()) && Succession.shouldYield(mine, one)))
-        || (!canWork(id) && !rivals.isEmpty())
-        || (!own.isEmpty() && rivals.stream().anyMatch(rival -> conditionsOf(rival).isEmpty()));
+  /** Returns whether a disk error has lately ended this node's role. */
+  public boolean hadDiskError() {
+    return heartbeatsToStandBack > 0;
   }
 
-  /** Returns whether this node cannot work, while another master can, and could take over now. */
-  public boolean hasAbleRival() {
-    return (heartbeatsToStandBack > 0 || !canWork(id))
-        && masters().anyMatch(one -> one.copiedSequence() != NO_CANDIDATE && canWork(one.node()));
+  /** Returns this node's report of the last heartbeat, even if nobody has needed it. */
+  public @Nullable HealthReport ownReport() {
+    return lastReport;
+  }
+
+  public List<HealthReport> reportsOfMasters() {
+    return masters().toList();
   }
 
   /** Returns whether this standby cannot work, while the active master has said that it can. */

@@ -1,5 +1,7 @@
 package io.replog.node.health;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.config.NodeSettings;
 import io.replog.core.FailureDetector;
 import io.replog.core.NodeStatus;
@@ -7,7 +9,6 @@ import io.replog.node.api.ClusterView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -26,6 +27,23 @@ public final class OtherMasters {
 
   /** Maximum number of nodes. Further ones are ignored. */
   private static final int MAX = 100;
+
+  /**
+   * Another master at one moment.
+   *
+   * @param isLost see {@link #lost}
+   */
+  public record Rival(String node, @Nullable UUID store, NodeStatus status, boolean isLost) {
+    /** Returns whether a secondary has heard it recently. */
+    public boolean isHealthy() {
+      return status == NodeStatus.HEALTHY && !isLost;
+    }
+
+    /** Like {@link #isHealthy}, but also if it may only be saving. */
+    public boolean isAlive() {
+      return status != NodeStatus.UNHEALTHY && !isLost;
+    }
+  }
 
   private record Contact(String url, @Nullable UUID store, FailureDetector detector) {}
 
@@ -104,37 +122,27 @@ public final class OtherMasters {
     lost = master;
   }
 
-  /** Returns the ids of the nodes that a secondary has heard recently, ordered. */
+  /** Returns the ids of the nodes that are {@linkplain Rival#isHealthy healthy}, ordered. */
   public List<String> healthy() {
-    return view().stream()
-        .filter(master -> master.status() == NodeStatus.HEALTHY && !master.node().equals(lost))
-        .map(ClusterView.Master::node)
-        .toList();
+    return rivals().stream().filter(Rival::isHealthy).map(Rival::node).toList();
   }
 
-  /** Like {@link #healthy}, but also those that may only be saving. */
+  /** Returns the ids of the nodes that are {@linkplain Rival#isAlive alive}, ordered. */
   public List<String> alive() {
+    return rivals().stream().filter(Rival::isAlive).map(Rival::node).toList();
+  }
+
+  /** Returns the nodes, ordered by id. */
+  public List<Rival> rivals() {
     return view().stream()
-        .filter(master -> master.status() != NodeStatus.UNHEALTHY && !master.node().equals(lost))
-        .map(ClusterView.Master::node)
+        .map(
+            one ->
+                new Rival(
+                    one.node(),
+                    requireNonNull(contacts.get(one.node())).store(),
+                    one.status(),
+                    one.node().equals(lost)))
         .toList();
-  }
-
-  /** Returns whether a secondary has recently heard the node with this store. */
-  public boolean isHealthy(UUID store) {
-    return contacts.values().stream()
-        .anyMatch(
-            contact ->
-                store.equals(contact.store())
-                    && contact.detector().status(clock.getAsLong()) == NodeStatus.HEALTHY);
-  }
-
-  /** Returns the id of the node with this store. */
-  public Optional<String> nodeOf(UUID store) {
-    return contacts.entrySet().stream()
-        .filter(one -> store.equals(one.getValue().store()))
-        .map(Map.Entry::getKey)
-        .findFirst();
   }
 
   /** Returns the nodes, ordered by id. */

@@ -9,7 +9,6 @@ import java.time.Duration;
 public final class Succession {
   private static final Duration FIRST_REST = Duration.ofMinutes(1);
   private static final int MAX_DOUBLINGS = 6;
-  private static final long FAR_BEHIND = 1000;
 
   private Succession() {}
 
@@ -33,16 +32,6 @@ public final class Succession {
           isClearlyQuicker(standby, Math.min(fsyncs.medianMillis(), fsyncs.latestMillis()));
       case SLOW -> standby.lateMillis() < Diagnosis.LATE_MILLIS;
     };
-  }
-
-  /** Returns whether another standby should follow an invitation before this one. */
-  static boolean shouldYield(HealthReport own, HealthReport rival) {
-    return rival.conditions().isEmpty()
-        && rival.copiedSequence() != Health.NO_CANDIDATE
-        && (rival.copiedSequence() - own.copiedSequence() > FAR_BEHIND
-            || (own.isLow()
-                && !rival.isLow()
-                && own.copiedSequence() - rival.copiedSequence() <= FAR_BEHIND));
   }
 
   /** Returns how long the standby must stay better off. Disks on one storage recover together. */

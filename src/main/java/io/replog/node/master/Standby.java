@@ -3,6 +3,8 @@ package io.replog.node.master;
 import io.replog.core.Era;
 import io.replog.core.Membership;
 import io.replog.node.api.ClusterView;
+import io.replog.node.health.Health;
+import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.FetchResponse;
@@ -10,6 +12,7 @@ import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -19,9 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Phase of a master-capable node that is not the active master. It learns the active master from
- * the secondaries, copies the log, and tries to take over from time to time. Each attempt starts
- * with a pre-vote that changes nothing, so a node that cannot win does not disturb the active
- * master.
+ * the secondaries, copies the log, and tries to take over when {@link Candidacy} says so. Each
+ * attempt starts with a pre-vote that changes nothing, so a node that cannot win does not disturb
+ * the active master.
  */
 public final class Standby extends NonLeadingPhase {
   private static final Logger LOG = LoggerFactory.getLogger(Standby.class);
@@ -30,7 +33,7 @@ public final class Standby extends NonLeadingPhase {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private final StandbyCatchUp catchUp;
-  private final RivalCandidate rival;
+  private final long createdNanos;
   private boolean isPolling;
   private NodeLoop.@Nullable Timer attemptTimer;
   private boolean eager;
@@ -48,12 +51,12 @@ public final class Standby extends NonLeadingPhase {
     super(phases);
     this.eager = eager;
     this.catchUp = new StandbyCatchUp(context());
-    this.rival = new RivalCandidate(context());
+    this.createdNanos = context().loop().nanoTime();
   }
 
   @Override
   public void enter() {
-    scheduleAttempt();
+    scheduleAttempt(candidacy().pause());
     pollForReaders();
     tryEagerly();
   }
@@ -125,7 +128,7 @@ public final class Standby extends NonLeadingPhase {
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(
-            rival.isAhead()
+            candidacy().isRivalAhead()
                 ? "another master is copying the log to take over"
                 : "this node knows of no active master");
   }
@@ -162,7 +165,7 @@ public final class Standby extends NonLeadingPhase {
             context().config().id(),
             before.node());
         context().otherMasters().lost(before.node());
-        scheduleAttempt(!context().otherMasters().healthy().isEmpty());
+        scheduleAttempt(candidacy().pauseAfterLoss());
       }
     } else {
       ClusterView.Active active = new ClusterView.Active(node, url);
@@ -198,35 +201,13 @@ public final class Standby extends NonLeadingPhase {
             + " needs another --id";
   }
 
-  private void scheduleAttempt() {
-    scheduleAttempt(true);
-  }
-
-  /**
-   * Schedules the next attempt: after an election timeout if an active master is known, earlier if
-   * not, and later if this node is sick, so that another node goes first.
-   *
-   * @param mayHaveRival adds a random delay, so that two standbys do not start takeovers at the
-   *     same time again and again, and each prevents the other's
-   */
-  private void scheduleAttempt(boolean mayHaveRival) {
+  private void scheduleAttempt(Candidacy.Pause pause) {
     if (attemptTimer != null) {
       attemptTimer.cancel();
     }
-    long timeout = context().config().detection().electionTimeout().toNanos();
-    long minimum = context().active() == null ? timeout / 16 : timeout;
-    List<String> rivals = context().otherMasters().alive();
-    if (context().localLog().isFull() || context().shouldStandBack()) {
-      minimum +=
-          4 * timeout
-              + rivals.stream()
-                  .mapToLong(node -> context().health().allowanceOf(node).toNanos())
-                  .max()
-                  .orElse(0);
-    }
-    long spread = context().active() == null ? timeout / 4 : timeout;
+    long spread = pause.spread().toNanos();
     Duration wait =
-        Duration.ofNanos(minimum + (mayHaveRival ? context().random().nextLong(spread + 1) : 0));
+        pause.least().plusNanos(spread == 0 ? 0 : context().random().nextLong(spread + 1));
     attemptTimer = context().loop().schedule(wait, this::attemptTakeover);
   }
 
@@ -243,28 +224,50 @@ public final class Standby extends NonLeadingPhase {
       return;
     }
     String takeoverObstacle = takeoverObstacle();
-    if (context().shouldStandBack() && context().active() != null && allSecondariesHearAMaster()) {
-      scheduleAttempt(); // as the incumbent, it would get the votes of seats that its successor
-      // still reconciles
-    } else if (catchUp.isFetching() && allSecondariesHearAMaster()) {
-      // A takeover would get no vote, and would discard the response.
-      scheduleAttempt();
-    } else if (rival.isAhead() || rival.isAbler() || context().localLog().isFsyncOverdue()) {
-      scheduleAttempt();
+    Candidacy candidacy = candidacy();
+    if (candidacy.reasonToWait().isPresent()) {
+      scheduleAttempt(candidacy.pause());
     } else if (takeoverObstacle == null) {
       logMissingVoters();
       phases().become(new Takeover(phases()));
     } else {
       context().warnOnce(takeoverObstacle);
-      scheduleAttempt();
+      scheduleAttempt(candidacy.pause());
     }
   }
 
-  private boolean allSecondariesHearAMaster() {
-    return context().secondaries().all().stream()
-        .filter(PeerSession::hasReported)
-        .map(PeerSession::replicaStatus)
-        .allMatch(status -> status != null && status.activeNode() != null);
+  private Candidacy candidacy() {
+    LocalLog localLog = context().localLog();
+    Health health = context().health();
+    List<Candidacy.Voter> voters = new ArrayList<>();
+    for (PeerSession session : context().secondaries().all()) {
+      ReplicaStatus status = session.replicaStatus();
+      if (status != null) {
+        voters.add(
+            new Candidacy.Voter(
+                session.hasReported(),
+                status.activeNode() != null,
+                status.promisedEpoch(),
+                status.promisedTo(),
+                status.logEpoch(),
+                status.lastSequence()));
+      }
+    }
+    return new Candidacy(
+        new Candidacy.Own(
+            context().state().store(),
+            health.ownReport(),
+            localLog.isFull(),
+            health.hadDiskError(),
+            localLog.isFsyncOverdue(),
+            localLog.lastSequence() == 0,
+            catchUp.isFetching()),
+        voters,
+        context().otherMasters().rivals(),
+        health.reportsOfMasters(),
+        context().active() == null ? context().timeWithoutMaster() : null,
+        Duration.ofNanos(context().loop().nanoTime() - createdNanos),
+        context().config().detection().electionTimeout());
   }
 
   /**

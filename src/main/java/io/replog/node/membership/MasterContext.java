@@ -138,20 +138,6 @@ public final class MasterContext {
     return health;
   }
 
-  /** See {@link Health#shouldStandBack}. A node that can work yields only the first attempt. */
-  public boolean shouldStandBack() {
-    List<ReplicaStatus> voters =
-        secondaries().all().stream()
-            .map(PeerSession::replicaStatus)
-            .filter(Objects::nonNull)
-            .toList();
-    long attempts =
-        voters.stream().mapToLong(ReplicaStatus::promisedEpoch).max().orElse(0)
-            - voters.stream().mapToLong(ReplicaStatus::logEpoch).max().orElse(0);
-    boolean haveOthersFailed = attempts > 1 && health.canWork(config.id());
-    return health.shouldStandBack(haveOthersFailed ? List.of() : otherMasters.alive());
-  }
-
   /** Sends this node's report, if anybody needs it. */
   public void reportHealth(long copiedSequence) {
     health

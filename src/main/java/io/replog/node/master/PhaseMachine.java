@@ -1,13 +1,48 @@
 package io.replog.node.master;
 
 import io.replog.node.membership.MasterContext;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the current phase of a master-capable node and switches to the next one, which the current
- * phase or {@code MasterNode} chooses. On the node's thread only.
+ * phase or {@code MasterNode} chooses. It rejects a change that {@link #NEXT} does not list. On the
+ * node's thread only.
  */
 public final class PhaseMachine {
+  /**
+   * The phases that may follow each phase. A node that restarts its role begins with the bootstrap
+   * if it has no cluster or has not finished the founding, and otherwise stands by.
+   */
+  private static final Map<Class<? extends Phase>, Set<Class<? extends Phase>>> NEXT =
+      Map.of(
+          BootstrapPhase.class,
+          Set.of(Standby.class, ActiveMaster.class, RepairingPhase.class, StoppingPhase.class),
+          Standby.class,
+          Set.of(
+              Takeover.class,
+              Standby.class,
+              BootstrapPhase.class,
+              RepairingPhase.class,
+              StoppingPhase.class),
+          Takeover.class,
+          Set.of(
+              ActiveMaster.class,
+              Standby.class,
+              BootstrapPhase.class,
+              RepairingPhase.class,
+              StoppingPhase.class),
+          ActiveMaster.class,
+          Set.of(Standby.class, BootstrapPhase.class, RepairingPhase.class, StoppingPhase.class),
+          RepairingPhase.class,
+          Set.of(Standby.class, BootstrapPhase.class, StoppingPhase.class),
+          StoppingPhase.class,
+          Set.of(StoppingPhase.class));
+
+  private static final Set<Class<? extends Phase>> FIRST =
+      Set.of(Standby.class, BootstrapPhase.class, StoppingPhase.class);
+
   private final MasterContext context;
   private final FailedAttempts attempts;
   private @Nullable Phase phase;
@@ -52,6 +87,7 @@ public final class PhaseMachine {
   /** Leaves the current phase and enters the next one. */
   public void become(Phase next) {
     Phase previous = phase;
+    checkTransition(previous == null ? null : previous.getClass(), next.getClass());
     if (previous != null) {
       previous.leave();
     }
@@ -61,6 +97,15 @@ public final class PhaseMachine {
       attempts.reset();
     }
     next.enter();
+  }
+
+  static void checkTransition(@Nullable Class<? extends Phase> from, Class<? extends Phase> to) {
+    if (!(from == null ? FIRST : NEXT.getOrDefault(from, Set.of())).contains(to)) {
+      throw new IllegalStateException(
+          to.getSimpleName()
+              + " cannot follow "
+              + (from == null ? "the start" : from.getSimpleName()));
+    }
   }
 
   /**

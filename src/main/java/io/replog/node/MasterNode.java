@@ -400,6 +400,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void onDisconnected(PeerSession session) {
+    var _ = health.endReportOf(session.node());
     phases.phase().onDisconnected(session);
   }
 

@@ -70,6 +70,7 @@ class ReplicatorsTest {
           canFetchFiles   | yes  | yes       | no     | no   | yes     | no
           isHealthy       | yes  | no        | no     | no   | yes     | no
           canBeReconciled | yes  | yes       | no     | no   | no      | no
+          isQuick         | yes  | yes       | no     | no   | no      | no
           hasStored       | yes  | yes       | no     | no   | yes     | no
           """)
   void eachConditionCountsItsOwnSecondaries(ArgumentsAccessor row) {
@@ -106,6 +107,7 @@ class ReplicatorsTest {
       case "canFetchFiles" -> replicators::canFetchFiles;
       case "isHealthy" -> replicators::isHealthy;
       case "canBeReconciled" -> one -> replicators.canBeReconciled(one, 0, last);
+      case "isQuick" -> one -> replicators.isQuick(one, last);
       case "hasStored" -> one -> replicators.hasStored(one, last);
       default -> throw new IllegalArgumentException(name);
     };

@@ -162,6 +162,15 @@ public final class Replicators implements Iterable<SecondaryReplicator> {
         && (one.isWritable() || hasStored(one, last));
   }
 
+  /**
+   * For a handover while appends work, which pauses them for several of this secondary's fsyncs.
+   *
+   * @param durable the sequence that it must have on disk
+   */
+  public boolean isQuick(SecondaryReplicator one, long durable) {
+    return health.isQuick(one.node()) && one.progress().durable() >= durable;
+  }
+
   /** For the end of a handover. A copy without an fsync is enough, because a vote fsyncs it. */
   public boolean hasStored(SecondaryReplicator one, long sequence) {
     return one.isStreaming() && one.progress().stored() >= sequence;

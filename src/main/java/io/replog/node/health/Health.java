@@ -197,6 +197,10 @@ public final class Health {
     return node.equals(id) ? own : heard == null ? List.of() : heard.report().conditions();
   }
 
+  public boolean has(String node, Kind kind) {
+    return conditionsOf(node).stream().anyMatch(one -> one.condition() == kind);
+  }
+
   public boolean hasReportOf(String node) {
     return others.containsKey(node);
   }

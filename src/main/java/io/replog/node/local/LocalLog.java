@@ -334,7 +334,7 @@ public final class LocalLog {
    * full disk has room again, and whether a slow disk is still slow.
    */
   public void checkDisk() {
-    directory.checkLock();
+    checkLock();
     logSlowFsync();
     if (Diagnosis.needsProbe(fsyncs())) {
       groupCommit.probe();
@@ -505,7 +505,9 @@ public final class LocalLog {
    * bound that this node starts with after a restart. Called at every heartbeat.
    */
   public void saveMark() {
-    groupCommit.saveMark(committed, committed == 0 ? NO_HASH : hashAt(committed));
+    if (failure() == null) {
+      groupCommit.saveMark(committed, committed == 0 ? NO_HASH : hashAt(committed));
+    }
   }
 
   /**
@@ -528,7 +530,7 @@ public final class LocalLog {
 
   /** Returns why the disk does not take entries, or null if it does. */
   public @Nullable String lackOfRoom() {
-    return fullByFault ? "there is no room on the master's disk" : lackOfRoom;
+    return fullByFault ? "there is no room on the master's disk" : space.explain(lackOfRoom);
   }
 
   /** Returns whether the disk does not take entries, in fact or by an injected fault. */
@@ -538,7 +540,7 @@ public final class LocalLog {
 
   /** Returns what this node knows about its disk. */
   public Symptoms symptoms() {
-    String lack = fullByFault ? "the disk is full by an injected fault" : lackOfRoom;
+    String lack = fullByFault ? "the disk is full by an injected fault" : space.explain(lackOfRoom);
     return new Symptoms(
         failure(), lack != null ? lack : space.describeReachedReserve(), space.isLow(), fsyncs());
   }
@@ -592,6 +594,17 @@ public final class LocalLog {
     }
     checkpoints.close();
     directory.close();
+  }
+
+  /**
+   * A file system that has shut down fails this check for good. No unfinished change is at stake.
+   */
+  private void checkLock() {
+    try {
+      directory.checkLock();
+    } catch (DiskFailedException e) {
+      failure = e.getMessage(); // the log has reported it once
+    }
   }
 
   private void logSlowFsync() {

@@ -140,6 +140,11 @@ public final class Replicators implements Iterable<SecondaryReplicator> {
     return one.isStreaming() && one.isWritable() && keptStatusOf(one) != null;
   }
 
+  /** For the same explanation. This secondary needs no start, but perhaps room or a repair. */
+  public boolean isAnswering(SecondaryReplicator one) {
+    return one.session().hasReported() && one.session().status() != NodeStatus.UNHEALTHY;
+  }
+
   /**
    * For a change of the configuration. An open change needs both majorities, so a secondary that is
    * merely suspected does not count.

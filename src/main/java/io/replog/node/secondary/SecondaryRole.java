@@ -147,7 +147,7 @@ public final class SecondaryRole {
 
   /** Returns whether this node may get requests ({@link Readiness}). */
   public boolean isReady() {
-    return readiness.isReady() && kept.isReady() && !withdrawn;
+    return readiness.isReady() && kept.isReady() && !withdrawn && localLog.failure() == null;
   }
 
   public boolean isWithdrawn() {
@@ -257,7 +257,9 @@ public final class SecondaryRole {
         throw e;
       }
       // no answer was sent: same as a lost message
-      LOG.warn("message dropped node={} reason={}", config.id(), e.getMessage());
+      if (!(e instanceof DiskFailedException)) { // that lasts, and has been logged
+        LOG.warn("message dropped node={} reason={}", config.id(), e.getMessage());
+      }
     }
   }
 
@@ -413,7 +415,8 @@ public final class SecondaryRole {
   private void voteWhenDurable() {
     VoteGranter.PendingVote vote = voteGranter.dueVote();
     if (vote != null) {
-      send(vote.peer(), new VoteResponse(vote.epoch(), false, true, "", replicaStatus(vote.peer())));
+      send(
+          vote.peer(), new VoteResponse(vote.epoch(), false, true, "", replicaStatus(vote.peer())));
     }
   }
 

@@ -5,18 +5,23 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.have;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.junit.CacheMode;
 import com.tngtech.archunit.lang.ArchRule;
 import io.replog.archive.Archive;
+import io.replog.node.replicator.Replicators;
+import io.replog.node.replicator.SecondaryReplicator;
 import java.net.http.HttpClient;
 import java.util.Set;
 import java.util.UUID;
@@ -181,6 +186,24 @@ class ArchitectureTest {
           .accessTargetWhere(
               describe(
                   "reads a status for a release", access -> access.getName().equals("oldMaster")));
+
+  /** The two exceptions are no live view: each remembers a choice among the replicators. */
+  @ArchTest
+  static final ArchRule onlyReplicatorsHoldsTheReplicators =
+      noFields()
+          .that()
+          .areNotDeclaredIn(Replicators.class)
+          .and()
+          .haveFullNameNotMatching(".*[.](LinearizableReads.quickest|LogComparison.reconciled)")
+          .should(
+              have(
+                  describe(
+                      "a collection of replicators",
+                      (JavaField field) ->
+                          !field.getRawType().isEquivalentTo(SecondaryReplicator.class)
+                              && field.getAllInvolvedRawTypes().stream()
+                                  .anyMatch(
+                                      type -> type.isEquivalentTo(SecondaryReplicator.class)))));
 
   @ArchTest static final ArchRule tlsKnowsNoPart = mayUse("tls");
 

@@ -1,9 +1,9 @@
 // Most runtimes send a request again if its connection ends, and show only what has become of the last one.
 import type { Failure } from "./outcomes.js";
 
-const { undici, bun, deno } = (globalThis as { process?: { versions?: Record<string, string | undefined> } }).process?.versions ?? {};
-/** Other runtimes imitate Node's `process`. */
-const isNode = Boolean(undici) && !bun && !deno;
+const { uv, llhttp, bun, deno } = (globalThis as { process?: { versions?: Record<string, string | undefined> } }).process?.versions ?? {};
+/** Other runtimes imitate Node's `process`. The Node of a Linux distribution may not name its undici there. */
+const isNode = Boolean(uv && llhttp) && !bun && !deno;
 /** If a node refuses a longer body early, Bun reuses the connection with the rest unsent, and the next request hangs. */
 const SHORT_BODY = 1 << 16;
 
@@ -24,7 +24,8 @@ export class Resends {
     // Deno resends on any connection, but cannot read a stream twice
     if (deno) return { init: { ...init, body: new Blob(init.body ? [init.body as BlobPart] : []).stream(), duplex: "half" } as RequestInit, isSingle: true };
     // Bun resends only on a connection that it reuses. A new one for every write would be slow.
-    const mayReuse = isRepeatable && this.#serving.has(url) && ((init.body as ArrayLike<unknown> | undefined)?.length ?? 0) <= SHORT_BODY;
+    const mostBytes = ((init.body as ArrayLike<unknown> | undefined)?.length ?? 0) * (typeof init.body === "string" ? 3 : 1);
+    const mayReuse = isRepeatable && this.#serving.has(url) && mostBytes <= SHORT_BODY;
     if (bun && !mayReuse) return { init: { ...init, keepalive: false }, isSingle: true };
     return { init, isSingle: isNode };
   }

@@ -68,6 +68,14 @@ async function checkTypes(t, released, declarations) {
   await tsc(project(t, files), "--noEmit", "--module", "node16", "check.ts", "mixed.ts");
 }
 
+test("the Node of a Linux distribution, which names no undici, knows that a refused write is not stored", async (t) => {
+  const source = `
+    delete process.versions.undici;
+    const { Client } = await import("replog");
+    await new Client({ urls: "http://127.0.0.1:2", patienceMs: 0 }).append("a", "text").catch((error) => console.log(error.name));`;
+  assert.equal(await node(project(t, { "main.mjs": source }), ["main.mjs"]), "UnavailableError");
+});
+
 test("tsc --module commonjs finds the types, and the result runs without require of ES modules", async (t) => {
   const name = await streamOf();
   const source = `

@@ -41,11 +41,17 @@ class RecipeProgramsIT {
     TestNode master = cluster.active();
     TestNode standby = cluster.otherMaster(master);
     master.api().append(FIRST);
-    // the master appends, but no writer learns it
+    // the master appends, but a writer learns it only from its next attempt
     master.api().put("/faults", "{\"errorRate\":1,\"errorPhase\":\"after\"}").expect(200);
     String urls = master.url() + "," + standby.url();
     for (String program : RECIPES.keySet()) {
       start(urls, program, "follow");
+      Wait.untilAsserted(
+          program + " has started",
+          PATIENCE,
+          () -> assertThat(output(program, "follow")).contains(FIRST));
+    }
+    for (String program : RECIPES.keySet()) {
       start(urls, program, "append", program + "-1", program + "-2");
     }
     for (String program : RECIPES.keySet()) {

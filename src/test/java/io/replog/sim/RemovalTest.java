@@ -76,6 +76,23 @@ class RemovalTest {
     assertThat(seatsAt(standby)).contains(removed.id());
   }
 
+  @Test
+  void aStandbyLearnsOfNewSeatsAfterTheLastOneWasRemoved() {
+    for (int left = 2; left >= 0; left--) {
+      master.node().deregister("secondary-" + left, _ -> {});
+      scenario.awaitSeats(master, left);
+      scenario.pass(SOON);
+    }
+    master.kill();
+    master.start();
+    scenario.awaitSeats(master, 3);
+    scenario.pass(SOON);
+
+    takeOver();
+
+    assertThat(seatsAt(standby)).hasSize(3);
+  }
+
   private void remove() {
     master.node().deregister(removed.id(), _ -> {});
     scenario.awaitSeats(master, 2);

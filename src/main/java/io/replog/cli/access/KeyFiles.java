@@ -70,9 +70,9 @@ public final class KeyFiles {
     try {
       KeyRing ring = KeyRing.read(publicKeyDirectory());
       if (!ring.nodes().equals(new TreeSet<>(nodes))) {
-        throw new CommandFailedException(
+        throw unusable(
             ("%s contains the keys of %s, but the nodes are %s; the nodes of a cluster cannot"
-                    + " change once it has keys")
+                    + " change once it has keys, so start it with the earlier nodes")
                 .formatted(directory, ring.nodes(), nodes));
       }
       nodes.forEach(node -> ring.requireKeyOf(NodeSigner.read(privateKey(node), node)));
@@ -95,8 +95,8 @@ public final class KeyFiles {
   private CommandFailedException unusable(String why) {
     return new CommandFailedException(
         ("%s%nIf keys are empty or gone, as after a power cut, put back a copy of %s. Or move that"
-             + " directory aside and repeat the command: the cluster then keeps its messages and"
-             + " gets new keys, which do not fit earlier receipts")
+                + " directory aside and repeat the command: the cluster then keeps its messages and"
+                + " gets new keys, which do not fit earlier receipts")
             .formatted(why, directory));
   }
 

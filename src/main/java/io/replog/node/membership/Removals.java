@@ -69,9 +69,12 @@ public final class Removals {
   /** A master with the old list has added the secondary again, and a takeover may need its vote. */
   private void restoreSeated(Configuration newest) {
     SecondarySessions sessions = context.secondaries();
+    // without seats only the last master can lead, and only a secondary tells others of new seats
+    boolean isBlind =
+        newest.seats().isEmpty() && context.state().incumbentEpoch() < Math.max(1, newest.epoch());
     for (var one : new LinkedHashMap<>(dropped).entrySet()) {
       String url = one.getKey();
-      if (hasSeat(newest, one.getValue(), url)) {
+      if (isBlind || hasSeat(newest, one.getValue(), url)) {
         dropped.remove(url);
         if (sessions.byUrl(url).isEmpty() && sessions.byNode(one.getValue()).isEmpty()) {
           sessions.add(url, null);

@@ -28,7 +28,7 @@ public record Home(String statefulSet, String service, String namespace) {
   }
 
   /** Like {@link #relocate}, but changes nothing without a home, as outside of Kubernetes. */
-  public static String relocate(@Nullable Home home, String url) {
+  public static String relocateTo(@Nullable Home home, String url) {
     return home == null ? url : home.relocate(url);
   }
 

@@ -80,7 +80,7 @@ public final class OtherReplicas {
     if (declared != null) {
       peers.addAll(declared);
     }
-    seats.forEach(seat -> add(peers, Home.relocate(home, seat.url())));
+    seats.forEach(seat -> add(peers, Home.relocateTo(home, seat.url())));
     peers.remove(settings.advertise());
     return peers;
   }

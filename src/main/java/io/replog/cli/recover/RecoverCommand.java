@@ -226,7 +226,7 @@ public final class RecoverCommand extends ReplogCommand {
     offlineLog.state().membership().inForce().stream()
         .flatMap(configuration -> configuration.seats().stream())
         .filter(seat -> !offlineLog.state().store().equals(seat.store()))
-        .map(seat -> Home.relocate(home, seat.url()))
+        .map(seat -> Home.relocateTo(home, seat.url()))
         .forEach(url -> Property.URL.type().read(url).ifPresent(all::addAll));
     List<OtherNode> others = new ArrayList<>();
     all.forEach(url -> others.add(OtherNode.ask(url, urlsFromOption.contains(url), offlineLog)));

@@ -87,7 +87,7 @@ public final class GossipLinks {
       if (!seat.node().equals(config.id())) {
         memberIds.add(seat.node());
         GossipLink gossipLink = links.get(seat.node());
-        String url = Home.relocate(config.home(), seat.url());
+        String url = Home.relocateTo(config.home(), seat.url());
         if (gossipLink == null || !gossipLink.url.equals(url)) {
           if (gossipLink != null) {
             gossipLink.close();

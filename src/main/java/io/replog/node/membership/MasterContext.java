@@ -270,7 +270,7 @@ public final class MasterContext {
    * @param otherwise the address to use if no permanent one is known, such as that of a seat
    */
   public String stableUrl(String node, String otherwise) {
-    return desired.member(node).map(Member::url).orElse(Home.relocate(config.home(), otherwise));
+    return desired.member(node).map(Member::url).orElse(Home.relocateTo(config.home(), otherwise));
   }
 
   /**

@@ -203,7 +203,7 @@ final class SeatPlanner {
   private Seat seat(PeerSession session, @Nullable UUID store) {
     String node = session.node();
     String url = context.stableUrl(node, session.url());
-    return new Seat(node, store, Home.relocate(context.ownership().original(), url));
+    return new Seat(node, store, Home.relocateTo(context.ownership().original(), url));
   }
 
   private @Nullable ReplicaStatus statusOf(Seat seat) {

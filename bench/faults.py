@@ -61,6 +61,27 @@ def killed_beside_slow_disks(machines: Machines, node: int) -> Iterator[None]:
 
 
 @contextlib.contextmanager
+def frozen_after_slow_fsync(machines: Machines, node: int) -> Iterator[None]:
+    """One fsync takes 2 s. The process stops during the next one, when it has had time to tell others of the first."""
+    process = machines.processes[node]
+    with slow_fsync("2s", machines, node):
+        time.sleep(2.6)
+        process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            process.send_signal(signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def slow_beside_slower_follower(machines: Machines, node: int) -> Iterator[None]:
+    with slow_fsync("2500ms", machines, machines.follower(node)):
+        time.sleep(3)
+        with slow_fsync("300ms", machines, node):
+            yield
+
+
+@contextlib.contextmanager
 def starved(machines: Machines, node: int) -> Iterator[None]:
     """The process runs for 50 ms of every 500."""
     ended, process = threading.Event(), machines.processes[node]
@@ -99,6 +120,8 @@ FAULTS: dict[str, Fault] = {  # the first word names the victim
     "leader-killed-all-fsyncs-300ms": killed_beside_slow_disks,
     "leader-disk-frozen": frozen_disk,
     "leader-fsync-300ms": functools.partial(slow_fsync, "300ms"),
+    "leader-fsync-300ms-follower-2500ms": slow_beside_slower_follower,
+    "leader-fsync-2s-then-frozen": frozen_after_slow_fsync,
     "leader-fsync-hangs": hanging_fsync,
     "leader-starved": starved,
     "leader-loses-30%": lossy,

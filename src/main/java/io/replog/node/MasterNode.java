@@ -32,6 +32,7 @@ import io.replog.node.master.Takeover;
 import io.replog.node.membership.ClusterEnvironment;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.membership.MemberDiscovery;
+import io.replog.node.membership.Removals;
 import io.replog.node.membership.SecondaryRegistry;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondarySessions;
@@ -89,6 +90,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   private final Semaphore queuePlaces = new Semaphore(QUEUE_FULL.limit());
   private final SecondaryRegistry registry;
   private final MemberDiscovery memberDiscovery;
+  private final Removals removals;
   private volatile ClusterView view;
   private volatile Load load = new Load(0, Map.of(), 0);
   private volatile boolean stopped;
@@ -136,6 +138,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     }
     this.phases = new PhaseMachine(context);
     this.registry = new SecondaryRegistry(context);
+    this.removals = new Removals(context);
     context.secondaries(
         new SecondarySessions((url, node) -> newSession(url, node, transport, this)));
     this.memberDiscovery =
@@ -198,6 +201,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     }
     memberDiscovery.tick();
     localLog.checkDisk();
+    removals.tick();
     localLog.tickStreams();
     history.tick();
     context
@@ -400,6 +404,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void onDisconnected(PeerSession session) {
+    var _ = health.endReportOf(session.node());
     phases.phase().onDisconnected(session);
   }
 

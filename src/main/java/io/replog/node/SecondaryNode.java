@@ -97,10 +97,11 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     // schedule the next tick first, since damage or a disk failure may end this one early
     loop.schedule(config.detection().heartbeat(), this::tick);
     checkForPause();
+    localLog.checkDisk();
     localLog.saveMark();
     role.watchMaster();
     role.requestLeave();
-    localLog.checkDisk();
+
     role.reportFreeSpace();
     localLog.tickStreams();
     health.examine(localLog.symptoms(), 0);

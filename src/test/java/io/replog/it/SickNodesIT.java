@@ -222,6 +222,40 @@ class SickNodesIT {
     awaitServing(standby, "all");
   }
 
+  @Test
+  @Tag("full")
+  void aDiskWithoutInodesIsNamedSo() {
+    assumeTrue(disks.mounted().contains(master.data()), SmallDisks.NOT_PERMITTED);
+    Map<String, String> disk = Map.of("DISK", master.data().toString());
+    String limit = "mount -o remount,nr_inodes=%s \"$DISK\"";
+    try {
+      Wait.until(
+          "the disk has no free inodes",
+          TO_HAPPEN,
+          () ->
+              processes
+                      .shell(
+                          disk,
+                          limit.formatted("$(df --output=iused \"$DISK\" | tail -1 | tr -d ' ')"))
+                      .exitCode()
+                  == 0);
+      String message = "x".repeat(SEGMENT / 4);
+      Wait.until(
+          "the log needs a new file",
+          TO_HAPPEN,
+          () -> master.api().append(message).status() == 507);
+      awaitServing(standby, "all");
+      awaitCondition(standby, master, "DISK_FULL");
+
+      assertThat(processes.run("status", "--url", standby.url().toString()).out())
+          .contains("but probably no free inodes", "Remedy: make room")
+          .doesNotContain("enlarge the disk");
+    } finally {
+      assertThat(processes.shell(disk, limit.formatted("10000")).exitCode()).isZero();
+    }
+    awaitRecovery(standby, master);
+  }
+
   private static void awaitLiveButNotReady(TestNode node) {
     Wait.until(node.id() + " is not ready", TO_HAPPEN, () -> !node.api().isReady());
     node.api().get("/health/liveness").expect(200);

@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A sick master hands over to a standby that is better off, and only then. */
 @Tag("slow")
@@ -30,6 +32,7 @@ class HandoverTest {
 
   private boolean handsOverWhenSlow = true;
   private boolean losesInvitations;
+  private Duration requestTimeout;
   private final Scenario scenario =
       new Scenario(
           2,
@@ -38,10 +41,16 @@ class HandoverTest {
           new PlantedPortBug() {
             @Override
             public NodeConfig configured(NodeConfig config, long incarnation) {
+              // the manual names the setting for the masters alone
+              boolean handsOver = handsOverWhenSlow || config.id().startsWith("secondary");
               return Records.with(
                   config,
                   "detection",
-                  Records.with(config.detection(), "handsOverWhenSlow", handsOverWhenSlow));
+                  Records.with(config.detection(), "handsOverWhenSlow", handsOver),
+                  "replication",
+                  requestTimeout == null
+                      ? config.replication()
+                      : Records.with(config.replication(), "requestTimeout", requestTimeout));
             }
 
             @Override
@@ -231,6 +240,92 @@ class HandoverTest {
     starve(scenario.cluster().secondaries(), 40);
     assertThat(master.activeEpoch()).isOne();
     assertThat(conditionsAt(master)).isEmpty();
+  }
+
+  @Test
+  void withTheSettingOffASilentMasterKeepsTheTimeForItsSaves() {
+    handsOverWhenSlow = false;
+    start();
+    master.diskWaits().slowDown(2_000_000_000);
+    scenario.commit(master, "one");
+    scenario.pass(Duration.ofSeconds(3));
+
+    master.pause();
+
+    assertThat(scenario.becomes(Duration.ofSeconds(15), () -> standby.activeEpoch() > 0)).isFalse();
+    scenario.awaitMaster(standby);
+  }
+
+  @Test
+  void aStalledMasterHandsOverAlthoughTheElectionTimeoutExceedsTheDrain() {
+    requestTimeout = Duration.ofMillis(260);
+    start();
+    master.diskWaits().hang();
+
+    var _ = append(master, "all", new WriteConcern.Copies(3), true);
+
+    assertThat(scenario.becomes(Duration.ofSeconds(9), () -> standby.activeEpoch() > 0)).isTrue();
+  }
+
+  @Test
+  void longFsyncsWithQuickOnesBetweenCauseAHandover() {
+    start();
+    scenario.keepAppending(Duration.ofMillis(100));
+
+    for (int i = 0; i < 3; i++) {
+      master.diskWaits().slowDown(4_000_000_000L);
+      scenario.pass(PAUSE);
+      master.diskWaits().recover();
+      scenario.pass(Duration.ofMillis(4800));
+    }
+
+    assertThat(standby.activeEpoch()).isPositive();
+    assertThat(conditionsAt(standby)).containsExactly("master-0 DISK_SLOW");
+    scenario.pass(Duration.ofSeconds(4));
+    assertThat(conditionsAt(standby)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"secondary-1, false", "secondary-1, true", "master-1, false", "master-1, true"})
+  void aConditionEndsWithItsProcess(String id, boolean losesPower) {
+    start();
+    SimNode sick = scenario.node(id);
+    sick.diskWaits().slowDown(6_000_000_000L);
+    scenario.commit(master, "one");
+    scenario.pass(Duration.ofSeconds(8));
+    assertThat(conditionsAt(master)).containsExactly(id + " DISK_STALLED");
+
+    if (losesPower) {
+      sick.powerFailure();
+    } else {
+      sick.kill();
+    }
+    sick.diskWaits().recover();
+    scenario.pass(Duration.ofSeconds(1));
+    sick.start();
+    scenario.pass(Duration.ofSeconds(1));
+
+    assertThat(conditionsAt(master)).isEmpty();
+  }
+
+  @Test
+  void aPauseOfAllMachinesIsNoCondition() {
+    start();
+    scenario.cluster().nodes().forEach(node -> node.slowSyncs(20_000_000));
+    var _ = scenario.appendLater(master, "one", null);
+    scenario.pass(Duration.ofMillis(10));
+
+    scenario.cluster().nodes().forEach(SimNode::pause);
+    scenario.pass(LONG);
+    scenario.cluster().nodes().forEach(SimNode::resume);
+
+    assertThat(
+            scenario.becomes(
+                LONG,
+                () ->
+                    scenario.cluster().nodes().stream()
+                        .anyMatch(node -> !conditionsAt(node).isEmpty())))
+        .isFalse();
   }
 
   private void start() {

@@ -23,13 +23,16 @@ final class LastingFaults {
     SLOW_LINK,
     LOSSY_LINK,
     ONE_WAY_LINK,
-    CRASH_LOOP
+    CRASH_LOOP,
+    /** The others remember its slow disk, and cannot tell its silence from a save. */
+    SLOW_THEN_SILENT
   }
 
   private static final List<Kind> SILENT = List.of(Kind.DEAD, Kind.PAUSED, Kind.CUT_OFF);
 
   private static final List<Kind> OF_MASTERS =
-      List.of(Kind.FULL, Kind.HANGING_FSYNC, Kind.AT_RESERVE, Kind.OVER_QUOTA);
+      List.of(
+          Kind.FULL, Kind.HANGING_FSYNC, Kind.AT_RESERVE, Kind.OVER_QUOTA, Kind.SLOW_THEN_SILENT);
 
   private static final List<Kind> OF_SECONDARIES =
       Stream.of(Kind.values()).filter(kind -> !SILENT.contains(kind)).toList();
@@ -87,6 +90,12 @@ final class LastingFaults {
         }
       }
       case CRASH_LOOP -> crashAgainAndAgain(node);
+      case SLOW_THEN_SILENT -> {
+        long fsyncMillis = random.nextLong(100, 5000);
+        node.diskWaits().slowDown(fsyncMillis * MILLISECOND);
+        clock.run(Duration.ofMillis(fsyncMillis + random.nextLong(2000)));
+        begin(any(SILENT), node);
+      }
     }
   }
 

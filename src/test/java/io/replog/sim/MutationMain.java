@@ -188,6 +188,8 @@ final class MutationMain {
           case AbsenceRun.NAME -> List.of(seed -> new AbsenceRun(seed).run());
           case TightDiskRun.AT_RESERVE -> List.of(seed -> new TightDiskRun(seed).atReserve());
           case TightDiskRun.RETURN -> List.of(seed -> new TightDiskRun(seed).returnToEmptyMaster());
+          case PauseRun.SILENT_MASTER, PauseRun.SLOW_SEATS, PauseRun.DYING_SEATS ->
+              List.of(seed -> new PauseRun(seed).run(names));
           case "all" -> Profile.ALL.stream().map(MutationMain::runOf).toList();
           default ->
               Stream.of(names.split(",", -1)).map(Profile::named).map(MutationMain::runOf).toList();

@@ -68,8 +68,10 @@ class ReplicatorsTest {
           isFollowing     | yes  | yes       | no     | yes  | yes     | no
           canStandIn      | yes  | yes       | no     | no   | yes     | no
           canFetchFiles   | yes  | yes       | no     | no   | yes     | no
+          isAnswering     | yes  | yes       | no     | yes  | yes     | yes
           isHealthy       | yes  | no        | no     | no   | yes     | no
           canBeReconciled | yes  | yes       | no     | no   | no      | no
+          isQuick         | yes  | yes       | no     | no   | no      | no
           hasStored       | yes  | yes       | no     | no   | yes     | no
           """)
   void eachConditionCountsItsOwnSecondaries(ArgumentsAccessor row) {
@@ -104,8 +106,10 @@ class ReplicatorsTest {
       case "isFollowing" -> replicators::isFollowing;
       case "canStandIn" -> replicators::canStandIn;
       case "canFetchFiles" -> replicators::canFetchFiles;
+      case "isAnswering" -> replicators::isAnswering;
       case "isHealthy" -> replicators::isHealthy;
       case "canBeReconciled" -> one -> replicators.canBeReconciled(one, 0, last);
+      case "isQuick" -> one -> replicators.isQuick(one, last);
       case "hasStored" -> one -> replicators.hasStored(one, last);
       default -> throw new IllegalArgumentException(name);
     };

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The threads of a node in virtual time: the node thread with its queue, which runs in turns, and
@@ -52,6 +53,11 @@ final class SimLoop implements NodeLoop {
   private boolean syncing;
 
   private boolean paused;
+
+  /** Null unless the whole process is paused, rather than stuck in an fsync. */
+  private @Nullable Long asleepSinceNanos;
+
+  private long sleptNanos;
   private boolean ending;
   private boolean delaysBackground;
   private boolean ended;
@@ -84,6 +90,13 @@ final class SimLoop implements NodeLoop {
   @Override
   public long nanoTime() {
     return clock.nowNanos() + diskWaits.aheadNanos();
+  }
+
+  @Override
+  public long awakeNanos() {
+    return nanoTime()
+        - sleptNanos
+        - (asleepSinceNanos == null ? 0 : clock.nowNanos() - asleepSinceNanos);
   }
 
   @Override
@@ -211,10 +224,15 @@ final class SimLoop implements NodeLoop {
   }
 
   void pause() {
+    if (!paused && !diskWaits.isStuck()) {
+      asleepSinceNanos = clock.nowNanos();
+    }
     paused = true;
   }
 
   void resume() {
+    sleptNanos += asleepSinceNanos == null ? 0 : clock.nowNanos() - asleepSinceNanos;
+    asleepSinceNanos = null;
     paused = false;
     planTurn();
   }

@@ -30,7 +30,7 @@ final class SickNodes {
           "%s has had %s for %s: %s."
               .formatted(one.node(), one.condition(), age(one.sinceMs()), one.detail());
       out.println(TerminalWriter.escapeLine(out, TerminalWriter.escapeLineFeeds(line)));
-      out.printf("  Remedy: %s.%n", remedy(one.condition()));
+      out.printf("  Remedy: %s.%n", remedy(one));
     }
   }
 
@@ -38,9 +38,12 @@ final class SickNodes {
     return ms < 120_000 ? ms / 1000 + " s" : ms / 60_000 + " min";
   }
 
-  private static String remedy(String condition) {
-    return switch (condition) {
-      case "DISK_FULL" -> "enlarge the disk, or delete streams and trim the log";
+  private static String remedy(Condition one) {
+    return switch (one.condition()) {
+      case "DISK_FULL" ->
+          one.detail().contains("no free inodes")
+              ? "make room: delete other files on this file system, or give it more inodes (df -i)"
+              : "enlarge the disk, or delete streams and trim the log";
       case "DISK_FAILED" -> "check the disk, then restart the node";
       case "DISK_STALLED" ->
           "check the volume and the kernel's log; w=majority can avoid this disk";

@@ -2,6 +2,7 @@ package io.replog.node.compaction;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.replog.core.Condition.Kind;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.Seat;
@@ -170,6 +171,19 @@ final class Holders {
         if (status != null
             && own.stores().standingOf(node, status.store()) == Standing.LACKS_FILES) {
           return unlessOwnFilesLack(new Obstacle.LacksFiles(node, status.problem()));
+        }
+      }
+    }
+    if (replicators.isWriteQuorum(replicators::isAnswering)) {
+      for (SecondaryReplicator one : replicators) {
+        boolean isSeat = context.state().membership().votes(one.store());
+        if (isSeat && replicators.isAnswering(one)) {
+          if (context.health().has(one.node(), Kind.DISK_FAILED)) {
+            return new Obstacle.DiskFailed(one.node());
+          }
+          if (context.health().has(one.node(), Kind.DISK_FULL) || !one.storeAcks().writable()) {
+            return new Obstacle.DiskFull(one.node());
+          }
         }
       }
     }

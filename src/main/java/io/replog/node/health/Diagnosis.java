@@ -1,6 +1,8 @@
 package io.replog.node.health;
 
 import io.replog.core.Condition.Kind;
+import io.replog.storage.log.FsyncTimes;
+import io.replog.storage.log.FsyncTimes.LongFsyncs;
 import io.replog.storage.log.FsyncTimes.Reading;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -14,7 +16,7 @@ public final class Diagnosis {
   /** A master that has missed its secondaries for this much of {@link Silences#WINDOW} is late. */
   static final long LATE_MILLIS = 600;
 
-  private static final long SLOW_MILLIS = 200;
+  static final long SLOW_MILLIS = FsyncTimes.LONG_MILLIS;
   private static final long OVERDUE_MILLIS = 500;
   private static final long STALLED_MILLIS = 5000;
 
@@ -55,6 +57,11 @@ public final class Diagnosis {
       signs.put(Kind.DISK_STALLED, "the last fsync took " + fsyncs.latestMillis() / 1000 + " s");
     } else if (fsyncs.medianMillis() >= SLOW_MILLIS) {
       signs.put(Kind.DISK_SLOW, "fsyncs take " + fsyncs.medianMillis() + " ms");
+    } else if (recurringMillis(fsyncs) > 0) {
+      signs.put(
+          Kind.DISK_SLOW,
+          "fsyncs of about %d ms have filled most of the last %d s"
+              .formatted(recurringMillis(fsyncs), FsyncTimes.WINDOW_MILLIS / 1000));
     } else if (lateMillis >= (wasLate ? 1 : LATE_MILLIS)
         && rivalLateMillis <= lateMillis / CLEAR_FACTOR) {
       signs.put(
@@ -91,7 +98,22 @@ public final class Diagnosis {
   }
 
   static long expectedMillis(Reading fsyncs) {
-    return Math.max(fsyncs.latestMillis(), fsyncs.medianMillis());
+    return Math.max(
+        Math.max(fsyncs.latestMillis(), fsyncs.medianMillis()), recurringMillis(fsyncs));
+  }
+
+  /**
+   * Returns the time of long fsyncs that keep the disk busy, or else 0. Many quick ones between
+   * them hide them from the median. They are over once the disk has been quick for as long as one
+   * took.
+   */
+  static long recurringMillis(Reading fsyncs) {
+    LongFsyncs recent = fsyncs.longFsyncs();
+    boolean recurs =
+        recent.count() >= 2
+            && recent.filledMillis() > FsyncTimes.WINDOW_MILLIS / 2
+            && recent.agoMillis() < recent.usualMillis();
+    return recurs ? recent.usualMillis() : 0;
   }
 
   /** Returns how much longer than usual a node may be silent, because its thread saves. */

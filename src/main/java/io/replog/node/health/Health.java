@@ -125,18 +125,7 @@ public final class Health {
 
   /** Returns this node's report, unless nobody needs it. */
   public Optional<HealthReport> report(long copiedSequence) {
-    HealthReport report =
-        new HealthReport(
-            id,
-            clock.getAsLong(),
-            own,
-            Diagnosis.expectedMillis(fsyncs.get()),
-            lateMillis,
-            copiedSequence,
-            isLow,
-            slowHandovers,
-            (clock.getAsLong() - slowHandoverNanos) / 1_000_000);
-    lastReport = report;
+    lastReport = reportWith(copiedSequence);
     boolean isNeeded =
         !own.isEmpty()
             || lateMillis >= Diagnosis.LATE_MILLIS
@@ -144,7 +133,10 @@ public final class Health {
             || allowanceFor(id).isPositive()
             || masters().anyMatch(Health::isUnwell);
     reportsDue = isNeeded ? REPORTS_OF_RECOVERY + 1 : Math.max(0, reportsDue - 1);
-    return reportsDue > 0 ? Optional.of(report) : Optional.empty();
+    if (reportsDue == 0) {
+      return Optional.empty();
+    }
+    return Optional.of(sparesSlowMaster() ? reportWith(NO_CANDIDATE) : lastReport);
   }
 
   /**
@@ -162,6 +154,35 @@ public final class Health {
     }
   }
 
+  /**
+   * Forgets a node's report, because the process that sent it may have ended. A process that still
+   * runs repeats it, but a healthy successor would send none.
+   *
+   * @return a report that replaces the forgotten one at the nodes to which that was forwarded
+   */
+  public Optional<HealthReport> endReportOf(String node) {
+    return Optional.ofNullable(others.remove(node))
+        .map(Heard::report)
+        .map(
+            last ->
+                new HealthReport(
+                    node,
+                    last.serial() + 1,
+                    List.of(),
+                    0,
+                    last.lateMillis(),
+                    NO_CANDIDATE,
+                    false,
+                    0,
+                    0));
+  }
+
+  /** Returns whether a node has missed several heartbeats since its last report. */
+  public boolean hasStaleReportOf(String node) {
+    Heard heard = others.get(node);
+    return heard != null && clock.getAsLong() - heard.atNanos() > detection.suspected().toNanos();
+  }
+
   /** Returns the conditions of this node and of those that it hears, ordered by node id. */
   public List<Condition> conditions() {
     return Stream.concat(
@@ -174,6 +195,10 @@ public final class Health {
   public List<Condition> conditionsOf(String node) {
     Heard heard = others.get(node);
     return node.equals(id) ? own : heard == null ? List.of() : heard.report().conditions();
+  }
+
+  public boolean has(String node, Kind kind) {
+    return conditionsOf(node).stream().anyMatch(one -> one.condition() == kind);
   }
 
   public boolean hasReportOf(String node) {
@@ -214,7 +239,30 @@ public final class Health {
     return Collections.max(List.of(allowanceOf(id), allowanceOf(node)));
   }
 
+  /**
+   * Returns the time that a secondary adds to its wait for a master, before it votes for a standby.
+   *
+   * @param committed the secondary's committed sequence
+   */
+  public Duration allowanceAgainst(
+      @Nullable String standby, @Nullable String master, long committed) {
+    Heard ofStandby = standby == null ? null : others.get(standby);
+    Heard ofMaster = master == null ? null : others.get(master);
+    boolean mayInterrupt =
+        detection.handsOverWhenSlow()
+            && ofStandby != null
+            && ofMaster != null
+            && Succession.mayInterruptSaves(ofStandby.report(), ofMaster.report(), committed);
+    return mayInterrupt ? allowanceOf(id) : allowanceFor(master);
+  }
+
   // ---- for masters
+
+  /** See {@link Succession#isQuick}. */
+  public boolean isQuick(String node) {
+    Heard heard = others.get(node);
+    return heard == null || Succession.isQuick(heard.report());
+  }
 
   /** A disk error has ended this node's role. */
   public void onDiskError() {
@@ -268,6 +316,26 @@ public final class Health {
     }
   }
 
+  private HealthReport reportWith(long copiedSequence) {
+    return new HealthReport(
+        id,
+        clock.getAsLong(),
+        own,
+        Diagnosis.expectedMillis(fsyncs.get()),
+        lateMillis,
+        copiedSequence,
+        isLow,
+        slowHandovers,
+        (clock.getAsLong() - slowHandoverNanos) / 1_000_000);
+  }
+
+  /** The secondaries need not have the setting, so this node does not offer itself to them. */
+  private boolean sparesSlowMaster() {
+    return !detection.handsOverWhenSlow()
+        && masters().anyMatch(one -> allowanceOf(one).isPositive())
+        && masters().allMatch(Health::canWork);
+  }
+
   private void countSlowHandovers(long count, long ageMillis) {
     if (count > slowHandovers) {
       slowHandovers = count;
@@ -280,7 +348,7 @@ public final class Health {
   }
 
   private static boolean isUnwell(HealthReport report) {
-    return !report.conditions().isEmpty() || report.lateMillis() > 0;
+    return !report.conditions().isEmpty() || report.lateMillis() > 0 || !Succession.isQuick(report);
   }
 
   private void logChanges() {

@@ -29,9 +29,32 @@ public final class Succession {
       case DISK_STALLED ->
           isClearlyQuicker(standby, Math.max(fsyncs.runningMillis(), fsyncs.latestMillis()));
       case DISK_SLOW ->
-          isClearlyQuicker(standby, Math.min(fsyncs.medianMillis(), fsyncs.latestMillis()));
-      case SLOW -> standby.lateMillis() < Diagnosis.LATE_MILLIS;
+          isQuick(standby)
+              && isClearlyQuicker(
+                  standby,
+                  Math.max(
+                      Math.min(fsyncs.medianMillis(), fsyncs.latestMillis()),
+                      Diagnosis.recurringMillis(fsyncs)));
+      case SLOW -> isQuick(standby) && standby.lateMillis() < Diagnosis.LATE_MILLIS;
     };
+  }
+
+  /**
+   * Returns whether a node's saves add little to a takeover. The reported time decides, because the
+   * condition follows only after several slow fsyncs.
+   */
+  static boolean isQuick(HealthReport node) {
+    return node.fsyncMillis() < Diagnosis.SLOW_MILLIS;
+  }
+
+  /**
+   * Returns whether a standby need not wait for a silent master that may only be saving, because
+   * the cluster is better off with the standby in either case.
+   */
+  static boolean mayInterruptSaves(HealthReport standby, HealthReport master, long committed) {
+    return Health.canWork(standby)
+        && standby.copiedSequence() >= Math.max(0, committed - Health.FAR_BEHIND)
+        && isClearlyQuicker(standby, master.fsyncMillis());
   }
 
   /** Returns how long the standby must stay better off. Disks on one storage recover together. */

@@ -29,6 +29,11 @@ public final class DiskGuard implements NodeLoop {
   }
 
   @Override
+  public long awakeNanos() {
+    return loop.awakeNanos();
+  }
+
+  @Override
   public long currentTimeMillis() {
     return loop.currentTimeMillis();
   }

@@ -115,6 +115,17 @@ public final class DiskSpace {
             .formatted(disk.freeBytes(), disk.reserveBytes() + owedBytes);
   }
 
+  /** Java cannot count inodes, and the system has one error for a lack of bytes and of inodes. */
+  @Nullable String explain(@Nullable String lackOfRoom) {
+    return lackOfRoom != null
+            && lackOfRoom.contains("No space left on device")
+            && measured != null
+            && measured.freeBytes() >= measured.reserveBytes()
+        ? "the disk has %d MiB free, but probably no free inodes: %s"
+            .formatted(measured.freeBytes() >> 20, lackOfRoom)
+        : lackOfRoom;
+  }
+
   /** Returns whether this disk was low at the last heartbeat. */
   boolean isLow() {
     return measured != null && measured.isLow();

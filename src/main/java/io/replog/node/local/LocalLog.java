@@ -54,6 +54,11 @@ public final class LocalLog {
   /** Maximum bytes of the last append that are cached for the replicators: one batch. */
   private static final int MAX_CACHED_BYTES = 256 << 10;
 
+  private static final long LOGGED_FSYNC_MILLIS = 1000;
+
+  /** At most one slow fsync is logged in this time: the longest. */
+  private static final Duration BETWEEN_LOGGED_FSYNCS = Duration.ofMinutes(1);
+
   private final DataDirectory directory;
   private final NodeLoop loop;
   private final FsyncTimes fsyncTimes;
@@ -71,6 +76,7 @@ public final class LocalLog {
   private long committed;
   private boolean notificationScheduled;
   private boolean fullByFault;
+  private @Nullable Long fsyncLoggedAtNanos;
 
   /** Why the disk does not take entries, null while it does. */
   private @Nullable String lackOfRoom;
@@ -91,7 +97,7 @@ public final class LocalLog {
       DataDirectory directory, NodeLoop loop, Executor syncThread, CatalogEntries catalogEntries) {
     this.directory = directory;
     this.loop = loop;
-    this.fsyncTimes = new FsyncTimes(loop::nanoTime);
+    this.fsyncTimes = new FsyncTimes(loop::awakeNanos);
     this.groupCommit =
         directory.groupCommit(
             syncThread, fsyncTimes, result -> loop.execute(() -> onSynced(result)));
@@ -167,9 +173,9 @@ public final class LocalLog {
 
   /** Changes the durable state. The change is on disk when this method returns. */
   public void saveState(UnaryOperator<NodeState> change) {
-    long began = loop.nanoTime();
+    long began = loop.awakeNanos();
     directory.saveState(change.apply(state()));
-    fsyncTimes.add((loop.nanoTime() - began) / 2); // the file and its directory
+    fsyncTimes.add((loop.awakeNanos() - began) / 2); // the file and its directory
   }
 
   public Watermarks watermarks() {
@@ -328,7 +334,8 @@ public final class LocalLog {
    * full disk has room again, and whether a slow disk is still slow.
    */
   public void checkDisk() {
-    directory.checkLock();
+    checkLock();
+    logSlowFsync();
     if (Diagnosis.needsProbe(fsyncs())) {
       groupCommit.probe();
     }
@@ -498,7 +505,9 @@ public final class LocalLog {
    * bound that this node starts with after a restart. Called at every heartbeat.
    */
   public void saveMark() {
-    groupCommit.saveMark(committed, committed == 0 ? NO_HASH : hashAt(committed));
+    if (failure() == null) {
+      groupCommit.saveMark(committed, committed == 0 ? NO_HASH : hashAt(committed));
+    }
   }
 
   /**
@@ -521,7 +530,7 @@ public final class LocalLog {
 
   /** Returns why the disk does not take entries, or null if it does. */
   public @Nullable String lackOfRoom() {
-    return fullByFault ? "there is no room on the master's disk" : lackOfRoom;
+    return fullByFault ? "there is no room on the master's disk" : space.explain(lackOfRoom);
   }
 
   /** Returns whether the disk does not take entries, in fact or by an injected fault. */
@@ -531,7 +540,7 @@ public final class LocalLog {
 
   /** Returns what this node knows about its disk. */
   public Symptoms symptoms() {
-    String lack = fullByFault ? "the disk is full by an injected fault" : lackOfRoom;
+    String lack = fullByFault ? "the disk is full by an injected fault" : space.explain(lackOfRoom);
     return new Symptoms(
         failure(), lack != null ? lack : space.describeReachedReserve(), space.isLow(), fsyncs());
   }
@@ -585,6 +594,28 @@ public final class LocalLog {
     }
     checkpoints.close();
     directory.close();
+  }
+
+  /**
+   * A file system that has shut down fails this check for good. No unfinished change is at stake.
+   */
+  private void checkLock() {
+    try {
+      directory.checkLock();
+    } catch (DiskFailedException e) {
+      failure = e.getMessage(); // the log has reported it once
+    }
+  }
+
+  private void logSlowFsync() {
+    if (fsyncLoggedAtNanos == null
+        || loop.nanoTime() - fsyncLoggedAtNanos >= BETWEEN_LOGGED_FSYNCS.toNanos()) {
+      long longest = fsyncTimes.takeLongestMillis();
+      if (longest > LOGGED_FSYNC_MILLIS) {
+        fsyncLoggedAtNanos = loop.nanoTime();
+        LOG.warn("an fsync was slow node={} tookMs={}", state().node(), longest);
+      }
+    }
   }
 
   private String saveRolledBack(long from) {

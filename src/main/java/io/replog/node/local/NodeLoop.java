@@ -11,6 +11,14 @@ public interface NodeLoop {
   long nanoTime();
 
   /**
+   * Like {@link #nanoTime}, but without the time in which the whole process did not run. For the
+   * times of the disk. May be called from any thread.
+   */
+  default long awakeNanos() {
+    return nanoTime();
+  }
+
+  /**
    * Wall-clock time in milliseconds since 1970 UTC. Informative: no protocol rule depends on it.
    */
   long currentTimeMillis();

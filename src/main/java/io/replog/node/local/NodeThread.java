@@ -78,6 +78,7 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
   private final ArrayDeque<Runnable> endOfTurn = new ArrayDeque<>();
   private final ScheduledExecutorService thread;
   private final LongSupplier nanoClock;
+  private final AwakeClock awakeClock;
   private final Consumer<Throwable> fatal;
 
   /**
@@ -104,17 +105,24 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
       ScheduledExecutorService thread, LongSupplier nanoClock, Consumer<Throwable> fatal) {
     this.thread = thread;
     this.nanoClock = nanoClock;
+    this.awakeClock = new AwakeClock(nanoClock);
     this.fatal = fatal;
   }
 
   /** Starts to run tasks, beginning with those that were submitted earlier. Call it once. */
   public void start() {
+    awakeClock.start();
     thread.execute(this::runTurn);
   }
 
   @Override
   public long nanoTime() {
     return nanoClock.getAsLong();
+  }
+
+  @Override
+  public long awakeNanos() {
+    return awakeClock.nanoTime();
   }
 
   @Override
@@ -178,6 +186,7 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
   @Override
   public void close() {
     stopped = true;
+    awakeClock.stop();
     Thread running = turnThread;
     if (running == null || running.equals(Thread.currentThread())) {
       return;

@@ -6,10 +6,13 @@ import io.replog.node.health.Health.Successor;
 import io.replog.node.health.Succession;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.Replicators;
+import io.replog.node.replicator.SecondaryReplicator;
 import io.replog.replication.PeerMessage.Mastership;
 import io.replog.replication.PeerMessage.StepDown;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,12 +118,12 @@ final class Handover {
     }
   }
 
-  /** Called after acknowledgements. Appends that wait get an election timeout to finish. */
+  /** Called after acknowledgements. */
   void inviteIfDrained() {
     if (step == Step.DRAINING
         && replicators.isWriteQuorum(one -> replicators.hasStored(one, lastSequence()))
-        && (appends.waiting() == 0 || hasLasted(context.config().detection().electionTimeout()))) {
-      if (hasTakeoverQuorum()) {
+        && (appends.waiting() == 0 || hasLasted(timeForWaitingAppends()))) {
+      if (successor != null && hasTakeoverQuorum(successor.reason(), 0)) {
         begin(Step.INVITING);
         invite();
       } else {
@@ -167,7 +170,7 @@ final class Handover {
 
   private @Nullable Successor findSuccessor() {
     var conditions = health.conditionsOf(context.config().id());
-    if (conditions.isEmpty() || !hasTakeoverQuorum()) {
+    if (conditions.isEmpty()) {
       return null;
     }
     List<String> standbys = context.otherMasters().healthy();
@@ -182,13 +185,35 @@ final class Handover {
                     .filter(node -> takesAnybody && !health.hasReportOf(node))
                     .map(node -> new Successor(node, Kind.DISK_FULL))
                     .findFirst())
+        .filter(found -> hasTakeoverQuorum(found.reason(), durableOnSlowDisk(found.reason())))
         .orElse(null);
   }
 
-  /** A takeover that fences this master and then cannot finish would leave no master at all. */
-  private boolean hasTakeoverQuorum() {
-    return replicators.isTakeoverQuorum(
-        one -> replicators.canBeReconciled(one, neededSequence, lastSequence()));
+  /**
+   * A takeover that fences this master and then cannot finish would leave no master at all. A
+   * master that is only slow still serves, so its takeover must also be quick.
+   *
+   * @param durable the sequence that a quick secondary has on disk
+   */
+  private boolean hasTakeoverQuorum(Kind reason, long durable) {
+    Predicate<SecondaryReplicator> canJoin =
+        one -> replicators.canBeReconciled(one, neededSequence, lastSequence());
+    return reason.stopsWork()
+        ? replicators.isTakeoverQuorum(canJoin)
+        : replicators.isTakeoverQuorum(canJoin.and(one -> replicators.isQuick(one, durable)));
+  }
+
+  /** A secondary that lags even behind a slow disk is slow, before it has reported an fsync. */
+  private long durableOnSlowDisk(Kind reason) {
+    return reason == Kind.DISK_SLOW ? context.localLog().durableSequence() : 0;
+  }
+
+  /** Ends well before the limit of the drain. */
+  private Duration timeForWaitingAppends() {
+    return Collections.min(
+        List.of(
+            context.config().detection().electionTimeout(),
+            context.config().replication().requestTimeout()));
   }
 
   private long lastSequence() {

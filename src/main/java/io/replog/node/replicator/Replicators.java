@@ -140,6 +140,11 @@ public final class Replicators implements Iterable<SecondaryReplicator> {
     return one.isStreaming() && one.isWritable() && keptStatusOf(one) != null;
   }
 
+  /** For the same explanation. This secondary needs no start, but perhaps room or a repair. */
+  public boolean isAnswering(SecondaryReplicator one) {
+    return one.session().hasReported() && one.session().status() != NodeStatus.UNHEALTHY;
+  }
+
   /**
    * For a change of the configuration. An open change needs both majorities, so a secondary that is
    * merely suspected does not count.
@@ -160,6 +165,15 @@ public final class Replicators implements Iterable<SecondaryReplicator> {
         && health.canSave(one.node())
         && hasStored(one, needed)
         && (one.isWritable() || hasStored(one, last));
+  }
+
+  /**
+   * For a handover while appends work, which pauses them for several of this secondary's fsyncs.
+   *
+   * @param durable the sequence that it must have on disk
+   */
+  public boolean isQuick(SecondaryReplicator one, long durable) {
+    return health.isQuick(one.node()) && one.progress().durable() >= durable;
   }
 
   /** For the end of a handover. A copy without an fsync is enough, because a vote fsyncs it. */

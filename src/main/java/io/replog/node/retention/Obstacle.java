@@ -155,7 +155,8 @@ public sealed interface Obstacle {
       case NoRoom(String node, long free, long missing) ->
           "the disk of %s has only %d bytes free; enlarge it by %d bytes"
               .formatted(node, free, missing);
-      case DiskFull(String node) -> "the disk of " + node + " is full; enlarge it";
+      case DiskFull(String node) ->
+          "the disk of " + node + " is full; make room for bytes and inodes, or enlarge it";
       case DiskFailed(String node) ->
           "the disk of " + node + " has failed; repair it, and restart the node";
       case StepFailed(String why) -> "the last step has failed: " + why;

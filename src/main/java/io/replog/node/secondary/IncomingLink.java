@@ -12,6 +12,7 @@ public final class IncomingLink {
   private final PeerLink link;
   private @Nullable String node;
   private @Nullable StatusRequest statusRequest;
+  private boolean carriesHealthReports;
 
   public IncomingLink(PeerLink link) {
     this.link = link;
@@ -40,6 +41,14 @@ public final class IncomingLink {
 
   void setStatusRequest(StatusRequest request) {
     statusRequest = request;
+  }
+
+  boolean carriesHealthReports() {
+    return carriesHealthReports;
+  }
+
+  void onHealthReport() {
+    carriesHealthReports = true;
   }
 
   void close() {

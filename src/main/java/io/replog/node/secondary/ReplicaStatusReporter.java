@@ -46,7 +46,7 @@ final class ReplicaStatusReporter {
    */
   ReplicaStatus status(ClusterView.@Nullable Active active) {
     NodeState state = localLog.state();
-    long committed = localLog.committedSequence();
+    long committed = readableCommitted();
     return new ReplicaStatus(
         config.id(),
         state.store(),
@@ -80,6 +80,14 @@ final class ReplicaStatusReporter {
       isMeasurable = false;
       return Optional.empty();
     }
+  }
+
+  /** A failed disk may refuse reads too. Its node casts no vote, so a lower bound is enough. */
+  private long readableCommitted() {
+    long committed = localLog.committedSequence();
+    return localLog.failure() == null || committed == localLog.lastSequence()
+        ? committed
+        : localLog.start().before();
   }
 
   HashResponse hash(HashRequest request) {

@@ -155,7 +155,7 @@ final class ReplicationReceiver {
     }
     if (!endsAsExpected || !localLog.contains(request.commonSequence(), request.commonHash())) {
       // The request is based on an old status: send the current one.
-      role.send(peer, role.statusResponse());
+      role.send(peer, role.statusResponse(peer));
       return;
     }
     if (request.commonSequence() < localLog.committedSequence()) {
@@ -216,7 +216,7 @@ final class ReplicationReceiver {
         || localLog.contains(start.before(), start.hashBefore())
         || committed >= start.before()) {
       // The request is based on an old status: send the current one.
-      role.send(peer, role.statusResponse());
+      role.send(peer, role.statusResponse(peer));
       return;
     }
     Mastership mastership = request.mastership();
@@ -292,7 +292,7 @@ final class ReplicationReceiver {
       return;
     }
     if (!localLog.isReconciledWithMaster() && reconciliation == null) {
-      role.send(peer, role.statusResponse());
+      role.send(peer, role.statusResponse(peer));
       return;
     }
     steps.onCommitted(replicate.committedSequence());
@@ -410,7 +410,7 @@ final class ReplicationReceiver {
               "this secondary has another hash at sequence " + sequence));
     } else {
       reconciliation = null;
-      role.send(peer, role.statusResponse());
+      role.send(peer, role.statusResponse(peer));
     }
   }
 

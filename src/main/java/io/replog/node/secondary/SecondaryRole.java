@@ -54,6 +54,7 @@ import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -146,7 +147,7 @@ public final class SecondaryRole {
 
   /** Returns whether this node may get requests ({@link Readiness}). */
   public boolean isReady() {
-    return readiness.isReady() && kept.isReady() && !withdrawn;
+    return readiness.isReady() && kept.isReady() && !withdrawn && localLog.failure() == null;
   }
 
   public boolean isWithdrawn() {
@@ -221,6 +222,7 @@ public final class SecondaryRole {
       peer.close();
       return;
     }
+    boolean isNewLink = peer.node() == null;
     if (toSecondary instanceof StatusRequest request) {
       peers.add(peer, request.node());
       peer.setStatusRequest(request);
@@ -242,6 +244,9 @@ public final class SecondaryRole {
     }
     try {
       onMessage(peer, toSecondary);
+      if (isNewLink && toSecondary instanceof StatusRequest request && !isOfOtherCluster(peer)) {
+        onNewLink(peer, request.node());
+      }
     } catch (StorageException e) {
       boolean onlyReads = message instanceof HashRequest || message instanceof FetchRequest;
       boolean changedNothing =
@@ -252,7 +257,9 @@ public final class SecondaryRole {
         throw e;
       }
       // no answer was sent: same as a lost message
-      LOG.warn("message dropped node={} reason={}", config.id(), e.getMessage());
+      if (!(e instanceof DiskFailedException)) { // that lasts, and has been logged
+        LOG.warn("message dropped node={} reason={}", config.id(), e.getMessage());
+      }
     }
   }
 
@@ -271,7 +278,7 @@ public final class SecondaryRole {
         }
       }
       case HashRequest request -> send(peer, statusReporter.hash(request));
-      case FetchRequest request -> send(peer, statusReporter.frames(request, replicaStatus()));
+      case FetchRequest request -> send(peer, statusReporter.frames(request, replicaStatus(peer)));
       case HealthReport report -> onHealthReport(peer, report);
       case StepDown stepDown -> onStepDown(peer, stepDown);
       case ResetStoreId reset -> onResetStoreId(peer, reset);
@@ -290,6 +297,9 @@ public final class SecondaryRole {
 
   public void closed(IncomingLink peer) {
     peers.remove(peer);
+    if (peer.carriesHealthReports()) {
+      endReportOf(peer);
+    }
     voteGranter.onClosed(peer);
     kept.setMasterWithoutKeptFiles(peers.nodeWithout(Capability.KEEPS_FILES));
     if (master == peer) {
@@ -303,7 +313,7 @@ public final class SecondaryRole {
     if (cluster != null && request.clusterId() != null && !cluster.equals(request.clusterId())) {
       send(peer, new WrongCluster(cluster));
     } else {
-      send(peer, new StatusResponse(replicaStatus()));
+      send(peer, new StatusResponse(replicaStatus(peer)));
       if (history.archiveNote().hasArchive()) {
         send(peer, new ArchiveReport(history.archiveNote().state()));
       }
@@ -315,11 +325,28 @@ public final class SecondaryRole {
     }
   }
 
+  private void onNewLink(IncomingLink peer, String node) {
+    if (health.hasStaleReportOf(node)) {
+      endReportOf(peer); // the link of a machine that has lost its power stays open
+    }
+    // the master needs the time for this node's saves before it asks for one
+    health.report(Health.NO_CANDIDATE).ifPresent(report -> send(peer, report));
+  }
+
   private void onHealthReport(IncomingLink peer, HealthReport report) {
     if (report.node().equals(peer.node()) && !isOfOtherCluster(peer)) {
+      peer.onHealthReport();
       health.onReport(report, false);
       peers.except(peer).forEach(other -> send(other, report));
     }
+  }
+
+  /** The other masters have the report from this node, and cannot see its sender's link. */
+  private void endReportOf(IncomingLink peer) {
+    Optional.ofNullable(peer.node())
+        .flatMap(health::endReportOf)
+        .filter(_ -> !withdrawn)
+        .ifPresent(last -> peers.except(peer).forEach(other -> send(other, last)));
   }
 
   private void onStepDown(IncomingLink peer, StepDown stepDown) {
@@ -338,25 +365,22 @@ public final class SecondaryRole {
    * of it at that moment, and not only when they ask again.
    */
   public void watchMaster() {
-    Duration left = voteGranter.timeUntilMasterIsSilent();
-    if (active != null
-        && left.isPositive()
-        && left.compareTo(config.detection().heartbeat()) <= 0) {
-      loop.schedule(
-          left,
-          () -> {
-            if (voteGranter.isMasterSilent()) {
-              tellStandbys(master);
-            }
-          });
+    if (active == null) {
+      return;
     }
+    Duration silence = voteGranter.timeSinceMasterHeard();
+    peers.all().stream()
+        .map(peer -> voteGranter.patienceFor(peer).minus(silence))
+        .filter(left -> left.isPositive() && left.compareTo(config.detection().heartbeat()) <= 0)
+        .distinct()
+        .forEach(left -> loop.schedule(left, () -> tellStandbys(master)));
   }
 
   /** A master of another cluster would take the status for that of its own secondary. */
   private void tellStandbys(@Nullable IncomingLink ofMaster) {
     for (IncomingLink other : peers.except(ofMaster)) {
-      if (!isOfOtherCluster(other)) {
-        send(other, statusResponse());
+      if (!isOfOtherCluster(other) && voteGranter.isMasterSilent(other)) {
+        send(other, statusResponse(other));
       }
     }
   }
@@ -370,13 +394,14 @@ public final class SecondaryRole {
 
   private void onVoteRequest(IncomingLink peer, VoteRequest request) {
     Mastership mastership = request.mastership();
-    String refusal = voteGranter.refusal(mastership);
+    String refusal = voteGranter.refusal(peer, mastership);
     if (refusal != null) {
       send(
           peer,
-          new VoteResponse(mastership.epoch(), request.preVote(), false, refusal, replicaStatus()));
+          new VoteResponse(
+              mastership.epoch(), request.preVote(), false, refusal, replicaStatus(peer)));
     } else if (request.preVote()) {
-      send(peer, new VoteResponse(mastership.epoch(), true, true, "", replicaStatus()));
+      send(peer, new VoteResponse(mastership.epoch(), true, true, "", replicaStatus(peer)));
     } else {
       promiseTo(mastership);
       LOG.info("promised node={} epoch={} to={}", config.id(), mastership.epoch(), peer.node());
@@ -390,7 +415,8 @@ public final class SecondaryRole {
   private void voteWhenDurable() {
     VoteGranter.PendingVote vote = voteGranter.dueVote();
     if (vote != null) {
-      send(vote.peer(), new VoteResponse(vote.epoch(), false, true, "", replicaStatus()));
+      send(
+          vote.peer(), new VoteResponse(vote.epoch(), false, true, "", replicaStatus(vote.peer())));
     }
   }
 
@@ -404,7 +430,7 @@ public final class SecondaryRole {
   boolean acceptEpoch(IncomingLink peer, Mastership mastership) {
     NodeState state = localLog.state();
     if (state.clusterId() == null) {
-      send(peer, new StatusResponse(replicaStatus()));
+      send(peer, new StatusResponse(replicaStatus(peer)));
       return false;
     }
     if (!state.clusterId().equals(mastership.clusterId())) {
@@ -419,7 +445,7 @@ public final class SecondaryRole {
       return false;
     }
     if (mastership.epoch() > state.promisedEpoch() && localLog.isFsyncOverdue()) {
-      send(peer, statusResponse()); // the promise would block this thread
+      send(peer, statusResponse(peer)); // the promise would block this thread
       return false;
     }
     if (mastership.epoch() > state.promisedEpoch()) {
@@ -452,7 +478,7 @@ public final class SecondaryRole {
     round = Math.max(round, heartbeat.round());
     readiness.onHeartbeat(heartbeat.committedSequence());
     if (!receiver.isReceiving()) {
-      send(peer, new StatusResponse(replicaStatus()));
+      send(peer, new StatusResponse(replicaStatus(peer)));
       return;
     }
     if (localLog.isReconciledWithMaster()) {
@@ -509,7 +535,7 @@ public final class SecondaryRole {
       UUID next = new UUID(random.nextLong(), random.nextLong());
       localLog.saveState(state -> state.asNewStore(next));
       receiver.abortReconciliation();
-      send(peer, new StatusResponse(replicaStatus()));
+      send(peer, new StatusResponse(replicaStatus(peer)));
     }
   }
 
@@ -663,15 +689,15 @@ public final class SecondaryRole {
     return mustWait ? membership.committed() : membership.newest();
   }
 
-  private ReplicaStatus replicaStatus() {
+  private ReplicaStatus replicaStatus(IncomingLink peer) {
     // a vote restarts the election timeout, but brings no former master back
     boolean isLed =
-        activeEpoch == localLog.state().promisedEpoch() && !voteGranter.isMasterSilent();
+        activeEpoch == localLog.state().promisedEpoch() && !voteGranter.isMasterSilent(peer);
     return statusReporter.status(isLed ? active : null);
   }
 
-  StatusResponse statusResponse() {
-    return new StatusResponse(replicaStatus());
+  StatusResponse statusResponse(IncomingLink peer) {
+    return new StatusResponse(replicaStatus(peer));
   }
 
   void send(IncomingLink peer, FromSecondary message) {

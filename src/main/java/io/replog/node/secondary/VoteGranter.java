@@ -68,20 +68,19 @@ final class VoteGranter {
   }
 
   /**
-   * Returns whether the current master has been silent for an election timeout, and this node has
-   * run for that long.
+   * Returns whether the current master has been silent for {@link #patienceFor} a standby, and this
+   * node has run for that long.
    */
-  boolean isMasterSilent() {
-    return !timeUntilMasterIsSilent().isPositive();
+  boolean isMasterSilent(IncomingLink standby) {
+    return timeSinceMasterHeard().compareTo(patienceFor(standby)) >= 0;
   }
 
-  /** Time until the election timeout ends; negative after that. */
-  Duration timeUntilMasterIsSilent() {
-    Duration forSaves =
-        followed == null || steppedDownAtNanos != null
-            ? Duration.ZERO
-            : health.allowanceFor(followed.node());
-    return electionTimeout.plus(forSaves).minus(timeSinceMasterHeard());
+  /** Returns the election timeout with the time for saves, of which a quick standby needs less. */
+  Duration patienceFor(IncomingLink standby) {
+    return followed == null || steppedDownAtNanos != null
+        ? electionTimeout
+        : electionTimeout.plus(
+            health.allowanceAgainst(standby.node(), followed.node(), localLog.committedSequence()));
   }
 
   void follow(IncomingLink link) {
@@ -139,7 +138,7 @@ final class VoteGranter {
    * Returns why this node does not vote for a candidate, null if it does. The candidate compares
    * the logs itself: it adopts the best log of its voters.
    */
-  @Nullable String refusal(Mastership mastership) {
+  @Nullable String refusal(IncomingLink candidate, Mastership mastership) {
     NodeState state = localLog.state();
     if (state.clusterId() == null) {
       return "this store belongs to no cluster yet";
@@ -155,7 +154,7 @@ final class VoteGranter {
     }
     // True if the candidate is the master with which this log was reconciled last.
     boolean incumbent = mastership.store().equals(state.logEpochStore());
-    if (!incumbent && !isMasterSilent()) {
+    if (!incumbent && !isMasterSilent(candidate)) {
       return "no election timeout has passed since the master was heard";
     }
     if (localLog.failure() != null) {

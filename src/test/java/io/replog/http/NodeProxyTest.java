@@ -235,6 +235,7 @@ class NodeProxyTest {
       assertThat(late.status()).isEqualTo(502);
       assertThat(late.problem()).isEqualTo("node-unreachable");
       assertThat(late.json()).containsEntry("node", "secondary-0");
+      assertThat(late.body()).contains("sent no complete response in time");
       try (Socket asked = silent.accept()) { // the proxy has closed its connection
         assertThat(asked.getInputStream().readAllBytes())
             .startsWith("GET /cluster".getBytes(UTF_8));
@@ -245,6 +246,20 @@ class NodeProxyTest {
     Api.Answer gone = here.get("/nodes/secondary-0/cluster");
     assertThat(gone.problem()).isEqualTo("node-unreachable");
     assertThat(gone.json().get("detail").toString()).contains("cannot be reached");
+  }
+
+  @Test
+  void aNodeThatClosesTheConnectionIsNotCalledLate() throws Exception {
+    try (ServerSocket stopping = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      here.node.view = knowing("http://127.0.0.1:" + stopping.getLocalPort());
+      CompletableFuture<Api.Answer> answer =
+          CompletableFuture.supplyAsync(
+              () -> here.get("/nodes/secondary-0/cluster"), Thread::startVirtualThread);
+      try (Socket asked = stopping.accept()) {
+        assertThat(asked.getInputStream().read()).isEqualTo('G');
+      }
+      assertThat(answer.get().body()).contains("cannot be reached");
+    }
   }
 
   @Test

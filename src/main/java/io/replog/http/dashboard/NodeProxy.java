@@ -28,6 +28,7 @@ import java.net.UnknownHostException;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -212,8 +213,12 @@ public final class NodeProxy {
     if (failure instanceof ProblemException noMemory) {
       return noMemory.problem().response();
     }
-    String why =
+    // a pooled connection to a node that has just stopped takes the request, and then closes
+    boolean wasReached =
         call.hasBegun()
+            && (failure instanceof TimeoutException || !call.head().isCompletedExceptionally());
+    String why =
+        wasReached
             ? " sent no complete response in time, or one above 4 MiB"
             : " cannot be reached"
                 + (failure instanceof UnknownHostException ? ": its name does not resolve" : "");

@@ -31,7 +31,8 @@ record Core(SimNode master, List<SimNode> secondaries) {
     if (!members.stream().allMatch(node -> QuorumOracle.seated(newest, node.state().store()))) {
       return Optional.empty();
     }
-    if (cluster.masters().stream().anyMatch(master -> plansRemoval(master, newest))) {
+    if (cluster.hasUnseenRemoval()
+        || cluster.masters().stream().anyMatch(master -> plansRemoval(master, newest))) {
       return Optional.empty();
     }
     List<SimNode> masters = new ArrayList<>(cluster.masters());

@@ -5,6 +5,7 @@ import io.replog.config.AppendLogMode;
 import io.replog.config.NodeSettings;
 import io.replog.config.Settings;
 import io.replog.node.api.Faults;
+import io.replog.node.api.Node;
 import io.replog.node.local.BootstrapMode;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.membership.ClusterEnvironment;
@@ -37,6 +38,7 @@ final class SimCluster {
   private final Shape shape;
   private final Set<String> expectedMembers = new LinkedHashSet<>();
   private final Set<String> dismissed = new HashSet<>();
+  private final List<Node> askedToRemove = new ArrayList<>();
   private final Set<String> withoutFiles = new HashSet<>();
   private final Set<String> unreachable = new HashSet<>();
   private boolean registering;
@@ -369,9 +371,17 @@ final class SimCluster {
     dismissed.add(secondary.id());
     for (SimNode master : masters()) {
       if (master.up()) {
-        master.node().deregister(secondary.id(), answer -> {});
+        Node process = master.node();
+        askedToRemove.add(process);
+        process.deregister(secondary.id(), answer -> askedToRemove.remove(process));
       }
     }
+  }
+
+  /** Returns whether a running master has yet to see a removal, because it was paused. */
+  boolean hasUnseenRemoval() {
+    return masters().stream()
+        .anyMatch(master -> master.up() && askedToRemove.contains(master.node()));
   }
 
   long nowNanos() {

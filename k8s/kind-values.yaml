@@ -1,5 +1,5 @@
 # For a cluster on one machine (kind, minikube): the image is loaded into the nodes, never pulled.
-#   docker build -t replog:0.7.0 . && kind load docker-image replog:0.7.0 --name replog
+#   BUILDX_NO_DEFAULT_ATTESTATIONS=1 docker build -t replog:0.7.0 . && kind load docker-image replog:0.7.0 --name replog
 #   helm install replog helm/replog -n replog --create-namespace -f k8s/kind-values.yaml
 image:
   repository: replog

@@ -333,10 +333,12 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "53a56471c2"
+        replog.io/template: "12e662af75"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
+      annotations:
+        kubectl.kubernetes.io/default-container: replog
     spec:
       serviceAccountName: replog-master
       # the master finds the secondaries through the Kubernetes API
@@ -524,6 +526,8 @@ spec:
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: secondary
+      annotations:
+        kubectl.kubernetes.io/default-container: replog
     spec:
       serviceAccountName: replog-secondary
       # secondaries do not use the Kubernetes API
@@ -651,7 +655,10 @@ spec:
           emptyDir:
             sizeLimit: 64Mi
   volumeClaimTemplates:
-    - metadata:
+    # The API server adds apiVersion and kind, and Argo CD would report them as a difference.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
         labels:
           app.kubernetes.io/name: replog

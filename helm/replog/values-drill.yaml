@@ -47,6 +47,8 @@ tls:
 evidence:
   existingSecret: ""
   ringConfigMap: ""
+# These objects belong to the original.
+extraDeploy: []
 # It gets no traffic, and raises no alerts.
 service:
   type: ClusterIP

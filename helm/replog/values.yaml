@@ -2,7 +2,7 @@
 
 # -- Replaces the chart's name in the names of all objects
 nameOverride: ""
-# -- Replaces the release and chart name in the names of all objects
+# -- Replaces the release and chart name in the names of all objects. The chart cuts either prefix to 40 characters
 fullnameOverride: ""
 
 # -- Stop all pods and scheduled jobs, remove the autoscaler and the alerts, and keep every claim. `false` resumes with at least as many secondaries as ran
@@ -21,13 +21,16 @@ image:
   pullSecrets: []
 
 master:
-  # -- Number of master pods. One becomes the active master, the others are standbys. A single master stores its log on a PersistentVolumeClaim; with 2 or more masters each uses an emptyDir
+  # -- Number of master pods. One becomes the active master, the others are standbys. A single master stores its log on a PersistentVolumeClaim; with 2 or more masters each has a disk that ends with its pod
   replicaCount: 1
   # -- Artificial latency before the master assigns a sequence to an append, in ms. For experiments
   delayMs: 0
   persistence:
-    # -- Store the log of a single master on a PersistentVolumeClaim. `false`: use an emptyDir
+    # -- Store the log of a single master on a PersistentVolumeClaim. `false`: use a disk that ends with the pod
     enabled: true
+  ephemeralVolume:
+    # -- Make a master's disk that ends with its pod a generic ephemeral volume, with the size, class and annotations of `persistence`. `false`: an emptyDir, which counts against the pod's limit for `ephemeral-storage`
+    enabled: false
   # -- Resource requests and limits of a master. Its Java heap grows with the memory limit
   resources:
     requests:
@@ -44,13 +47,19 @@ master:
   nodeSelector: {}
   # -- Tolerations of the master pods
   tolerations: []
+  # -- Annotations of the Deployment
+  annotations: {}
+  # -- Further containers of each master's pod
+  sidecars: []
+  # -- Init containers of each master's pod. They run before a restore
+  initContainers: []
 
 secondaries:
   # -- Number of secondaries. Each has its own PersistentVolumeClaim
   replicaCount: 2
   # -- Artificial latency before a secondary stores received entries, in ms. One number for all secondaries, or a list by pod ordinal (0 for pods that are not in the list). For experiments
   delaysMs: []
-  # -- Resource requests and limits of a secondary. Its Java heap grows with the memory limit
+  # -- Resource requests and limits of a secondary. Its Java heap grows with the memory limit. The erasure, the hook and `helm test` also take `limits.cpu`
   resources:
     requests:
       cpu: 100m
@@ -73,8 +82,14 @@ secondaries:
   podAnnotations: {}
   # -- Node selector of the secondary pods
   nodeSelector: {}
-  # -- Tolerations of the secondary pods
+  # -- Tolerations of the secondary pods, and of the pods of jobs, hooks and `helm test`
   tolerations: []
+  # -- Annotations of the StatefulSet
+  annotations: {}
+  # -- Further containers of each secondary's pod
+  sidecars: []
+  # -- Init containers of each secondary's pod
+  initContainers: []
 
 # -- Anti-affinity between the pods. `soft`: prefer different Kubernetes nodes. `hard`: require different nodes, else the pod stays pending. `perRole`: require different nodes among the masters and among the secondaries. `none`: no rule
 antiAffinity: soft
@@ -254,6 +269,8 @@ extraEnv: []
 extraVolumes: []
 # -- Where the pods mount these volumes: `[{name: ..., mountPath: ...}]`
 extraVolumeMounts: []
+# -- Further objects of the release, each a mapping or a text. Helm renders them as templates: `{{ .Release.Name }}`
+extraDeploy: []
 
 service:
   # -- Type of the Service for clients, which routes to the masters
@@ -264,6 +281,10 @@ service:
   behindProxy: false
   # -- Port of this Service and of the Service for reads
   port: 8080
+  # -- For a NodePort or a LoadBalancer: the port on the machines. Empty: Kubernetes chooses one
+  nodePort: ""
+  # -- For a LoadBalancer: the clients that it admits, `[203.0.113.0/24]`. Empty: all
+  loadBalancerSourceRanges: []
   # -- Annotations of this Service
   annotations: {}
 

@@ -30,14 +30,14 @@ a node, no other token, and not the secret that signs the tokens of users.
 {{- if include "replog.tokens" . }}
 - name: token
   secret:
-    secretName: {{ include "replog.secret" . }}
+    secretName: {{ include "replog.secret" . | toYaml }}
     defaultMode: 0440
     items: [{key: client-token, path: client-token}]
 {{- end }}
 {{- if include "replog.tlsSecret" . }}
 - name: authority
   secret:
-    secretName: {{ .Values.tls.caSecret | default (include "replog.tlsSecret" .) }}
+    secretName: {{ .Values.tls.caSecret | default (include "replog.tlsSecret" .) | toYaml }}
     defaultMode: 0440
     items: [{key: ca.crt, path: ca.crt}]
 {{- else if include "replog.tls" . }}

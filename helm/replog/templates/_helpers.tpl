@@ -1,4 +1,7 @@
-{{/* The name prefix of all objects. It contains the release name unless fullnameOverride is set. */}}
+{{/*
+The name prefix of all objects. It contains the release name unless fullnameOverride is set. Where a name stands alone, the
+templates pass it through toYaml, which quotes names such as 20270101 and "no".
+*/}}
 {{- define "replog.fullname" -}}
 {{- if .Values.fullnameOverride -}}
 {{- .Values.fullnameOverride | trunc 40 | trimSuffix "-" -}}
@@ -6,6 +9,9 @@
 {{- $name := default .Chart.Name .Values.nameOverride -}}
 {{- if contains $name .Release.Name -}}
 {{- .Release.Name | trunc 40 | trimSuffix "-" -}}
+{{- else if regexMatch "^[0-9]+$" .Release.Name -}}
+{{- /* the name of a Service must begin with a letter */ -}}
+{{- printf "%s-%s" $name .Release.Name | trunc 40 | trimSuffix "-" -}}
 {{- else -}}
 {{- printf "%s-%s" .Release.Name $name | trunc 40 | trimSuffix "-" -}}
 {{- end -}}
@@ -14,8 +20,8 @@
 
 {{/* Labels for selectors. Selectors are immutable, so these labels must not change in an upgrade. */}}
 {{- define "replog.selectorLabels" -}}
-app.kubernetes.io/name: {{ default .Chart.Name .Values.nameOverride | trunc 63 | trimSuffix "-" }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/name: {{ default .Chart.Name .Values.nameOverride | trunc 63 | trimSuffix "-" | toYaml }}
+app.kubernetes.io/instance: {{ .Release.Name | toYaml }}
 {{- end -}}
 
 {{- define "replog.labels" -}}
@@ -76,6 +82,13 @@ default
 
 {{/* Checks values that the JSON schema cannot check. master-deployment.yaml includes it. */}}
 {{- define "replog.check" -}}
+{{- if eq (toString .Values.enabled) "false" -}}
+{{- fail "enabled: false works only as the condition of a dependency in a parent's Chart.yaml. To stop a release and keep its log, set paused=true" -}}
+{{- end -}}
+{{- include "replog.checkContainers" . -}}
+{{- if and .Values.service.loadBalancerSourceRanges (eq .Values.service.type "NodePort") -}}
+{{- fail "service.loadBalancerSourceRanges: a NodePort admits every address. Set service.type=LoadBalancer, or remove the ranges" -}}
+{{- end -}}
 {{- $exposed := or (ne .Values.service.type "ClusterIP") (.Values.ingress).enabled (.Values.httpRoute).parentRefs -}}
 {{- if and $exposed (not (include "replog.tokens" .)) (not .Values.security.allowAnonymous) -}}
 {{- fail "security.enabled: service.type, ingress or httpRoute would let everybody read, append and trim the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
@@ -178,21 +191,6 @@ default
 {{- $unit := regexFind "[A-Za-z]*$" . -}}
 {{- $factors := dict "" 1 "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 -}}
 {{- mulf (trimSuffix $unit .) (get $factors $unit) | ceil | int64 -}}
-{{- end -}}
-
-{{/* Rejects changes of the claims that Kubernetes does not accept for an existing StatefulSet ("live"). */}}
-{{- define "replog.checkClaims" -}}
-{{- $way := "Kubernetes does not change the claims of a StatefulSet. \"Change the disks\" in docs/operations.md has the commands" -}}
-{{- $new := .persistence -}}
-{{- range dig "spec" "volumeClaimTemplates" list .live -}}
-{{- $old := dict "annotations" .metadata.annotations "size" .spec.resources.requests.storage "storageClassName" .spec.storageClassName -}}
-{{- if eq (include "replog.bytes" $old.size) (include "replog.bytes" $new.size) }}{{ $_ := set $old "size" $new.size }}{{ end -}}
-{{- range $name, $value := $old -}}
-{{- $from := $value | default "" | toJson -}}
-{{- $to := get $new $name | default "" | toJson -}}
-{{- if ne $from $to }}{{ fail (printf "persistence.%s: cannot change %s to %s: %s" $name $from $to $way) }}{{ end -}}
-{{- end -}}
-{{- end -}}
 {{- end -}}
 
 {{/* True if clients need a token. */}}
@@ -332,7 +330,7 @@ its own namespace, which differs from the release's if a backup tool has copied 
 {{- with include "replog.secret" . }}
 - name: auth
   secret:
-    secretName: {{ . }}
+    secretName: {{ toYaml . }}
     defaultMode: 0440
 {{- end }}
 {{- with .Values.auth.jwtSecret }}
@@ -345,13 +343,13 @@ its own namespace, which differs from the release's if a backup tool has copied 
 {{- with include "replog.tlsSecret" . }}
 - name: tls
   secret:
-    secretName: {{ . }}
+    secretName: {{ toYaml . }}
     defaultMode: 0440
 {{- end }}
 {{- with .Values.tls.caSecret }}
 - name: tls-ca
   secret:
-    secretName: {{ . }}
+    secretName: {{ toYaml . }}
     defaultMode: 0440
     items: [{key: ca.crt, path: ca.crt}]
 {{- end }}
@@ -377,10 +375,10 @@ subPathExpr selects the key file by the node's id, so a pod sees only its own ke
 {{- if .Values.evidence.existingSecret -}}
 - name: evidence-ring
   configMap:
-    name: {{ .Values.evidence.ringConfigMap }}
+    name: {{ .Values.evidence.ringConfigMap | toYaml }}
 - name: evidence-keys
   secret:
-    secretName: {{ .Values.evidence.existingSecret }}
+    secretName: {{ .Values.evidence.existingSecret | toYaml }}
     defaultMode: 0440
 {{- end -}}
 {{- end -}}
@@ -644,9 +642,9 @@ hostAliases:
     hostnames: [{{ include "replog.ownHost" . }}]
 {{- end }}
 {{- with .Values.priorityClassName }}
-priorityClassName: {{ . }}
+priorityClassName: {{ toYaml . }}
 {{- end }}
-{{- with .Values.image.pullSecrets }}
+{{- with include "replog.pullSecrets" . | fromJsonArray }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
 {{- end }}

@@ -4,7 +4,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ include "replog.fullname" . }}-verify
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: verify
@@ -33,7 +33,7 @@ spec:
           enableServiceLinks: false
           nodeSelector: {{ toJson .Values.secondaries.nodeSelector }}
           tolerations: {{ toJson .Values.secondaries.tolerations }}
-          imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+          imagePullSecrets: {{ include "replog.pullSecrets" . }}
           securityContext:
             {{- include "replog.podSecurityContext" . | nindent 12 }}
           containers:

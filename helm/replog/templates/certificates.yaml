@@ -6,7 +6,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ $name }}-self-signed
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- $labels | nindent 4 }}
     app.kubernetes.io/component: security
@@ -17,7 +17,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}-ca
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- $labels | nindent 4 }}
     app.kubernetes.io/component: security
@@ -37,7 +37,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ $name }}-ca
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- $labels | nindent 4 }}
     app.kubernetes.io/component: security
@@ -49,15 +49,15 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $name }}-node
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- $labels | nindent 4 }}
     app.kubernetes.io/component: security
 spec:
-  secretName: {{ include "replog.tlsSecret" . }}
+  secretName: {{ include "replog.tlsSecret" . | toYaml }}
   dnsNames:
     {{- range splitList "," (include "replog.names" (dict "root" . "namespace" .Release.Namespace)) }}
-    - {{ . }}
+    - {{ toYaml . }}
     {{- end }}
     - localhost
   ipAddresses: [127.0.0.1]

@@ -14,7 +14,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ include "replog.fullname" . }}-erase
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: erase
@@ -42,7 +42,7 @@ spec:
           enableServiceLinks: false
           nodeSelector: {{ toJson .Values.secondaries.nodeSelector }}
           tolerations: {{ toJson .Values.secondaries.tolerations }}
-          imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+          imagePullSecrets: {{ include "replog.pullSecrets" . }}
           securityContext:
             {{- include "replog.podSecurityContext" . | nindent 12 }}
           containers:
@@ -62,11 +62,7 @@ spec:
               {{- end }}
               terminationMessagePolicy: FallbackToLogsOnError
               resources:
-                requests:
-                  cpu: 100m
-                  memory: 128Mi
-                limits:
-                  memory: 256Mi
+                {{- include "replog.commandResources" . | nindent 16 }}
               securityContext:
                 {{- include "replog.securityContext" . | nindent 16 }}
               volumeMounts:

@@ -3,8 +3,8 @@
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
-  name: {{ include "replog.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ include "replog.fullname" $ | toYaml }}
+  namespace: {{ $.Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" $ | nindent 4 }}
     app.kubernetes.io/component: master
@@ -17,7 +17,7 @@ spec:
   {{- end }}
   rules:
     - backendRefs:
-        - name: {{ include "replog.fullname" $ }}
+        - name: {{ include "replog.fullname" $ | toYaml }}
           port: {{ int $.Values.service.port }}
       {{- /* Values from before 0.4.0 lack the key. Their route stays as it is, because GKE rejects timeouts. */}}
       {{- with .timeout }}

@@ -3,8 +3,8 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: {{ include "replog.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ include "replog.fullname" $ | toYaml }}
+  namespace: {{ $.Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" $ | nindent 4 }}
     app.kubernetes.io/component: master
@@ -14,13 +14,13 @@ metadata:
   {{- end }}
 spec:
   {{- with .className }}
-  ingressClassName: {{ . }}
+  ingressClassName: {{ toYaml . }}
   {{- end }}
   {{- if or .tlsSecret (include "replog.tokens" $) }}
   tls:
     - hosts: {{ compact (list .host) | toJson }}
       {{- with .tlsSecret }}
-      secretName: {{ . }}
+      secretName: {{ toYaml . }}
       {{- end }}
   {{- end }}
   rules:
@@ -31,7 +31,7 @@ spec:
             pathType: Prefix
             backend:
               service:
-                name: {{ include "replog.fullname" $ }}
+                name: {{ include "replog.fullname" $ | toYaml }}
                 port:
                   name: http
 {{- end }}

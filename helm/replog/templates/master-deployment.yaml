@@ -7,10 +7,14 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "replog.fullname" . }}-master
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: master
+  {{- with .Values.master.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   replicas: {{ include "replog.master.replicas" . }}
   strategy:
@@ -45,7 +49,7 @@ apiVersion: apps/v1
 kind: ReplicaSet
 metadata:
   name: {{ include "replog.fullname" . }}-wait-{{ $version }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: wait
@@ -72,12 +76,10 @@ spec:
         {{- if include "replog.tokens" . }}
         {{ include "replog.tokensLabel" . }}
         {{- end }}
-      {{- with .Values.master.podAnnotations }}
       annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- include "replog.podAnnotations" .Values.master | nindent 8 }}
     spec:
-      serviceAccountName: {{ include "replog.master.serviceAccount" . }}
+      serviceAccountName: {{ include "replog.master.serviceAccount" . | toYaml }}
       # the master finds the secondaries through the Kubernetes API
       automountServiceAccountToken: true
       # a Service named replog would set REPLOG_PORT=tcp://...
@@ -94,9 +96,14 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- if (.Values.restore).url }}
+      {{- if or .Values.master.initContainers (.Values.restore).url }}
       initContainers:
+        {{- with .Values.master.initContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if (.Values.restore).url }}
         {{- include "replog.restore" . | nindent 8 }}
+        {{- end }}
       {{- end }}
       containers:
         - name: replog
@@ -131,7 +138,7 @@ spec:
             - name: REPLOG_KUBERNETES_SERVICE
               value: {{ include "replog.headless" . }}
             - name: REPLOG_KUBERNETES_CLIENT_SERVICE
-              value: {{ include "replog.fullname" . }}
+              value: {{ include "replog.fullname" . | toYaml }}
             - name: REPLOG_KUBERNETES_RECORD
               value: {{ include "replog.record" . }}
           {{- with (.Values.archive).existingSecret }}
@@ -167,11 +174,21 @@ spec:
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- with .Values.master.sidecars }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: data
           {{- if $claim }}
           persistentVolumeClaim:
             claimName: {{ include "replog.fullname" . }}-master
+          {{- else if (.Values.master.ephemeralVolume).enabled }}
+          ephemeral:
+            volumeClaimTemplate:
+              metadata:
+                {{- include "replog.claimMetadata" (dict "root" . "component" "master") | nindent 16 }}
+              spec:
+                {{- include "replog.claimSpec" . | nindent 16 }}
           {{- else }}
           emptyDir: {}
           {{- end }}

@@ -5,7 +5,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ include "replog.fullname" . }}-master
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: master
@@ -15,11 +15,5 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  accessModes: [ReadWriteOnce]
-  {{- with .Values.persistence.storageClassName }}
-  storageClassName: {{ . | quote }}
-  {{- end }}
-  resources:
-    requests:
-      storage: {{ .Values.persistence.size }}
+  {{- include "replog.claimSpec" . | nindent 2 }}
 {{- end }}

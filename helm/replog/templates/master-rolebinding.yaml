@@ -3,7 +3,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ include "replog.fullname" . }}-master
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: master
@@ -13,6 +13,6 @@ roleRef:
   name: {{ include "replog.fullname" . }}-master
 subjects:
   - kind: ServiceAccount
-    name: {{ include "replog.master.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ include "replog.master.serviceAccount" . | toYaml }}
+    namespace: {{ .Release.Namespace | toYaml }}
 {{- end }}

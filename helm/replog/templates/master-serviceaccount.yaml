@@ -2,8 +2,8 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "replog.master.serviceAccount" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "replog.master.serviceAccount" . | toYaml }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: master

@@ -50,7 +50,7 @@ spec:
   serviceAccountName: {{ $name }}
   nodeSelector: {{ toJson .Values.secondaries.nodeSelector }}
   tolerations: {{ toJson .Values.secondaries.tolerations }}
-  imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+  imagePullSecrets: {{ include "replog.pullSecrets" . }}
   securityContext:
     {{- include "replog.podSecurityContext" . | nindent 4 }}
   containers:
@@ -60,8 +60,7 @@ spec:
       command: [java, -XX:TieredStopAtLevel=1, -cp, /opt/replog/replog.jar, io.replog.cluster.kubernetes.ScaleHook]
       args: [{{ quote .Release.Namespace }}, {{ $set }}, {{ quote $wanted }}, {{ $deployment }}]
       resources:
-        requests: {cpu: 100m, memory: 128Mi}
-        limits: {memory: 256Mi}
+        {{- include "replog.commandResources" . | nindent 8 }}
       securityContext:
         {{- include "replog.securityContext" . | nindent 8 }}
 {{- end }}
@@ -69,7 +68,7 @@ spec:
 {{- define "replog.scaleHook" -}}
 metadata:
   name: {{ include "replog.fullname" . }}-scale
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: scale

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "replog.fullname" . }}-read
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: secondary

@@ -1,6 +1,6 @@
 {{- $live := dict -}}
 {{- if .Release.IsUpgrade }}{{ $live = lookup "apps/v1" "StatefulSet" .Release.Namespace (include "replog.secondary" .) }}{{ end -}}
-{{- include "replog.checkClaims" (dict "live" $live "persistence" .Values.persistence) -}}
+{{- include "replog.checkClaims" (dict "live" $live "root" .) -}}
 {{- include "replog.checkTokens" (dict "live" $live "root" .) -}}
 {{- include "replog.checkSecret" (dict "live" $live "root" .) -}}
 {{- $present := dict "live" $live "root" . -}}
@@ -10,14 +10,19 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "replog.secondary" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: secondary
-  {{- if .Values.paused }}
+  {{- if or .Values.paused .Values.secondaries.annotations }}
   annotations:
+    {{- with .Values.secondaries.annotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+    {{- if .Values.paused }}
     # Tells the masters that zero replicas are a pause. The next upgrade resumes with this number.
     replog.io/paused-replicas: {{ include "replog.secondary.running" $present | quote }}
+    {{- end }}
   {{- end }}
 spec:
   {{- /* an autoscaler's number is repeated in an upgrade, because without this field Kubernetes would scale to 1 */}}
@@ -44,10 +49,8 @@ spec:
       labels:
         {{- include "replog.podLabels" . | nindent 8 }}
         app.kubernetes.io/component: secondary
-      {{- with .Values.secondaries.podAnnotations }}
       annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- include "replog.podAnnotations" .Values.secondaries | nindent 8 }}
     spec:
       serviceAccountName: {{ include "replog.secondary.serviceAccount" . }}
       # secondaries do not use the Kubernetes API
@@ -64,6 +67,10 @@ spec:
       {{- end }}
       {{- with .Values.secondaries.tolerations }}
       tolerations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.secondaries.initContainers }}
+      initContainers:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
@@ -141,6 +148,9 @@ spec:
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- with .Values.secondaries.sidecars }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: tmp
           emptyDir:
@@ -158,20 +168,11 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
-    - metadata:
+    # The API server adds apiVersion and kind, and Argo CD would report them as a difference.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
-        labels:
-          {{- include "replog.selectorLabels" . | nindent 10 }}
-          app.kubernetes.io/component: secondary
-        {{- with .Values.persistence.annotations }}
-        annotations:
-          {{- toYaml . | nindent 10 }}
-        {{- end }}
+        {{- include "replog.claimMetadata" (dict "root" . "component" "secondary") | nindent 8 }}
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClassName }}
-        storageClassName: {{ . | quote }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ .Values.persistence.size }}
+        {{- include "replog.claimSpec" . | nindent 8 }}

@@ -1,8 +1,8 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "replog.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "replog.fullname" . | toYaml }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: master
@@ -15,6 +15,10 @@ spec:
   type: {{ .Values.service.type }}
   {{- if ne .Values.service.type "ClusterIP" }}
   externalTrafficPolicy: {{ .Values.service.externalTrafficPolicy | default "Local" }}
+  {{- end }}
+  {{- if and (eq .Values.service.type "LoadBalancer") .Values.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges:
+    {{- toYaml .Values.service.loadBalancerSourceRanges | nindent 4 }}
   {{- end }}
   {{- if and (eq (int .Values.master.replicaCount) 1) (or .Values.service.behindProxy (.Values.ingress).enabled (.Values.httpRoute).parentRefs (eq .Values.service.type "LoadBalancer")) }}
   # A single master serves while its pod terminates. kube-proxy uses such a pod, but many other proxies do not.
@@ -30,3 +34,6 @@ spec:
     - name: http
       port: {{ int .Values.service.port }}
       targetPort: http
+      {{- if and (ne .Values.service.type "ClusterIP") .Values.service.nodePort }}
+      nodePort: {{ int .Values.service.nodePort }}
+      {{- end }}

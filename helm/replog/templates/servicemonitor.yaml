@@ -3,8 +3,8 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "replog.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ include "replog.fullname" $ | toYaml }}
+  namespace: {{ $.Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" $ | nindent 4 }}
     app.kubernetes.io/component: monitoring
@@ -27,10 +27,10 @@ spec:
         {{- with include "replog.tlsSecret" $ }}
         ca:
           secret:
-            name: {{ $.Values.tls.caSecret | default . }}
+            name: {{ $.Values.tls.caSecret | default . | toYaml }}
             key: ca.crt
         # Prometheus connects to the pods' IP addresses; their certificate is valid for the Service's name
-        serverName: {{ include "replog.fullname" $ }}
+        serverName: {{ include "replog.fullname" $ | toYaml }}
         {{- else }}
         # the nodes issue their own certificates; their authority is published only once a master leads
         insecureSkipVerify: true
@@ -39,7 +39,7 @@ spec:
       {{- if and (include "replog.tokens" $) (not $.Values.auth.openMetrics) }}
       authorization:
         credentials:
-          name: {{ include "replog.secret" $ }}
+          name: {{ include "replog.secret" $ | toYaml }}
           key: metrics-token
       {{- end }}
   targetLabels: [app.kubernetes.io/component]

@@ -5,7 +5,7 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "replog.fullname" . }}-test
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" . | nindent 4 }}
     app.kubernetes.io/component: test
@@ -20,7 +20,8 @@ spec:
   activeDeadlineSeconds: 120
   securityContext:
     {{- include "replog.podSecurityContext" . | nindent 4 }}
-  {{- with .Values.image.pullSecrets }}
+  tolerations: {{ toJson .Values.secondaries.tolerations }}
+  {{- with include "replog.pullSecrets" . | fromJsonArray }}
   imagePullSecrets:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -55,11 +56,7 @@ spec:
           echo "not there: $READ has at $sequence: $found"
           exit 1
       resources:
-        requests:
-          cpu: 100m
-          memory: 128Mi
-        limits:
-          memory: 256Mi
+        {{- include "replog.commandResources" . | nindent 8 }}
       securityContext:
         {{- include "replog.securityContext" . | nindent 8 }}
       volumeMounts:

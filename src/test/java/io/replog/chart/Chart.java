@@ -31,6 +31,9 @@ final class Chart {
   private static final String LOOKS_UP_FOR_A_RESTORE =
       "or .Release.IsUpgrade (.Values.restore).url";
 
+  private static final String LOOKS_UP_CLAIMS =
+      "(lookup \"v1\" \"PersistentVolumeClaim\" $root.Release.Namespace \"\")";
+
   /** The library renders no hooks. */
   private static final Path WITHOUT_HOOKS = copy();
 
@@ -93,13 +96,22 @@ final class Chart {
    * Copies the chart without the annotations that make the Secret a hook, and without lookups at an
    * installation.
    */
-  private static Path copy() {
+  static Path copy() {
     try (Stream<Path> files = Files.walk(HOME)) {
       Path copy = Files.createTempDirectory(Path.of("target"), "chart").resolve("replog");
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         Path target = copy.resolve(HOME.relativize(file));
         Files.createDirectories(target.getParent());
         String text = Files.readString(file).replace(LOOKS_UP_FOR_A_RESTORE, ".Release.IsUpgrade");
+        if (file.endsWith("_claims.tpl")) {
+          if (!text.contains(LOOKS_UP_CLAIMS)) {
+            throw new AssertionError(file + " has a lookup that would reach the user's cluster");
+          }
+          text =
+              text.replace(
+                  LOOKS_UP_CLAIMS,
+                  "(and $root.Release.IsUpgrade " + LOOKS_UP_CLAIMS + " | default dict)");
+        }
         if (text.lines().anyMatch(line -> line.contains("lookup ") && line.contains(".restore"))) {
           throw new AssertionError(file + " has a lookup that would reach the user's cluster");
         }

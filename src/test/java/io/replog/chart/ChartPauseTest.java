@@ -136,6 +136,22 @@ class ChartPauseTest {
   }
 
   @Test
+  void anEphemeralVolumeEndsWithItsPod() throws IOException {
+    Map<String, ?> values = with(STANDBYS, "master.ephemeralVolume.enabled", true);
+    assertThat(ChartTest.env(Chart.one(Chart.objects(values), "Deployment", "replog-master")))
+        .containsEntry("REPLOG_KUBERNETES_EPHEMERAL_DISK", "true");
+    assertThat(Chart.notes(with(values, "secondaries.replicaCount", 0)))
+        .contains("each with an ephemeral volume", "ENDS WITH THE ACTIVE MASTER'S POD");
+    try (ClusterStub cluster = new ClusterStub(values)) {
+      cluster.runMaster(values, "");
+      for (var stop : List.of(with(values, "paused", true), with(values, "recover.from", 0))) {
+        assertThatThrownBy(() -> cluster.upgrade(stop))
+            .hasMessageContaining("the log would end with the pod replog-master-1");
+      }
+    }
+  }
+
+  @Test
   void theNotesWarnWhereZeroSecondariesEndTheLog() {
     assertThat(Chart.notes(with(STANDBYS, "secondaries.replicaCount", 0)))
         .contains("ENDS WITH THE ACTIVE MASTER'S POD");

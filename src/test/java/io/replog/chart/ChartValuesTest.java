@@ -21,6 +21,9 @@ import org.yaml.snakeyaml.Yaml;
 /** The chart rejects an invalid value, and the message names the value. */
 @Tag("slow")
 class ChartValuesTest {
+  /** A default of {@code enabled} would overrule the tags of a parent chart. */
+  private static final List<String> OF_A_PARENT = List.of(".global", ".enabled");
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -90,6 +93,16 @@ class ChartValuesTest {
           extraEnv: [{name: A, vale: b}]            | /extraEnv/0
           extraVolumeMounts: [{name: a}]            | /extraVolumeMounts/0
           ingress: {host: 'http://a'}               | /ingress/host
+          enabled: false                            | set paused=true
+          master: {sidecars: [{name: a}]}           | /master/sidecars/0
+          master: {initContainers: [{name: restore, image: a}]} | master.initContainers: the chart has a container
+          secondaries: {sidecars: [{name: a, image: a, ports: [{containerPort: 8080}]}]} | secondaries.sidecars: the node has the port
+          master: {sidecars: [{name: a, image: a, ports: [{name: http, containerPort: 80}]}]} | master.sidecars: the node has the port
+          secondaries: {annotations: {replog.io/paused-replicas: '1'}} | invalid propertyName
+          extraDeploy: [{kind: ConfigMap}]          | /extraDeploy/0
+          service: {nodePort: 70000}                | /service/nodePort
+          service: {loadBalancerSourceRanges: [office]} | /service/loadBalancerSourceRanges/0
+          {service: {type: NodePort, loadBalancerSourceRanges: [10.0.0.0/8]}, security: {enabled: true}} | a NodePort admits every address
           commonLabels: {app.kubernetes.io/name: a} | invalid propertyName
           """)
   void anInvalidValueIsRejectedWithItsName(String values, String named, @TempDir Path directory)
@@ -132,7 +145,7 @@ class ChartValuesTest {
       if (values.fields().containsKey(name)) {
         compare(
             path + "." + name, values.part(name), schema.part("properties").part(name), unequal);
-      } else if (!name.equals("global")) {
+      } else if (!OF_A_PARENT.contains(path + "." + name)) {
         unequal.add(path + "." + name + ": no default");
       }
     }

@@ -52,6 +52,8 @@ final class ClusterStub implements AutoCloseable {
   /** The pod that the last upgrade has run, or null. It succeeds at once. */
   volatile Manifest hookPod;
 
+  private final List<Map<String, Object>> claims = new ArrayList<>();
+
   /** Responses by path. */
   private final Map<String, Map<String, ?>> responses = new ConcurrentHashMap<>();
 
@@ -101,10 +103,30 @@ final class ClusterStub implements AutoCloseable {
   }
 
   void addClaim(String name) {
-    Map<String, ?> claim = Map.of("metadata", Map.of("name", name));
+    addClaim(name, "volumeName: disk, resources: {requests: {storage: 1Gi}}");
+  }
+
+  /**
+   * Adds a claim of the release.
+   *
+   * @param spec the members that its creator has written, as YAML
+   */
+  void addClaim(String name, String spec) {
+    String claim =
+        """
+        metadata:
+          name: %s
+          labels: {app.kubernetes.io/instance: replog}
+          managedFields: [{fieldsV1: {'f:spec': {%s}}}]
+        spec: {%s}
+        """
+            .formatted(
+                name, spec.contains("storageClassName") ? "'f:storageClassName': {}" : "", spec);
+    claims.add(new Yaml().load(claim));
     responses.put(
         "/api/v1" + NAMESPACE + "/persistentvolumeclaims",
-        Map.of("kind", "PersistentVolumeClaimList", "apiVersion", "v1", "items", List.of(claim)));
+        Map.of(
+            "kind", "PersistentVolumeClaimList", "apiVersion", "v1", "items", List.copyOf(claims)));
   }
 
   /**

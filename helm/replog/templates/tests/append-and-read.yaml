@@ -46,7 +46,7 @@ spec:
           echo "appended as $answer"
           sequence=${answer%% *}
           for i in 1 2 3 4 5 6 7 8 9 10; do
-            found=$(replog read --from "$sequence" --limit 1 --url "$READ")
+            found=$(replog read --from "$sequence" --limit 1 --url "$READ") || found='no response'
             if [ "$found" = "$message" ]; then
               echo "read back from $READ: $found"
               exit 0

@@ -5,8 +5,8 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "replog.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ include "replog.fullname" $ | toYaml }}
+  namespace: {{ $.Release.Namespace | toYaml }}
   labels:
     {{- include "replog.labels" $ | nindent 4 }}
     app.kubernetes.io/component: monitoring
@@ -15,7 +15,7 @@ metadata:
     {{- end }}
 spec:
   groups:
-    - name: {{ include "replog.fullname" $ }}
+    - name: {{ include "replog.fullname" $ | toYaml }}
       rules:
         - alert: ReplogNoMaster
           expr: kube_deployment_status_replicas_available{namespace={{ $.Release.Namespace | quote }},deployment="{{ include "replog.fullname" $ }}-master"} == 0

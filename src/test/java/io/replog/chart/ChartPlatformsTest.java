@@ -128,6 +128,7 @@ class ChartPlatformsTest {
         metrics:
           serviceMonitor: {enabled: true}
           grafanaDashboard: {enabled: true}
+          prometheusRule: {enabled: true}
         """;
     for (String more :
         List.of(

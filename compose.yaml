@@ -13,6 +13,10 @@ x-node: &node
   mem_limit: ${REPLOG_MEMORY:-1g}
   restart: unless-stopped
   stop_grace_period: 30s
+  # by default, Docker keeps all log output
+  logging:
+    driver: json-file
+    options: {max-size: 16m, max-file: "2"}
 
 x-environment: &environment
   REPLOG_PORT: 8080

@@ -45,6 +45,16 @@ class ComposeIT {
   }
 
   @Test
+  void everyServiceLimitsItsLogOutput() throws IOException {
+    assertThat(map(read().get("services")).values())
+        .isNotEmpty()
+        .allSatisfy(
+            service ->
+                assertThat(map(map(map(service).get("logging")).get("options")))
+                    .containsKeys("max-size", "max-file"));
+  }
+
+  @Test
   void theServicesAreAClusterAndAnEchoPair() throws IOException {
     Map<String, Object> services = map(read().get("services"));
     assertThat(services.keySet())

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Help.Ansi;
@@ -31,6 +32,9 @@ final class NodeOutputPrinter {
   private final boolean verbose;
   private long position;
 
+  /** Whether {@link #position} is in the {@linkplain #previous previous} file. */
+  private boolean isInPrevious;
+
   /** Whether the end of the last line has not been read yet, because the line is too long. */
   private boolean lineContinues;
 
@@ -49,13 +53,51 @@ final class NodeOutputPrinter {
     this.prefix = Ansi.AUTO.enabled() ? color.on() + id + color.off() + " | " : id + " | ";
   }
 
+  /** Returns the file that has the older lines of a log file. */
+  static Path previous(Path file) {
+    return file.resolveSibling(file.getFileName() + ".1");
+  }
+
+  /** Moves the content of the log file to the previous file. */
+  interface Rotation {
+    void run() throws IOException;
+  }
+
+  /** Runs a rotation between two reads. Any thread may call this method. */
+  synchronized void rotate(Rotation rotation) throws IOException {
+    rotation.run();
+    position = isInPrevious ? 0 : position;
+    isInPrevious = true;
+  }
+
   /**
    * Prints up to 256 KiB of new complete lines, and a longer line in parts. Returns true if the
    * file may contain more.
    */
   boolean printNewLines(PrintWriter out) throws IOException {
+    Piece piece = read(); // a terminal that blocks must not hold up a rotation
+    piece.text().lines().forEach(line -> print(out, line));
+    lineContinues = piece.isPart() || (lineContinues && piece.text().isEmpty());
+    return piece.hasMore();
+  }
+
+  private record Piece(String text, boolean isPart, boolean hasMore) {}
+
+  private synchronized Piece read() throws IOException {
+    if (isInPrevious) {
+      Piece rest = Files.isRegularFile(previous(file)) ? read(previous(file)) : null;
+      if (rest != null && !rest.text().isEmpty()) {
+        return new Piece(rest.text(), rest.isPart(), true);
+      }
+      isInPrevious = false;
+      position = 0;
+    }
+    return read(file);
+  }
+
+  private Piece read(Path source) throws IOException {
     byte[] bytes;
-    try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "r")) {
+    try (RandomAccessFile log = new RandomAccessFile(source.toFile(), "r")) {
       position = Math.min(position, log.length()); // logrotate truncates files
       log.seek(position);
       bytes = new byte[(int) Math.min(MAX_AT_ONCE, Math.max(0, log.length() - position))];
@@ -68,9 +110,8 @@ final class NodeOutputPrinter {
     boolean isPart = end == 0 && bytes.length == MAX_AT_ONCE;
     end = isPart ? bytes.length : end;
     position += end;
-    new String(bytes, 0, end, StandardCharsets.UTF_8).lines().forEach(line -> print(out, line));
-    lineContinues = isPart || (lineContinues && end == 0);
-    return bytes.length == MAX_AT_ONCE;
+    return new Piece(
+        new String(bytes, 0, end, StandardCharsets.UTF_8), isPart, bytes.length == MAX_AT_ONCE);
   }
 
   private void print(PrintWriter out, String line) {

@@ -3,15 +3,19 @@ package io.replog.cli.cluster;
 import io.replog.cli.terminal.CommandFailedException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The process of a node that {@code replog cluster} or {@code replog scenario} has started. The
@@ -38,8 +42,8 @@ public final class NodeProcess {
   }
 
   /**
-   * Starts a node. Appends its output to its log file. If the file is larger than 16 MiB, renames
-   * it to {@code .log.1} first.
+   * Starts a node. Appends its output to its log file. Whenever the file is larger than 16 MiB,
+   * moves its content to {@code .log.1}.
    *
    * @param colorIndex selects the color of the node id before each log line, from 0
    * @param verbose whether to print log lines of all levels, also those below WARN
@@ -57,8 +61,7 @@ public final class NodeProcess {
           log + " is a symbolic link; refusing to write the node's log through it");
     }
     if (Files.exists(log) && Files.size(log) > MAX_LOG) {
-      Files.move(
-          log, log.resolveSibling(log.getFileName() + ".1"), StandardCopyOption.REPLACE_EXISTING);
+      Files.move(log, NodeOutputPrinter.previous(log), StandardCopyOption.REPLACE_EXISTING);
     }
     long before = Files.exists(log) ? Files.size(log) : 0;
     List<String> command = new ArrayList<>(program.command());
@@ -73,8 +76,53 @@ public final class NodeProcess {
     builder.environment().putAll(environment.addedVariables());
     Process process = builder.start();
     process.getOutputStream().close();
-    return new NodeProcess(
-        plan, process, new NodeOutputPrinter(log, before, plan.id(), colorIndex, verbose));
+    NodeProcess node =
+        new NodeProcess(
+            plan, process, new NodeOutputPrinter(log, before, plan.id(), colorIndex, verbose));
+    Thread.ofPlatform().daemon().name("log-of-" + plan.id()).start(node::limitLog);
+    return node;
+  }
+
+  /** Runs until the process ends. The open channel also limits a file that somebody has deleted. */
+  private void limitLog() {
+    try (FileChannel log =
+        FileChannel.open(
+            plan.log(),
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE,
+            LinkOption.NOFOLLOW_LINKS)) {
+      while (!process.waitFor(1, TimeUnit.SECONDS)) {
+        if (log.size() > MAX_LOG) {
+          output.rotate(() -> rotate(log));
+        }
+      }
+    } catch (IOException | InterruptedException e) {
+      if (process.isAlive()) {
+        System.err.println("replog: cannot limit the size of " + plan.log() + ": " + e);
+      }
+    }
+  }
+
+  /**
+   * Copies the file and empties it, because the node would follow a file that is renamed. A line
+   * that the node writes between the end of the copy and the truncation is lost.
+   */
+  private void rotate(FileChannel log) throws IOException {
+    Path previous = NodeOutputPrinter.previous(plan.log());
+    try {
+      Files.deleteIfExists(previous);
+      try (FileChannel copy =
+          FileChannel.open(previous, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        long copied = 0;
+        while (copied < log.size()) {
+          copied += log.transferTo(copied, MAX_LOG, copy);
+        }
+        log.truncate(0);
+      }
+    } catch (IOException e) { // on a full disk, the entries need the room more than the output does
+      log.truncate(0);
+      System.err.println("replog: cannot keep the older output in " + previous + ": " + e);
+    }
   }
 
   /** Returns the node in the JSON output of {@code replog cluster}. */
@@ -157,7 +205,7 @@ public final class NodeProcess {
    * being killed.
    */
   public boolean awaitEnd(long millis) throws InterruptedException {
-    if (process.waitFor(Math.max(0, millis), java.util.concurrent.TimeUnit.MILLISECONDS)) {
+    if (process.waitFor(Math.max(0, millis), TimeUnit.MILLISECONDS)) {
       return true;
     }
     process.destroyForcibly().waitFor();

@@ -53,6 +53,18 @@ class NodeOutputPrinterTest {
   }
 
   @Test
+  void aRotationNeitherSkipsNorRepeatsALine() throws IOException {
+    Path log = Files.writeString(directory.resolve("s.log"), "shown\nunread\n");
+    NodeOutputPrinter printer = new NodeOutputPrinter(log, 6, "s", 0, false);
+
+    printer.rotate(() -> Files.move(log, directory.resolve("s.log.1")));
+    Files.writeString(log, "a new line that is longer than the old file\n");
+
+    assertThat(shown(printer) + shown(printer) + shown(printer))
+        .isEqualTo("s | unread\ns | a new line that is longer than the old file\n");
+  }
+
+  @Test
   void verbosePrintsAllLines() throws IOException {
     Path log = directory.resolve("s.log");
     Files.writeString(log, "2026-01-01T00:00:00.000Z INFO  [main] Node started\n");

@@ -1,6 +1,8 @@
 package io.replog.testcontainers;
 
+import com.github.dockerjava.api.model.LogConfig;
 import java.net.URI;
+import java.util.Map;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
@@ -14,12 +16,17 @@ import org.testcontainers.utility.DockerImageName;
 public final class ReplogContainer extends GenericContainer<ReplogContainer> {
   private static final int PORT = 8080;
 
+  /** By default, Docker keeps all log output, and a reused container can run for months. */
+  private static final LogConfig LOGS =
+      new LogConfig(LogConfig.LoggingType.JSON_FILE, Map.of("max-size", "16m", "max-file", "2"));
+
   /**
    * @param image an image of replog, such as {@code replog:0.7.0}
    */
   public ReplogContainer(DockerImageName image) {
     super(image);
     withExposedPorts(PORT);
+    withCreateContainerCmdModifier(command -> command.getHostConfig().withLogConfig(LOGS));
     waitingFor(Wait.forHttp("/health").forPort(PORT).forStatusCode(200));
   }
 

@@ -32,6 +32,16 @@ def not_master(_):
 
 
 class Blocking(Test):
+    def test_each_new_cause_of_an_outage_is_reported_once(self):
+        self.fill(self.name, 1)
+        answers = statuses(502, 502, 504, 504)
+        relay = self.relay(first_then_node(lambda _: Reply(502, {"Retry-After": "1.1"}), *answers))
+        self.assertEqual(self.client(relay.url).read(self.name).values, [1])
+        self.assertRegex(
+            "\n".join(self.warnings),
+            r"\Awaiting for the cluster: .*502\)\nthe outage has a new cause: .*504\)\nthe cluster is back\Z",
+        )
+
     def finish_one_job(self, client, handler=lambda job: None):
         """Returns the attempts that the handler has seen."""
         attempts = []

@@ -13,6 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from unittest import mock
 
+import certifi
 from support import CA_FILE, JWT_SECRET, PORT, TLS_URL, TOKEN, URL, WAIT, Exchange, Reply, Test
 
 import replog
@@ -102,6 +103,17 @@ class Blocking(Test):
         client.append(self.name, data, create=True)
         self.assertTrue(client.read(self.name).data == data)
         self.assertEqual(self.raised(replog.ReplogError, client.append, self.name, data * 2).status, 413)
+
+    def test_a_failed_handshake_makes_the_client_read_its_authority_again(self):
+        self.fill(self.name, 1)
+        file = Path(self.file(Path(certifi.where()).read_bytes()))
+        client = self.client(TLS_URL, ca_file=file)
+        self.assertIn("CERTIFICATE_VERIFY_FAILED", str(self.raised(replog.UnavailableError, client.read, self.name)))
+        file.unlink()
+        error = self.raised(replog.UnavailableError, client.append, self.name, 2)
+        self.assertRegex(str(error), "CERTIFICATE_VERIFY_FAILED.*cannot read the authority again.*a file")
+        file.write_text(Path(CA_FILE).read_text())
+        self.assertEqual(client.read(self.name).values, [1])
 
     def test_loopback_needs_no_proxy(self):
         proxy = self.relay(lambda _: Reply(502))

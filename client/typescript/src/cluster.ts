@@ -1,6 +1,7 @@
 // Sends a request to the nodes: which failure is repeated, at which node, and after which pause.
 import { LoggedOutError, OutcomeUnknownError, ReplogError, TokenError, UnavailableError, named, textOf } from "./errors.js";
 import { type ClientOptions, tokenOf, urlsOf, warnOf } from "./options.js";
+import { Outages } from "./outages.js";
 import { type Answer, type Failure, absence, malformed, refusal } from "./outcomes.js";
 import { type Outage, Queue } from "./queue.js";
 import { Resends } from "./resends.js";
@@ -65,9 +66,9 @@ export class Cluster {
   readonly #fetch: NonNullable<ClientOptions["fetch"]>;
   readonly #lanes = { reads: new Queue(REQUESTS_IN_A_LANE), writes: new Queue(REQUESTS_IN_A_LANE), messages: new Queue(REQUESTS_IN_A_LANE) };
   readonly #resends = new Resends();
+  readonly #outages = new Outages((text) => this.warn(text));
   #hasReachedNode = false;
   #hasBeenServed = false;
-  #isInOutage = false;
 
   constructor(options: ClientOptions) {
     this.warn = warnOf(options);
@@ -99,6 +100,7 @@ export class Cluster {
   async #repeat<T>(request: Request<T>): Promise<T> {
     const urls = this.#urls;
     const ready = urls.map(() => 0); // when each node's Retry-After ends
+    const untrustedSince = urls.map(() => Infinity);
     let [node, failures, hasRenewed] = [0, 0, false];
     let cause: ReplogError | undefined;
     for (;;) {
@@ -107,8 +109,7 @@ export class Cluster {
       if ("value" in result) {
         this.#putFirst(url);
         [this.#hasReachedNode, this.#hasBeenServed] = [true, true];
-        if (this.#isInOutage) this.warn("the cluster is back");
-        this.#isInOutage = false;
+        this.#outages.end();
         return result.value;
       }
       hasRenewed = result.error.status === 401 && !hasRenewed && this.tokens.forget(token);
@@ -116,7 +117,10 @@ export class Cluster {
       const now = performance.now();
       const began = (request.began = Math.min(request.began, now));
       this.#hasReachedNode ||= result.wasSent;
-      if (result.wasSent || !cause?.status) cause = result.error; // a refusal says more than another node's absence
+      if (result.wasSent || result.isUntrusted || !cause?.status) cause = result.error; // a refusal says more than another node's absence
+      // A runtime reads its authorities once, so only a restart helps. Even a follower or a worker ends.
+      const since = (untrustedSince[node] = result.isUntrusted ? Math.min(untrustedSince[node] ?? now, now) : Infinity);
+      if (request.patienceMs === Infinity && now - since >= Math.max(this.#patienceMs, 1000)) throw result.error;
       ready[node] = now + (result.retryAfterMs ?? 0);
       node = nextNode(node, ready, now);
       const resume = Math.max(ready[node] ?? 0, now + Math.min(10 * 2 ** failures++, 500));
@@ -126,10 +130,7 @@ export class Cluster {
         if (result.error instanceof UnavailableError) this.#putLast(url); // a call without patience would never get past this node
         throw cause;
       }
-      if (now - began >= 1000 && !this.#isInOutage) {
-        this.#isInOutage = true;
-        this.warn(`waiting for the cluster: ${cause.message}`);
-      }
+      if (now - began >= 1000) this.#outages.note(result.error, now);
       if (now - began >= 1000 && request.takesTurns && cause.status === 503) throw cause;
       if (!(await pause(request, resume))) throw cause;
     }

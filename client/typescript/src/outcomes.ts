@@ -16,6 +16,8 @@ export interface Failure {
   isUnknown: boolean;
   /** Something other than a node has answered. */
   isForeign?: boolean;
+  /** The runtime does not know the authority of the node's certificate. */
+  isUntrusted?: boolean;
   retryAfterMs?: number;
 }
 
@@ -33,16 +35,19 @@ const NOT_SENT = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR
 /** Deno has no codes, and neither has Node for a port that fetch bars. */
 const NOT_SENT_TEXT = /^error sending request for url \S+ client error \(Connect\)|^Requires net access |^bad port$|^Requests to port \d+ are blocked/;
 const NOT_TRUSTED = /CERT|UNABLE_TO_VERIFY/;
+/** The codes of Node and Bun, and the texts of Deno. */
+const UNKNOWN_AUTHORITY = /UNABLE_TO_VERIFY|UNABLE_TO_GET_ISSUER|SELF_SIGNED|CERT_SIGNATURE_FAILURE|invalid peer certificate: (UnknownIssuer|BadSignature)/;
 
 export function absence(url: string, error: unknown, stream?: string): Failure {
   const cause = ((error as Error | undefined)?.cause ?? error ?? {}) as Cause;
   const { code = "", message = "" } = cause;
-  const variable = NOT_TRUSTED.test(code) ? "NODE_EXTRA_CA_CERTS" : /invalid peer certificate/.test(message) ? "DENO_CERT" : "";
-  const hint = variable && `; name a private authority in ${variable}`;
+  const variable = NOT_TRUSTED.test(code) ? "NODE_EXTRA_CA_CERTS" : "DENO_CERT";
+  const isUntrusted = UNKNOWN_AUTHORITY.test(`${code} ${message}`);
+  const hint = isUntrusted ? `; name a private authority in ${variable}, and restart this program after that file has changed` : "";
   const hasNotConnected = (Array.isArray(cause.errors) && cause.errors.length > 0 ? cause.errors : [cause]).every(({ syscall }) => syscall === "connect");
   const wasSent = !NOT_TRUSTED.test(code) && !NOT_SENT.test(code) && !NOT_SENT_TEXT.test(message) && !hasNotConnected;
   const text = named(stream, `no response from ${url}: ${message || code}${hint}`);
-  return { error: new UnavailableError(text, undefined, stream, { cause: error }), wasSent, isUnknown: wasSent };
+  return { error: new UnavailableError(text, undefined, stream, { cause: error }), wasSent, isUnknown: wasSent, isUntrusted };
 }
 
 /** Takes a response with a status other than 2xx. */

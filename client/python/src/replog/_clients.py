@@ -58,7 +58,9 @@ class _Client:
         if token and ca_file and any(node.startswith("http:") for node in nodes):
             raise ValueError("an http URL would reveal the token although an authority is set; use https")
         authority = read_authority(ca_file) if ca_file else None
-        transport = Transport(self._new_runtime(), nodes, lambda: authority or httpx.create_ssl_context())
+        # the process may change its directory before it reads the file again
+        read_trust = partial(read_authority, os.path.abspath(ca_file)) if ca_file else httpx.create_ssl_context
+        transport = Transport(self._new_runtime(), nodes, authority, read_trust)
         self._cluster = Cluster(transport, nodes, token, patience)
         if isinstance(encoder, type) and issubclass(encoder, json.JSONEncoder):
             encoder = encoder().default

@@ -1,6 +1,5 @@
 """Sends a request to the nodes: which failure is repeated, at which node, and after which pause."""
 
-import logging
 import math
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping
@@ -24,13 +23,12 @@ from ._errors import (
     named,
 )
 from ._gates import Gate
+from ._outages import Outages
 from ._outcomes import Failure, refusal, unreadable
 from ._runtime import Interrupted
 from ._transport import Transport
 
 T = TypeVar("T")
-
-log = logging.getLogger("replog")
 
 Token = str | Callable[[], str | Awaitable[str]]
 
@@ -85,7 +83,7 @@ class Cluster:
         self._token = None if token is None or callable(token) else checked_token(token)
         self._has_reached_node = False
         self._has_been_served = False
-        self._is_in_outage = False
+        self._outages = Outages()
 
     @property
     def is_closed(self) -> bool:
@@ -160,9 +158,7 @@ class Cluster:
             if not isinstance(result, Failure):
                 self._put_first(url)
                 self._has_reached_node, self._has_been_served = True, True
-                if self._is_in_outage:
-                    self._is_in_outage = False
-                    log.warning("the cluster is back")
+                self._outages.end()
                 return result
             has_renewed = result.error.status == 401 and not has_renewed and self.forget_token()
             if has_renewed:
@@ -172,7 +168,8 @@ class Cluster:
             failures += 1
             self._has_reached_node |= result.was_sent
             request.is_in_doubt |= request.is_write and result.is_unknown
-            if result.was_sent or cause is None or not cause.status:  # a refusal says more than a node's absence
+            # a refusal says more than a node's absence
+            if result.was_sent or result.is_untrusted or cause is None or not cause.status:
                 cause = result.error
             if not result.error.status:  # the deadline or `close` may be why no response has come
                 self._check_time(request, cause)
@@ -185,9 +182,8 @@ class Cluster:
                 if isinstance(result.error, UnavailableError):  # a call without patience would never get past this node
                     self._put_last(url)
                 raise cause
-            if now - began >= 1 and not self._is_in_outage:
-                self._is_in_outage = True
-                log.warning("waiting for the cluster: %s", cause)
+            if now - began >= 1:
+                self._outages.note(result.error, now)
             if now - began >= 1 and request.takes_turns and cause.status == 503:
                 raise cause
             while (now := time.monotonic()) < resume and not request.gives_up():
@@ -256,7 +252,8 @@ class Cluster:
             if not isinstance(error, NoResponse):
                 raise
             text = f"no response from {self.transport.describe(url)}: {error}"
-            return Failure(named(UnavailableError, text, request.stream), error.was_sent, error.was_sent)
+            absence = named(UnavailableError, text, request.stream)
+            return Failure(absence, error.was_sent, error.was_sent, is_untrusted=error.is_untrusted)
         if not response.is_success:
             return refusal(self.transport.describe(url), response, request.stream)
         try:

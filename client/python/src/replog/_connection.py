@@ -23,9 +23,10 @@ _NOT_SENT = httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError
 
 
 class NoResponse(Exception):
-    def __init__(self, text: str, was_sent: bool) -> None:
+    def __init__(self, text: str, was_sent: bool, is_untrusted: bool = False) -> None:
         super().__init__(text)
         self.was_sent = was_sent
+        self.is_untrusted = is_untrusted  # the client has rejected the server's certificate
 
 
 class Connection:
@@ -57,7 +58,8 @@ class Connection:
         except httpx.LocalProtocolError as error:
             raise ValueError(f"the request is not valid: {error}") from error
         except (httpx.RequestError, socksio.SOCKSError) as error:
-            raise NoResponse(repr(error), not self._network.is_opening and not isinstance(error, _NOT_SENT)) from error
+            was_sent = not self._network.is_opening and not isinstance(error, _NOT_SENT)
+            raise NoResponse(repr(error), was_sent, self._network.is_untrusted) from error
 
     def __del__(self) -> None:
         self.socket.disown()
@@ -69,6 +71,7 @@ class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
     def __init__(self, socket: Socket, proxied_host: bytes) -> None:
         self.is_opening = False
         """Nothing but handshakes has left."""
+        self.is_untrusted = False
         self.timeout = 0.0
         self._socket = socket
         self._top: Socket | Tls = socket
@@ -90,6 +93,7 @@ class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
             self._top = Tls(self._top, ssl_context, server_hostname)
             await self._top.shake_hands()
         except OSError as error:
+            self.is_untrusted = isinstance(error, ssl.SSLCertVerificationError)
             raise _translated(error, httpcore.ConnectError, httpcore.ConnectTimeout) from error
         return self
 

@@ -19,6 +19,7 @@ class Failure:
     was_sent: bool = True
     is_unknown: bool = False  # the node may have carried the request out
     retry_after: float = 0
+    is_untrusted: bool = False  # the client has rejected the node's certificate
 
 
 def refusal(sender: str, response: httpx.Response, stream: str | None) -> Failure:

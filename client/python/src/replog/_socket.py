@@ -28,6 +28,11 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=_openssl.acquire, after_in_parent=_openssl.release, after_in_child=_openssl.release)
 
 
+def load_trust(load: Callable[[], ssl.SSLContext]) -> ssl.SSLContext:
+    with _openssl:
+        return load()
+
+
 class Socket:
     """One call uses it at a time. Each failure is an OSError."""
 

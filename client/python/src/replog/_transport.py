@@ -8,6 +8,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager, suppress
+from functools import partial
 from http.cookiejar import CookieJar
 from typing import Any
 from weakref import WeakSet, WeakValueDictionary
@@ -19,6 +20,7 @@ from ._gates import Gate
 from ._producers import Producers
 from ._proxies import proxy_for
 from ._runtime import Alarm, Runtime
+from ._socket import load_trust
 
 _IDLE_TIME = 5
 _MAX_IDLE = 64
@@ -38,12 +40,16 @@ class _Process:
 
 
 class Transport:
-    def __init__(self, runtime: Runtime, urls: list[str], trust: Callable[[], ssl.SSLContext]) -> None:
+    def __init__(
+        self, runtime: Runtime, urls: list[str], trust: ssl.SSLContext | None, read_trust: Callable[[], ssl.SSLContext]
+    ) -> None:
         self.runtime = runtime
         self.closed_at: float | None = None
         self._proxies = {url: proxy_for(httpx.URL(url)) for url in urls}
         has_tls = any(url.startswith("https:") for url in urls)
-        self._trust = trust() if has_tls else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # or httpx would load its own
+        self._read_trust = read_trust
+        # without a context, httpx would load its own
+        self._trust = trust or (read_trust() if has_tls else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
         self._processes = {os.getpid(): _Process()}
         _transports.add(self)
 
@@ -81,6 +87,21 @@ class Transport:
         self, url: str, method: str, path: str, timeout: float, until: float, outlives_close: bool, **parts: Any
     ) -> httpx.Response:
         """Returns a whole response, or raises NoResponse. `timeout` is the longest silence, and `parts` go to httpx."""
+        send = partial(self._exchange, url, method, path, timeout, until, outlives_close, **parts)
+        try:
+            return await send()
+        except NoResponse as error:
+            if not error.is_untrusted:
+                raise
+            try:
+                self._trust = load_trust(self._read_trust)  # the nodes may have a new authority
+            except (OSError, ValueError) as failure:
+                raise NoResponse(f"{error}; cannot read the authority again: {failure}", False, True) from failure
+        return await send()
+
+    async def _exchange(
+        self, url: str, method: str, path: str, timeout: float, until: float, outlives_close: bool, **parts: Any
+    ) -> httpx.Response:
         process, is_whole = self._process(), False
         connection = self._take_idle(process, url) or Connection(
             self.runtime, url, self._trust, self._proxies[url], process.cookies

@@ -10,9 +10,10 @@ from typing import Any, Literal
 
 import httpx
 
-from ._cluster import Cluster, Request, log, no_content, pause_after
+from ._cluster import Cluster, Request, no_content, pause_after
 from ._errors import LoggedOutError, ReplogError, describe, is_from_node
 from ._json import UNDECODABLE, decode_pages, to_json
+from ._outages import log
 from ._pages import JSON, Page, page_of, path_of
 
 _CLAIM_WAIT_MS = 2000  # a drain waits for the open claim, so that it can release the page

@@ -216,3 +216,30 @@ test("drain ends a worker whose token or whose last request never comes", async 
   await Promise.all(works);
   assert.match(clients[1].warnings.at(-1), /the position was not stored/);
 });
+
+test("each new cause of an outage is reported once", async (t) => {
+  const name = await streamOf(1);
+  const answers = [{ ...html(502), headers: { "retry-after": "1.1" } }, html(502), html(502), html(504), html(504)];
+  const client = connect({ urls: (await relay(t, () => answers.shift())).url });
+  assert.deepEqual((await client.read(name)).values, [1]);
+  assert.match(client.warnings.join("\n"), /^waiting for the cluster: .*502\)\nthe outage has a new cause: .*504\)\nthe cluster is back$/);
+});
+
+test("an unknown authority ends a worker and a follower after the patience, and an expired certificate does not", async () => {
+  const failWith = (code) => Promise.reject(new TypeError("fetch failed", { cause: { code, message: code } }));
+  const stranger = connect({ patienceMs: 0, fetch: () => failWith("UNABLE_TO_VERIFY_LEAF_SIGNATURE") });
+  const ended = assert.rejects(stranger.work("r", "none/", never), /UnavailableError: .*NODE_EXTRA_CA_CERTS, and restart/);
+
+  const name = await closedStreamOf(1);
+  let code;
+  const client = connect({ patienceMs: 0, fetch: (url, init) => (code ? failWith(code) : fetch(url, init)) });
+  await client.read(name);
+  code = "CERT_HAS_EXPIRED";
+  const waiting = followAll(client, name);
+  await ended;
+  await eventually(() => client.warnings.length > 0);
+  code = undefined;
+  assert.deepEqual(await waiting, [1]);
+  code = "SELF_SIGNED_CERT_IN_CHAIN";
+  await assert.rejects(followAll(client, name), /UnavailableError: .*SELF_SIGNED_CERT_IN_CHAIN/);
+});

@@ -74,6 +74,7 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
   @Override
   public SdkHttpClient buildWithDefaults(AttributeMap defaults) {
     ProxyVariables proxies = new ProxyVariables(variables);
+    Authorities authorities = new Authorities(variables.getOrDefault("AWS_CA_BUNDLE", ""));
     return new Client(
         HttpClient.newBuilder()
             // bodies are in memory, so no task waits for them; a pool would switch threads for each
@@ -81,10 +82,11 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
             .executor(Runnable::run)
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(3))
-            .sslContext(StrictSslContext.of(trusting(variables.getOrDefault("AWS_CA_BUNDLE", ""))))
+            .sslContext(StrictSslContext.following(() -> authorities.context))
             .proxy(proxies)
             .build(),
-        proxies);
+        proxies,
+        authorities);
   }
 
   /** Keeps the JDK's authorities, since a private store's users may get credentials from Amazon. */
@@ -114,7 +116,29 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
     return TIMEOUT_SECONDS + (bodyBytes + wanted) / SLOWEST_BYTES_PER_SECOND;
   }
 
-  private record Client(HttpClient http, ProxyVariables proxies) implements SdkHttpClient {
+  /** The authorities of {@code AWS_CA_BUNDLE}, which are read again after a failed handshake. */
+  private static final class Authorities {
+    private final String bundle;
+    private volatile @Nullable SSLContext context;
+
+    Authorities(String bundle) {
+      this.bundle = bundle;
+      this.context = trusting(bundle);
+    }
+
+    /** Returns the advice for the handshake's error. The archive repeats its request later. */
+    String onFailedHandshake() {
+      try {
+        context = trusting(bundle);
+        return "; for a private certificate authority, set AWS_CA_BUNDLE";
+      } catch (ArchiveException e) {
+        return "; " + e.getMessage();
+      }
+    }
+  }
+
+  private record Client(HttpClient http, ProxyVariables proxies, Authorities authorities)
+      implements SdkHttpClient {
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
       SdkHttpRequest head = request.httpRequest();
@@ -145,6 +169,7 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
       proxies.authorization(target).ifPresent(value -> out.header("Proxy-Authorization", value));
       return new Call(
           proxies.describe(target),
+          authorities,
           timeoutSeconds(length, head.firstMatchingHeader("Range").orElse("")),
           http.sendAsync(
               out.build(), BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES)));
@@ -156,7 +181,8 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
     }
   }
 
-  private record Call(String server, long seconds, Future<HttpResponse<byte[]>> pending)
+  private record Call(
+      String server, Authorities authorities, long seconds, Future<HttpResponse<byte[]>> pending)
       implements ExecutableHttpRequest {
     @Override
     public HttpExecuteResponse call() throws IOException {
@@ -172,9 +198,7 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
             .build();
       } catch (ExecutionException e) {
         String hint =
-            e.getCause() instanceof SSLHandshakeException
-                ? "; for a private certificate authority, set AWS_CA_BUNDLE"
-                : "";
+            e.getCause() instanceof SSLHandshakeException ? authorities.onFailedHandshake() : "";
         throw new IOException("no answer from " + server + ": " + e.getCause() + hint, e);
       } catch (TimeoutException e) {
         abort();

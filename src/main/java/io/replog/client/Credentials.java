@@ -1,8 +1,21 @@
 package io.replog.client;
 
+import io.replog.tls.CredentialText;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +39,20 @@ public record Credentials(@Nullable String token, @Nullable SSLContext tls) {
   }
 
   /**
+   * Reads credentials from files. Call this method in the supplier of a {@link ReplogClient}, so
+   * that the client notices when the files change.
+   *
+   * @param tokenFile has one token; null for no token
+   * @param caFile has the only authorities to trust, as PEM; null for the JDK's trust store
+   * @throws UncheckedIOException if a file is unreadable
+   * @throws IllegalArgumentException if a file is invalid; the message names the file
+   */
+  public static Credentials read(@Nullable Path tokenFile, @Nullable Path caFile) {
+    return new Credentials(
+        tokenFile == null ? null : readToken(tokenFile), caFile == null ? null : trusting(caFile));
+  }
+
+  /**
    * Returns the credentials for a URL that the user has not named and that may lead to an impostor.
    * They have the token only if the server must show a certificate of the user's own authority.
    */
@@ -38,5 +65,49 @@ public record Credentials(@Nullable String token, @Nullable SSLContext tls) {
   @Override
   public String toString() {
     return token == null ? "no token" : "a token";
+  }
+
+  private static String readToken(Path file) {
+    String token = readText(file);
+    if (!TOKEN.matcher(token).matches()) {
+      throw new IllegalArgumentException(
+          file + " must contain only one token, without a name or role");
+    }
+    return token;
+  }
+
+  private static SSLContext trusting(Path file) {
+    var pem = new ByteArrayInputStream(readText(file).getBytes(StandardCharsets.UTF_8));
+    String rule = file + " must contain certificates in PEM format";
+    try {
+      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+      store.load(null, null);
+      for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {
+        store.setCertificateEntry("authority-" + store.size(), one);
+      }
+      if (store.size() == 0) {
+        throw new IllegalArgumentException(rule);
+      }
+      var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      trust.init(store);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, trust.getTrustManagers(), null);
+      return context;
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalArgumentException(rule + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns the lines that have more than a comment. */
+  private static String readText(Path file) {
+    try {
+      return CredentialText.of(Files.readAllBytes(file))
+          .lines()
+          .map(CredentialText::withoutComment)
+          .filter(line -> !line.isEmpty())
+          .collect(Collectors.joining("\n"));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read " + file + ": " + e, e);
+    }
   }
 }

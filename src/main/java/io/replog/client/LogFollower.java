@@ -27,6 +27,7 @@ final class LogFollower {
   private final @Nullable String concern;
   private final ReadFilter filter;
   private final TailListener listener;
+  private final OutageCauses causes = new OutageCauses();
 
   /** The cursors of the last entries that the listener received, without gaps. */
   private final List<String> cursors = new ArrayList<>();
@@ -36,7 +37,6 @@ final class LogFollower {
 
   private long from;
   private @Nullable String cluster;
-  private boolean isConnected;
   private boolean wasConnected;
 
   LogFollower(
@@ -75,10 +75,13 @@ final class LogFollower {
       followCluster(node);
       return readStream(node);
     } catch (ClientException e) {
-      if (isConnected && call.isTransient(e)) {
-        listener.onDisconnected(e);
+      if (wasConnected && call.isTransient(e)) {
+        switch (causes.onFailure(e, System.nanoTime())) {
+          case OUTAGE -> listener.onDisconnected(e);
+          case CAUSE -> listener.onNewCause(e);
+          case NONE -> {}
+        }
       }
-      isConnected = false;
       throw e;
     }
   }
@@ -112,7 +115,7 @@ final class LogFollower {
     try (RecordStream stream = RecordStream.events(node, path)) {
       call.onProgress(Retries.Kind.ENDLESS_READ);
       wasConnected = true;
-      isConnected = true;
+      causes.end();
       RecordStream.Event event = stream.nextEvent();
       while (event != null) {
         String common = stream.commonCursor(event);

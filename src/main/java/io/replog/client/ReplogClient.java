@@ -18,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplogClient implements AutoCloseable {
   private static final String JSON = "application/json";
 
-  private final Credentials credentials;
+  private final CurrentCredentials credentials;
   private final Transport transport;
   private final Limits limits;
   private final Map<URI, ReplogClient> others = new HashMap<>();
@@ -84,6 +85,28 @@ public final class ReplogClient implements AutoCloseable {
    */
   public ReplogClient(
       URI url, Limits limits, Credentials credentials, @Nullable Failover failover) {
+    this(url, limits, new CurrentCredentials(() -> credentials), failover);
+  }
+
+  /** Like the constructor with a supplier and a failover, for one node and the default limits. */
+  public ReplogClient(URI url, Supplier<Credentials> credentials) {
+    this(url, Limits.DEFAULT, credentials, null);
+  }
+
+  /**
+   * Creates a client whose token and authorities can change while it runs.
+   *
+   * @param credentials is called now, and by any thread after a 401 or a failed TLS handshake. If
+   *     it throws then, the node counts as unreachable. See {@link Credentials#read}
+   * @param failover null for none
+   */
+  public ReplogClient(
+      URI url, Limits limits, Supplier<Credentials> credentials, @Nullable Failover failover) {
+    this(url, limits, new CurrentCredentials(credentials), failover);
+  }
+
+  private ReplogClient(
+      URI url, Limits limits, CurrentCredentials credentials, @Nullable Failover failover) {
     this.credentials = credentials;
     this.limits = limits;
     this.transport = new Transport(url, limits, credentials);
@@ -110,7 +133,10 @@ public final class ReplogClient implements AutoCloseable {
   public ReplogClient at(URI other) {
     boolean inPlainText = isHttps(url()) && !isHttps(other);
     return new ReplogClient(
-        other, limits, inPlainText ? new Credentials(null, credentials.tls()) : credentials);
+        other,
+        limits,
+        credentials.restricted(all -> inPlainText ? new Credentials(null, all.tls()) : all),
+        null);
   }
 
   /**
@@ -118,7 +144,8 @@ public final class ReplogClient implements AutoCloseable {
    * URL, so the client has only {@linkplain Credentials#forUnproven these credentials}.
    */
   public ReplogClient atUnproven(URI other) {
-    return new ReplogClient(other, limits, credentials.forUnproven(other));
+    return new ReplogClient(
+        other, limits, credentials.restricted(all -> all.forUnproven(other)), null);
   }
 
   private static boolean isHttps(URI url) {

@@ -4,7 +4,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +33,7 @@ final class Retries {
   private final @Nullable OutageListener outages;
 
   private final boolean waitsForFirstNode;
-  private final AtomicBoolean isInOutage = new AtomicBoolean();
+  private final OutageCauses causes = new OutageCauses();
   private volatile boolean hasReachedNode;
 
   /** What a request does, which decides whether it may be repeated after a lost answer. */
@@ -179,7 +178,7 @@ final class Retries {
         order.putFirst(awaited);
         awaited = null;
       }
-      if (outages != null && isInOutage.getAndSet(false)) {
+      if (outages != null && causes.end()) {
         outages.onOutageEnd();
       }
     }
@@ -224,8 +223,12 @@ final class Retries {
       if (!isTransient(failure) || !isWithinLimits(failure, ready, ready > now)) {
         return -1;
       }
-      if (outages != null && now >= QUIET_OUTAGE.toNanos() && !isInOutage.getAndSet(true)) {
-        outages.onOutage(failure);
+      if (outages != null && now >= QUIET_OUTAGE.toNanos()) {
+        switch (causes.onFailure(failure, System.nanoTime())) {
+          case OUTAGE -> outages.onOutage(failure);
+          case CAUSE -> outages.onNewCause(failure);
+          case NONE -> {}
+        }
       }
       Duration first = failover == null ? FIRST_PAUSE_OF_FEW : FIRST_PAUSE;
       long backoff = Math.min(first.toNanos() << Math.min(failures - 1, 10), MAX_PAUSE.toNanos());

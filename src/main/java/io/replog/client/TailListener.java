@@ -18,6 +18,12 @@ public interface TailListener {
    */
   void onDisconnected(ClientException reason);
 
+  /** The client still cannot reconnect, but for another reason. By default this logs. */
+  default void onNewCause(ClientException cause) {
+    System.getLogger(TailListener.class.getName())
+        .log(System.Logger.Level.WARNING, "The outage has a new cause: {0}", cause.getMessage());
+  }
+
   /**
    * The log was truncated: it no longer contains some of the entries that {@link #onEntry}
    * received. The client continues with the entries that replaced them.

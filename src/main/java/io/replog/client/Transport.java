@@ -17,15 +17,18 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateExpiredException;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,20 +57,25 @@ final class Transport implements AutoCloseable {
   private final URI url;
   private final Duration connectTimeout;
   private final Duration bodyTimeout;
-  private final Credentials credentials;
+  private final CurrentCredentials credentials;
   private final HttpClient http;
 
   /** The JDK's client uses the selector that was the default when it was built. */
   private final @Nullable ProxySelector proxies = ProxySelector.getDefault();
 
   Transport(URI url, Limits limits, Credentials credentials) {
+    this(url, limits, new CurrentCredentials(() -> credentials));
+  }
+
+  Transport(URI url, Limits limits, CurrentCredentials credentials) {
     this.url = url;
     this.connectTimeout = limits.connect();
     this.bodyTimeout = limits.answer();
     this.credentials = credentials;
     HttpClient.Builder builder =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
-    this.http = builder.sslContext(StrictSslContext.of(credentials.tls())).build();
+    this.http =
+        builder.sslContext(StrictSslContext.following(() -> credentials.get().tls())).build();
   }
 
   URI url() {
@@ -75,15 +83,13 @@ final class Transport implements AutoCloseable {
   }
 
   HttpRequest.Builder request(String pathAndQuery, String accept) {
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(url + pathAndQuery)).header("Accept", accept);
-    return credentials.token() == null
-        ? request
-        : request.header("Authorization", "Bearer " + credentials.token());
+    return HttpRequest.newBuilder(URI.create(url + pathAndQuery)).header("Accept", accept);
   }
 
   /**
-   * Sends a request and waits for the head of the response. The caller must close the body.
+   * Sends a request and waits for the head of the response. The caller must close the body. After a
+   * 401 or a failed handshake, no node has executed the request, so it is sent once more if the
+   * supplier has other credentials.
    *
    * @param timeout the timeout for the head; null: no timeout
    */
@@ -92,6 +98,59 @@ final class Transport implements AutoCloseable {
     if (timeout != null) {
       request.timeout(timeout);
     }
+    Credentials used = credentials.get();
+    HttpResponse<InputStream> response;
+    try {
+      response = sendOnce(request, used);
+    } catch (LostAnswerException e) {
+      if (!(e.getCause() instanceof SSLHandshakeException) || !renewAuthorities(used, e)) {
+        throw e;
+      }
+      used = credentials.get();
+      response = sendOnce(request, used);
+    }
+    return response.statusCode() == 401 && renewToken(used, response)
+        ? sendOnce(request, credentials.get())
+        : response;
+  }
+
+  /** Returns whether the next handshake has another context. */
+  private boolean renewAuthorities(Credentials used, LostAnswerException failure)
+      throws LostAnswerException {
+    try {
+      return !Objects.equals(credentials.renew(used).tls(), used.tls());
+    } catch (RuntimeException e) {
+      var both = new LostAnswerException(failure.getMessage() + notRenewed(e), failure.getCause());
+      both.addSuppressed(e);
+      throw both;
+    }
+  }
+
+  /** Returns whether there is another token. If it returns false, the refusal stays open. */
+  private boolean renewToken(Credentials used, HttpResponse<InputStream> refusal)
+      throws UnreachableException {
+    try {
+      if (Objects.equals(credentials.renew(used).token(), used.token())) {
+        return false;
+      }
+    } catch (RuntimeException e) {
+      close(refusal);
+      throw new UnreachableException(url, "it refuses the token (HTTP 401)" + notRenewed(e), e);
+    }
+    close(refusal);
+    return true;
+  }
+
+  private static String notRenewed(RuntimeException e) {
+    return "; cannot renew the credentials: " + (e.getMessage() == null ? e : e.getMessage());
+  }
+
+  private HttpResponse<InputStream> sendOnce(HttpRequest.Builder plain, Credentials used)
+      throws UnreachableException, LostAnswerException {
+    HttpRequest.Builder request =
+        used.token() == null
+            ? plain
+            : plain.copy().header("Authorization", "Bearer " + used.token());
     var body = HttpResponse.BodySubscribers.ofInputStream();
     try {
       return http.send(request.build(), head -> body);
@@ -313,6 +372,12 @@ final class Transport implements AutoCloseable {
     String why = e.getMessage();
     if (e instanceof HttpTimeoutException && why != null) {
       return new LostAnswerException(url, why, e);
+    }
+    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+      if (cause instanceof CertificateExpiredException) {
+        return new LostAnswerException(
+            url, "its certificate has expired (" + cause.getMessage() + ")", e);
+      }
     }
     return new LostAnswerException(
         url, "the connection was closed" + (why == null ? "" : " (" + why + ")"), e);

@@ -2,6 +2,7 @@ package io.replog.tls;
 
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
+import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLContextSpi;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * check. Thread-safe.
  */
 public final class StrictSslContext extends SSLContext {
-  private StrictSslContext(SSLContext inner, @Nullable CertificateFilter filter) {
-    super(new Spi(inner, filter), inner.getProvider(), inner.getProtocol());
+  private StrictSslContext(Supplier<SSLContext> inner, @Nullable CertificateFilter filter) {
+    super(new Spi(inner, filter), inner.get().getProvider(), inner.get().getProtocol());
   }
 
   /**
@@ -31,10 +32,20 @@ public final class StrictSslContext extends SSLContext {
    * @param context an initialized context; null: the JDK's default
    */
   public static SSLContext of(@Nullable SSLContext context) {
+    return context instanceof StrictSslContext ? context : following(() -> context);
+  }
+
+  /**
+   * Like {@link #of}, but each new connection uses the context that is current then. So an HTTP
+   * client can change its authorities while its other connections stay open.
+   */
+  public static SSLContext following(Supplier<@Nullable SSLContext> current) {
+    return new StrictSslContext(() -> orDefault(current.get()), null);
+  }
+
+  private static SSLContext orDefault(@Nullable SSLContext context) {
     try {
-      return context instanceof StrictSslContext
-          ? context
-          : new StrictSslContext(context == null ? getDefault() : context, null);
+      return context == null ? getDefault() : context;
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("cannot create the JDK's default TLS context", e);
     }
@@ -47,26 +58,26 @@ public final class StrictSslContext extends SSLContext {
    *     servers must request a certificate
    */
   public static SSLContext filtering(SSLContext context, CertificateFilter filter) {
-    return new StrictSslContext(context, filter);
+    return new StrictSslContext(() -> context, filter);
   }
 
   private static final class Spi extends SSLContextSpi {
-    private final SSLContext inner;
+    private final Supplier<SSLContext> inner;
     private final @Nullable CertificateFilter filter;
 
-    Spi(SSLContext inner, @Nullable CertificateFilter filter) {
+    Spi(Supplier<SSLContext> inner, @Nullable CertificateFilter filter) {
       this.inner = inner;
       this.filter = filter;
     }
 
     @Override
     protected SSLEngine engineCreateSSLEngine() {
-      return new StrictSslEngine(inner.createSSLEngine(), filter);
+      return new StrictSslEngine(inner.get().createSSLEngine(), filter);
     }
 
     @Override
     protected SSLEngine engineCreateSSLEngine(String host, int port) {
-      return new StrictSslEngine(inner.createSSLEngine(host, port), filter);
+      return new StrictSslEngine(inner.get().createSSLEngine(host, port), filter);
     }
 
     @Override
@@ -76,22 +87,22 @@ public final class StrictSslContext extends SSLContext {
 
     @Override
     protected SSLSocketFactory engineGetSocketFactory() {
-      return inner.getSocketFactory();
+      return inner.get().getSocketFactory();
     }
 
     @Override
     protected SSLServerSocketFactory engineGetServerSocketFactory() {
-      return inner.getServerSocketFactory();
+      return inner.get().getServerSocketFactory();
     }
 
     @Override
     protected SSLSessionContext engineGetServerSessionContext() {
-      return inner.getServerSessionContext();
+      return inner.get().getServerSessionContext();
     }
 
     @Override
     protected SSLSessionContext engineGetClientSessionContext() {
-      return inner.getClientSessionContext();
+      return inner.get().getClientSessionContext();
     }
   }
 }

@@ -2,6 +2,7 @@ package io.replog.trust;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.replog.tls.CredentialText;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.AlgorithmParameters;
@@ -156,7 +157,7 @@ public final class ClusterAuthority {
     Set<String> all = new LinkedHashSet<>();
     if (verbatim.size() == secrets.size()
         && IntStream.range(0, secrets.size())
-            .allMatch(i -> CredentialFile.visible(verbatim.get(i)).contains(secrets.get(i)))) {
+            .allMatch(i -> CredentialText.visible(verbatim.get(i)).contains(secrets.get(i)))) {
       all.addAll(verbatim);
     }
     all.addAll(secrets);

@@ -2,11 +2,9 @@ package io.replog.trust;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.replog.tls.CredentialText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Function;
@@ -31,8 +29,7 @@ public record CredentialFile(Path path, String text, String verbatim) {
       if (bytes.length > maxBytes) {
         throw new BadTrustFileException(path + " has more than " + maxBytes + " bytes");
       }
-      return new CredentialFile(
-          path, visible(new String(bytes, charset(bytes))), new String(bytes, UTF_8));
+      return new CredentialFile(path, CredentialText.of(bytes), new String(bytes, UTF_8));
     } catch (IOException e) {
       throw new BadTrustFileException("cannot read " + path + ": " + e, e);
     }
@@ -51,18 +48,5 @@ public record CredentialFile(Path path, String text, String verbatim) {
   @Override
   public String toString() {
     return path.toString();
-  }
-
-  /** Also drops a terminal's colors, and the mark in the middle of {@code cat old new}. */
-  static String visible(String text) {
-    return text.replaceAll("[\\p{Cf}\\x00\\x1a]|\\e\\[[0-9;]*[mK]", "")
-        .replaceAll("\\p{Zs}", " ")
-        .replaceAll("\r\n?", "\n");
-  }
-
-  /** UTF-16 without a mark needs no charset: credentials are ASCII, and zeros are invisible. */
-  private static Charset charset(byte[] bytes) {
-    int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-    return mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : UTF_8;
   }
 }

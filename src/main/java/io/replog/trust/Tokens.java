@@ -2,6 +2,7 @@ package io.replog.trust;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.replog.tls.CredentialText;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -130,7 +131,7 @@ public final class Tokens {
 
   /** Removes surrounding space, and a comment: a word that begins with {@code #}, and the rest. */
   static String withoutComment(String line) {
-    return line.replaceFirst("(?s)(^|\\s)#.*", "").strip();
+    return CredentialText.withoutComment(line);
   }
 
   /** Returns those of these tokens that a valid line of the text lists with the same holder. */

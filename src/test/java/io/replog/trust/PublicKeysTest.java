@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.tls.CredentialText;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -91,7 +92,7 @@ class PublicKeysTest {
             TestJwt.SECRET + "\n" + base64(der),
             base64(base64(der).getBytes(UTF_8)),
             HexFormat.of().withUpperCase().formatHex(der),
-            CredentialFile.visible(new String(der, UTF_8)))
+            CredentialText.visible(new String(der, UTF_8)))
         .forEach(PublicKeysTest::assertRefused);
   }
 

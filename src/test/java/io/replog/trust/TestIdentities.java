@@ -1,8 +1,13 @@
 package io.replog.trust;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import io.replog.tls.StrictSslContext;
 import java.math.BigInteger;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.http.HttpClient;
+import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PublicKey;
@@ -11,6 +16,8 @@ import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -43,6 +50,30 @@ public final class TestIdentities {
         .build();
   }
 
+  /** Returns the authority of the nodes that have this secret. */
+  public static String authorityPem(String secret) {
+    return Certificates.pem(new ClusterAuthority(secret + "-".repeat(32)).certificate());
+  }
+
+  /** Starts a server on loopback that answers every request with this body. */
+  public static HttpsServer server(String secret, String body) throws Exception {
+    NodeIdentity identity = identity(secret);
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(new KeyManager[] {new MutualTls.CurrentIdentity(() -> identity)}, null, null);
+    var server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.setHttpsConfigurator(new HttpsConfigurator(context));
+    server.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
+          }
+        });
+    server.start();
+    return server;
+  }
+
   /** Returns a trust manager for a client of the nodes that have this secret. */
   public static TrustManager trusting(String secret) {
     return Certificates.trusting(
@@ -71,13 +102,26 @@ public final class TestIdentities {
         Certificates.trusting(List.of(authority)));
   }
 
+  /** Returns an identity as a running node has it after the end of its certificate. */
+  public static NodeIdentity expired(NodeIdentity before) throws Exception {
+    PublicKey key = before.chain().getFirst().getPublicKey();
+    return new NodeIdentity(
+        before.key(),
+        List.of(signed("CN=node", key, Instant.EPOCH.plusSeconds(1))),
+        before.nodes());
+  }
+
   private static X509Certificate signed(String name, PublicKey key) throws Exception {
+    return signed(name, key, Instant.now().plusSeconds(86_400));
+  }
+
+  private static X509Certificate signed(String name, PublicKey key, Instant end) throws Exception {
     var builder =
         new JcaX509v3CertificateBuilder(
                 new X500Principal("CN=authority"),
                 BigInteger.ONE,
                 Date.from(Instant.EPOCH),
-                Date.from(Instant.now().plusSeconds(86_400)),
+                Date.from(end),
                 new X500Principal(name),
                 key)
             .addExtension(

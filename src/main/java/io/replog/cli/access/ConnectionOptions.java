@@ -66,11 +66,17 @@ public final class ConnectionOptions {
     return flags.given().get(Property.URL) != null;
   }
 
-  /** Returns a client that goes on with the next URL, if there are several. */
+  /**
+   * Returns a client that goes on with the next URL, if there are several. It reads the files of
+   * the token and the authorities again when a node no longer fits them.
+   */
   public ReplogClient client() {
     Failover failover = failover();
     return new ReplogClient(
-        url(), Limits.DEFAULT, credentials(), failover.otherNodes().size() > 1 ? failover : null);
+        url(),
+        Limits.DEFAULT,
+        this::credentials,
+        failover.otherNodes().size() > 1 ? failover : null);
   }
 
   /** Returns how a command goes on over a takeover: with each of its URLs, for half a minute. */

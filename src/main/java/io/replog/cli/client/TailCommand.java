@@ -92,6 +92,11 @@ public final class TailCommand extends ReplogCommand {
     }
 
     @Override
+    public void onNewCause(ClientException cause) {
+      err.println("replog: the outage has a new cause: " + Failure.message(cause));
+    }
+
+    @Override
     public void onRolledBack(long first, long last) {
       err.println(
           first == last

@@ -27,7 +27,7 @@ abstract class PoolSubcommand extends ReplogCommand {
   @Override
   public final Integer call() throws ClientException {
     try (var client =
-        new ReplogClient(node.url(), Limits.DEFAULT, node.credentials(), node.failover())) {
+        new ReplogClient(node.url(), Limits.DEFAULT, node::credentials, node.failover())) {
       run(client);
       return ExitCodes.DONE;
     }

@@ -205,6 +205,11 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
   }
 
   @Override
+  public void onNewCause(ClientException cause) {
+    new OutageReport(escapingErr()).onNewCause(cause);
+  }
+
+  @Override
   public void onOutageEnd() {
     new OutageReport(escapingErr()).onOutageEnd();
   }

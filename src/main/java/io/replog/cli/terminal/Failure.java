@@ -108,6 +108,8 @@ public final class Failure {
   public static String text(ClientException failure) {
     return switch (failure) {
       case ProblemException p -> text(p.problem());
+      case UnreachableException e when e.getCause() instanceof InvalidSettingException ->
+          message(e);
       case UnreachableException e ->
           message(e)
               + "; is the node running? If its cluster runs, --url asks another node; if not,"

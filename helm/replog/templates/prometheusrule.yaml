@@ -277,6 +277,16 @@ spec:
             summary: Work in a pool of {{ include "replog.fullname" $ }} keeps failing
             description: The reader {{ "{{ $labels.reader }}" }} has had failing streams for 10 minutes. replog pool show names them and their errors.
             runbook: docs/operations.md#work-waits-or-keeps-failing
+        - alert: ReplogCertificateExpires
+          # Prometheus cannot scrape a node whose certificate has expired, so the alert keeps the last value.
+          expr: last_over_time(replog_certificate_expiring{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1d]) == 1 and on (pod) up{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}
+          for: 0m
+          labels:
+            severity: warning
+          annotations:
+            summary: The certificate of node {{ "{{ $labels.pod }}" }} expires
+            description: The certificate or its authority has less than a tenth of its validity left. After its end, nodes and clients reject this node. replog status has the date.
+            runbook: docs/operations.md#a-certificate-expires
         - alert: ReplogManyTakeovers
           expr: sum(increase(replog_takeovers_total{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1h])) > 3
           for: 0m

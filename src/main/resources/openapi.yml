@@ -2254,6 +2254,13 @@ components:
               condition: {type: string, description: "DISK_FULL, DISK_FAILED, DISK_STALLED, DISK_SLOW or SLOW. Later releases may add kinds", example: DISK_STALLED}
               sinceMs: {type: integer, format: int64, description: Milliseconds for which the node has had the condition}
               detail: {type: string, description: The measurement as a text for operators}
+        expiringCertificate:
+          type: object
+          description: This node's certificate or its authority. Present only while less than a tenth of its validity is left
+          required: [subject, notAfter]
+          properties:
+            subject: {type: string, example: CN=secondary-0}
+            notAfter: {type: string, format: date-time, description: The end of the validity}
         storage:
           type: object
           description: What fills this node's disk. Absent on nodes before release 0.5.0

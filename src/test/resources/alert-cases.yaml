@@ -55,3 +55,36 @@ tests:
               description: Its disk, processor or network delays appends. replog status names the condition and its remedy.
               runbook: docs/operations.md#a-node-is-sick
       - {eval_time: 6m, alertname: ReplogNodeSlow, exp_alerts: []}
+  - name: a certificate nears its end, expires, and is replaced; another one is the node's own
+    interval: 1m
+    input_series:
+      - series: replog_certificate_expiring{instance="a"}
+        values: 0x9 1x9 stale _x99 0x10
+      - series: up{instance="a"}
+        values: 1x19 0x99 1x10
+      - series: replog_certificate_expiring{instance="b"}
+        values: 0x130
+      - series: up{instance="b"}
+        values: 1x130
+    alert_rule_test:
+      - {eval_time: 9m, alertname: ReplogCertificateExpires, exp_alerts: []}
+      - eval_time: 10m
+        alertname: ReplogCertificateExpires
+        exp_alerts: &expires
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: The certificate of node a expires
+              description: The certificate or its authority has less than a tenth of its validity left. After its end, nodes and clients reject this node. replog status has the date.
+              runbook: docs/operations.md#a-certificate-expires
+      - {eval_time: 110m, alertname: ReplogCertificateExpires, exp_alerts: *expires} # the scrapes fail
+      - {eval_time: 121m, alertname: ReplogCertificateExpires, exp_alerts: []}
+  - name: a node with an expiring certificate is replaced by another one
+    interval: 1m
+    input_series:
+      - series: replog_certificate_expiring{instance="a"}
+        values: 1x9 stale
+      - series: up{instance="a"}
+        values: 1x9 stale
+    alert_rule_test:
+      - {eval_time: 9m, alertname: ReplogCertificateExpires, exp_alerts: *expires}
+      - {eval_time: 11m, alertname: ReplogCertificateExpires, exp_alerts: []}

@@ -78,6 +78,25 @@ public record ClusterView(
         .toList();
   }
 
+  /**
+   * A node's certificate or its authority, with less than a tenth of its validity left.
+   *
+   * @param notAfter the end of the validity, such as {@code 2027-03-01T12:00:00Z}
+   */
+  public record ExpiringCertificate(String subject, String notAfter) {}
+
+  /**
+   * Returns null unless this node needs a new certificate. Release 0.6.0 and earlier report none.
+   */
+  public @Nullable ExpiringCertificate expiringCertificate() {
+    Json found = member("expiringCertificate");
+    return found == null
+        ? null
+        : new ExpiringCertificate(
+            requireNonNullElse(found.text("subject"), "?"),
+            requireNonNullElse(found.text("notAfter"), "?"));
+  }
+
   /** Returns the state of the archive; null if the response names none. */
   public @Nullable ArchiveStatus archive() {
     return ArchiveStatus.in(json);

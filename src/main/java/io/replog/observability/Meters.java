@@ -16,6 +16,8 @@ public final class Meters {
   public static final String DISK_WRITABLE = "replog.disk.writable";
   public static final String CONDITION = "replog.condition";
   public static final String READY = "replog.ready";
+  public static final String CERTIFICATE_EXPIRY = "replog.certificate.expiry.seconds";
+  public static final String CERTIFICATE_EXPIRING = "replog.certificate.expiring";
   public static final String COPIES = "replog.copies";
   public static final String COPIES_MAJORITY = "replog.copies.majority";
   public static final String COPIES_AVAILABLE = "replog.copies.available";

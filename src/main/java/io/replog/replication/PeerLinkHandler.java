@@ -5,6 +5,9 @@ public interface PeerLinkHandler {
   /** Bytes of a message between two calls of {@link #receiving}. */
   int PROGRESS_BYTES = 256 << 10;
 
+  /** Begins the reason of a link that has ended because of a certificate. */
+  String CERTIFICATES = "the two nodes do not accept each other's certificates: ";
+
   /**
    * Called when another {@link #PROGRESS_BYTES} of a long message have arrived. The peer's
    * heartbeats wait behind that message, so this call is the only sign that the peer is alive.

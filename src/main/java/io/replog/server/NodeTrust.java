@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -276,14 +277,15 @@ final class NodeTrust {
 
   /** Logs a warning if the certificate expires soon. Returns whether it does. */
   private boolean warnBeforeExpiry(Instant now) {
-    Optional<Instant> expiry =
-        identity == null ? Optional.empty() : identity.get().imminentExpiry(now);
+    Optional<X509Certificate> expiry =
+        identity == null ? Optional.empty() : identity.get().expiring(now);
     expiry.ifPresent(
-        end ->
+        certificate ->
             LOG.warn(
-                "the certificate of this node expires at {}. Then other nodes and clients reject"
-                    + " it. Replace the file; no restart is needed",
-                end));
+                "the certificate of this node expires at {}, when {} ends. Then other nodes and"
+                    + " clients reject it. Replace the file; no restart is needed",
+                certificate.getNotAfter().toInstant(),
+                certificate.getSubjectX500Principal()));
     return expiry.isPresent();
   }
 

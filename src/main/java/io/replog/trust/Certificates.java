@@ -114,6 +114,11 @@ public final class Certificates {
     return certificate.getNotAfter().toInstant().isBefore(Instant.now());
   }
 
+  static String describeExpiry(X509Certificate expired) {
+    return "the certificate has expired: %s was valid until %s"
+        .formatted(expired.getSubjectX500Principal(), expired.getNotAfter().toInstant());
+  }
+
   /**
    * Parses the certificates of authorities, and leaves out the expired ones.
    *

@@ -9,6 +9,7 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -132,15 +133,27 @@ public final class MutualTls {
 
   /** Returns whether a new handshake would still accept the peer's certificates. */
   public boolean stillTrusts(SSLSession session) {
+    return objection(session).isEmpty();
+  }
+
+  /** Returns why a new handshake would reject the peer's certificates. */
+  public Optional<String> objection(SSLSession session) {
     try {
       NodeIdentity current = identity.get();
       current
           .nodes()
           .checkClientTrusted(current.parseIfSigned(session.getPeerCertificates()), "UNKNOWN");
-      return true;
+      return Optional.empty();
     } catch (SSLPeerUnverifiedException | CertificateException e) {
-      return false;
+      return Optional.of(String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Names this node's certificate or authority if it has expired. Peers then only hang up. */
+  public Optional<String> ownExpiry() {
+    return Optional.of(identity.get().firstToExpire())
+        .filter(Certificates::hasExpired)
+        .map(Certificates::describeExpiry);
   }
 
   /** Presents the current certificate of this node. */

@@ -7,6 +7,7 @@ import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -31,6 +32,9 @@ public record NodeIdentity(
     PrivateKey key, List<X509Certificate> chain, X509ExtendedTrustManager nodes) {
   /** The JDK accepts no longer chain either. */
   private static final int MAX_CHAIN_LENGTH = 10;
+
+  private static final Comparator<X509Certificate> BY_END =
+      Comparator.comparing(X509Certificate::getNotAfter);
 
   /** Like {@link #parse}, but an error that lies in one file names this file. */
   public static NodeIdentity read(
@@ -107,26 +111,34 @@ public record NodeIdentity(
     }
   }
 
+  /** Returns the certificate of the chain, or the authority, that expires first. */
+  public X509Certificate firstToExpire() {
+    return needed().min(BY_END).orElseThrow();
+  }
+
   /**
-   * Returns when the certificate or its authority expires, if less than a tenth of its validity is
+   * Returns a certificate of the chain, or the authority, if less than a tenth of its validity is
    * left. Other nodes and clients reject an expired certificate.
    */
-  public Optional<Instant> imminentExpiry(Instant now) {
+  public Optional<X509Certificate> expiring(Instant now) {
+    return needed().filter(one -> isInLastTenth(one, now)).min(BY_END);
+  }
+
+  private Stream<X509Certificate> needed() {
     // of an authority with several certificates, only the newest matters
     Optional<X509Certificate> authority =
         Stream.of(nodes.getAcceptedIssuers())
             .filter(
                 one ->
                     one.getSubjectX500Principal().equals(chain.getLast().getIssuerX500Principal()))
-            .max(Comparator.comparing(X509Certificate::getNotAfter));
-    for (X509Certificate certificate : Stream.concat(chain.stream(), authority.stream()).toList()) {
-      Instant begin = certificate.getNotBefore().toInstant();
-      Instant end = certificate.getNotAfter().toInstant();
-      if (Duration.between(now, end).compareTo(Duration.between(begin, end).dividedBy(10)) < 0) {
-        return Optional.of(end);
-      }
-    }
-    return Optional.empty();
+            .max(BY_END);
+    return Stream.concat(chain.stream(), authority.stream());
+  }
+
+  private static boolean isInLastTenth(X509Certificate certificate, Instant now) {
+    Instant begin = certificate.getNotBefore().toInstant();
+    Instant end = certificate.getNotAfter().toInstant();
+    return Duration.between(now, end).compareTo(Duration.between(begin, end).dividedBy(10)) < 0;
   }
 
   /**
@@ -161,7 +173,7 @@ public record NodeIdentity(
           throw new CertificateException("only the first certificate of a chain may be a node's");
         } else if (i == 0
             && Certificates.hasExpired(certificate)) { // PKIX would accept it as a trust anchor
-          throw new CertificateException("the certificate has expired");
+          throw new CertificateExpiredException(Certificates.describeExpiry(certificate));
         }
       } else if (i == 0 || !contains(chain.subList(1, chain.size()), encoded)) {
         throw new CertificateException(

@@ -57,6 +57,24 @@ class StatusTest {
   }
 
   @Test
+  void statusNamesAnExpiringCertificateOnce() {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"node":"master-0","role":"MASTER","storage":{"logBytes":0,"keptBytes":0},
+         "expiringCertificate":{"subject":"CN=a\\nb","notAfter":"2027-03-01T12:00:00Z"}}\
+        """);
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString().lines())
+        .filteredOn(line -> line.contains("certificate"))
+        .singleElement()
+        .asString()
+        .contains(
+            "master-0 needs a new certificate: CN=a", "valid only until 2027-03-01T12:00:00Z");
+  }
+
+  @Test
   void statusNamesTheArchivesGapsAndTheStreamThatHoldsRetention() {
     node.answers(
         200,

@@ -78,8 +78,11 @@ class MutualTlsTest {
   @Test
   void anExpiryIsImminentInTheLastTenthOfTheValidity() {
     NodeIdentity identity = TestIdentities.identity("ours");
-    assertThat(identity.imminentExpiry(Instant.parse("9000-01-01T00:00:00Z"))).isEmpty();
-    assertThat(identity.imminentExpiry(Instant.parse("9500-01-01T00:00:00Z")))
+    assertThat(identity.expiring(Instant.parse("9000-01-01T00:00:00Z"))).isEmpty();
+    assertThat(
+            identity
+                .expiring(Instant.parse("9500-01-01T00:00:00Z"))
+                .map(one -> one.getNotAfter().toInstant()))
         .contains(Instant.parse("9999-12-31T23:59:59Z"));
   }
 

@@ -224,7 +224,9 @@ class NodeIdentityTest {
     var chain = List.of(issue(root, root, "Ed25519", false, Instant.parse("9000-01-01T00:00:00Z")));
     var node = new NodeIdentity(ours.key(), chain, Certificates.trusting(List.of(authority)));
 
-    assertThat(node.imminentExpiry(Instant.now())).contains(authority.getNotAfter().toInstant());
+    assertThat(node.expiring(Instant.now())).contains(authority);
+    assertThat(node.firstToExpire()).isEqualTo(authority);
+    assertThat(node.expiring(Instant.parse("8999-01-01T00:00:00Z"))).as("both").contains(authority);
   }
 
   /** The signature does not cover the algorithm that stands between content and signature. */

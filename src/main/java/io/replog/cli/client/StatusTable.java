@@ -150,6 +150,23 @@ final class StatusTable {
       views.addAll(
           viewsOf(client, view.nodes().stream().filter(node -> "HEALTHY".equals(node.status()))));
       StorageLines.print(views, best, wantsRemedy, out);
+      printExpiringCertificates(views, out);
+    }
+  }
+
+  private static void printExpiringCertificates(List<ClusterView> views, PrintWriter out) {
+    Map<String, String> lines = new TreeMap<>();
+    for (ClusterView view : views) {
+      ClusterView.ExpiringCertificate certificate = view.expiringCertificate();
+      if (certificate != null) {
+        lines.put(
+            view.node(),
+            "%s needs a new certificate: %s is valid only until %s. Replace the file; no restart is needed."
+                .formatted(view.node(), certificate.subject(), certificate.notAfter()));
+      }
+    }
+    for (String line : lines.values()) {
+      out.println(TerminalWriter.escapeLine(out, TerminalWriter.escapeLineFeeds(line)));
     }
   }
 

@@ -52,8 +52,15 @@ final class ClusterController {
   private final JsonMapper mapper;
   private final TailStreams tails;
   private final Appends defaults;
+  private final CertificateExpiry expiry;
 
-  ClusterController(Node node, JsonMapper mapper, TailStreams tails, HttpSettings settings) {
+  ClusterController(
+      Node node,
+      JsonMapper mapper,
+      TailStreams tails,
+      HttpSettings settings,
+      CertificateExpiry expiry) {
+    this.expiry = expiry;
     this.defaults = settings.appends();
     this.node = node;
     this.mapper = mapper;
@@ -65,7 +72,9 @@ final class ClusterController {
     QueryParameters.of(request, List.of());
     AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
     node.cluster(
-        view -> pending.answer(() -> HttpResponse.ok(ClusterDocument.of(view, defaults, node))));
+        view ->
+            pending.answer(
+                () -> HttpResponse.ok(ClusterDocument.of(view, defaults, node, expiry))));
     return pending.response();
   }
 
@@ -77,7 +86,8 @@ final class ClusterController {
   @Produces(MediaType.TEXT_EVENT_STREAM)
   HttpResponse<?> events(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
-    return tails.events(new ClusterEvents(node, defaults, mapper), ClientConnection.of(request));
+    return tails.events(
+        new ClusterEvents(node, defaults, expiry, mapper), ClientConnection.of(request));
   }
 
   /** Compares the logs of all nodes with the master's log. */

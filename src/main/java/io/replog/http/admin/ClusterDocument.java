@@ -63,6 +63,7 @@ record ClusterDocument(
     @Nullable ArchiveState archive,
     @Nullable Streams streams,
     @Nullable Compaction compaction,
+    @Nullable ExpiringCertificate expiringCertificate,
     List<Condition> conditions,
     Storage storage) {
 
@@ -226,6 +227,10 @@ record ClusterDocument(
   @Serdeable.Serializable
   record LowDisk(String node, long freeBytes, long reserveBytes) {}
 
+  /** This node's certificate or its authority, in the last tenth of its validity. */
+  @Serdeable.Serializable
+  record ExpiringCertificate(String subject, String notAfter) {}
+
   enum Mode {
     READ_WRITE,
     READ_ONLY
@@ -276,7 +281,8 @@ record ClusterDocument(
       @Nullable Long lastContactMs) {}
 
   /** Converts a view of the cluster. */
-  static ClusterDocument of(ClusterView view, Appends defaults, Node node) {
+  static ClusterDocument of(
+      ClusterView view, Appends defaults, Node node, CertificateExpiry expiry) {
     List<Equivocation> evidence = node.evidence();
     return new ClusterDocument(
         view.clusterId(),
@@ -302,6 +308,7 @@ record ClusterDocument(
         ArchiveState.of(node),
         Streams.of(node.streams().stats()),
         Compaction.of(node.compaction()),
+        expiry.expiring(),
         view.conditions(),
         Storage.of(node.storage()));
   }

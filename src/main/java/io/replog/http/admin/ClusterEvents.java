@@ -23,11 +23,13 @@ final class ClusterEvents implements ChunkSource {
 
   private final Node node;
   private final Appends defaults;
+  private final CertificateExpiry expiry;
   private final JsonMapper mapper;
   private final AtomicBoolean changed = new AtomicBoolean(true);
   private @Nullable Cancellable changes;
 
-  ClusterEvents(Node node, Appends defaults, JsonMapper mapper) {
+  ClusterEvents(Node node, Appends defaults, CertificateExpiry expiry, JsonMapper mapper) {
+    this.expiry = expiry;
     this.node = node;
     this.defaults = defaults;
     this.mapper = mapper;
@@ -50,7 +52,8 @@ final class ClusterEvents implements ChunkSource {
     }
     ByteArrayOutputStream event = new ByteArrayOutputStream(1024);
     event.writeBytes(DATA);
-    event.writeBytes(mapper.writeValueAsBytes(ClusterDocument.of(node.cluster(), defaults, node)));
+    event.writeBytes(
+        mapper.writeValueAsBytes(ClusterDocument.of(node.cluster(), defaults, node, expiry)));
     event.writeBytes(END);
     return event.toByteArray();
   }

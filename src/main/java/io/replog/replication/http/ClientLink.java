@@ -30,13 +30,16 @@ import io.replog.replication.FeatureAdapter;
 import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerHello;
 import io.replog.replication.PeerLink;
+import io.replog.replication.PeerLinkHandler;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
 import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -143,21 +146,36 @@ final class ClientLink extends HttpLink {
   }
 
   /**
-   * Returns false if a new handshake would now reject the peer's certificate. Returns true during
-   * the handshake; {@link #onHello} checks again.
+   * Ends the link if a new handshake would now reject the peer's certificate, and returns whether
+   * it did. Returns false during the handshake; {@link #onHello} checks again.
    */
-  boolean isTrusted(MutualTls certificates) {
+  boolean endIfUntrusted() {
     Channel now = channel();
     SslHandler handler = now == null ? null : now.pipeline().get(SslHandler.class);
-    return handler == null
-        || !handler.handshakeFuture().isSuccess()
-        || certificates.stillTrusts(handler.engine().getSession());
+    if (tls == null || handler == null || !handler.handshakeFuture().isSuccess()) {
+      return false;
+    }
+    Optional<String> objection = tls.objection(handler.engine().getSession());
+    objection.ifPresent(why -> end(withOwnExpiry(PeerLinkHandler.CERTIFICATES + why)));
+    return objection.isPresent();
+  }
+
+  /** A peer that rejects an expired certificate gives no reason, or only resets the connection. */
+  private String withOwnExpiry(String why) {
+    return tls == null
+        ? why
+        : tls.ownExpiry().map(PeerLinkHandler.CERTIFICATES::concat).orElse(why);
+  }
+
+  /** BoringSSL's own message does not say why this node has rejected a certificate. */
+  private static String describe(SSLException failure) {
+    return PeerLinkHandler.CERTIFICATES
+        + (failure.getCause() instanceof CertificateException cause ? cause : failure).getMessage();
   }
 
   @Override
   void onHello() {
-    if (tls != null && !isTrusted(tls)) { // a peer can prolong its handshake past a rotation
-      end("this node has stopped trusting the peer's certificate");
+    if (endIfUntrusted()) { // a peer can prolong its handshake past a rotation
       return;
     }
     cancelDeadline();
@@ -257,7 +275,7 @@ final class ClientLink extends HttpLink {
     private void endWithReason(String why) {
       HttpResponse response = rejection;
       if (response == null) {
-        end(why);
+        end(withOwnExpiry(why));
       } else if (response.status().equals(HttpResponseStatus.OK)) {
         String type = response.headers().get(HttpHeaderNames.CONTENT_TYPE);
         end("rejected: the response has the media type " + type + ", not " + CONTENT_TYPE);
@@ -283,7 +301,7 @@ final class ClientLink extends HttpLink {
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
       endWithReason(
           (cause instanceof SSLException ? cause : cause.getCause()) instanceof SSLException failure
-              ? "the two nodes do not accept each other's certificates: " + failure.getMessage()
+              ? describe(failure)
               : "connection lost: " + cause.getMessage());
     }
   }

@@ -137,10 +137,7 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
    * Closes links to peers whose certificates are no longer valid. May be called from any thread.
    */
   public void closeRevoked() {
-    MutualTls certificates = tls;
-    if (certificates != null) {
-      links.stream().filter(link -> !link.isTrusted(certificates)).forEach(ClientLink::close);
-    }
+    links.forEach(ClientLink::endIfUntrusted);
   }
 
   /**

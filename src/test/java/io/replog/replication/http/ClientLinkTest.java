@@ -15,6 +15,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,7 +28,15 @@ class ClientLinkTest implements PeerLinkHandler {
 
   /** The test does not call {@code closeRevoked}, which skips a link during its handshake. */
   @ParameterizedTest
-  @CsvSource({"old, opened", "new, this node has stopped trusting the peer's certificate"})
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "old | opened",
+        "new | "
+            + PeerLinkHandler.CERTIFICATES
+            + "no authority of this cluster has signed the certificate, or the authority has"
+            + " expired"
+      })
   void aLinkOpensOnlyIfThePeersSecretIsStillValid(String secret, String expected) throws Exception {
     var identity = new AtomicReference<>(TestIdentities.identity("old"));
     var sockets = TestIdentities.tls("old").context().getServerSocketFactory();
@@ -53,6 +62,29 @@ class ClientLinkTest implements PeerLinkHandler {
 
         assertThat(outcome.get()).isEqualTo(expected);
       }
+    }
+  }
+
+  @Test
+  void aResetAfterTheEndOfTheOwnCertificateNamesTheExpiry() throws Exception {
+    var identity = new AtomicReference<>(TestIdentities.identity("old"));
+    var sockets = TestIdentities.tls("old").context().getServerSocketFactory();
+    var tls = new MutualTls(identity::get, () -> ClientPolicy.MIXED);
+    try (ServerSocket listening =
+            sockets.createServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var transport = new HttpPeerTransport(PeersLoop.INSTANCE, tls, LONG, LONG, 1 << 20)) {
+      transport.open(
+          "https://localhost:" + listening.getLocalPort(), _ -> outcome.complete("opened"), this);
+      try (Socket peer = listening.accept()) {
+        assertThat(peer.getInputStream().readNBytes(4)).asString(US_ASCII).isEqualTo("POST");
+        identity.set(TestIdentities.expired(identity.get()));
+        peer.setSoLinger(true, 0);
+      }
+
+      assertThat(outcome.get())
+          .isEqualTo(
+              CERTIFICATES
+                  + "the certificate has expired: CN=node was valid until 1970-01-01T00:00:01Z");
     }
   }
 

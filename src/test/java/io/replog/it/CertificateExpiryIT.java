@@ -9,12 +9,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What an operator sees before the end of a certificate. */
+/** What an operator sees before and after the end of a certificate. */
 @Tag("slow")
 @Tag("full")
 @Timeout(600)
@@ -29,7 +30,7 @@ class CertificateExpiryIT {
   private Path files;
 
   @Test
-  void anExpiryIsAnnounced() throws Exception {
+  void anExpiryIsAnnouncedAndNamedAfterwards() throws Exception {
     authority = new TestAuthority("authority");
     files = Files.createDirectories(processes.newDirectory("trust"));
     Path authorities = Files.writeString(files.resolve("ca.pem"), authority.pem(inDays(80)));
@@ -76,6 +77,32 @@ class CertificateExpiryIT {
                         + ofAuthority,
                     "secondary-0 needs a new certificate: CN=secondary-0 is valid only until "
                         + ofSecondary));
+    write(authorities, authority.pem(inDays(80)));
+
+    for (TestNode node : cluster.nodes()) {
+      String reason =
+          "the certificate has expired: CN=%s was valid until %s"
+              .formatted(node.id(), expire(node));
+      // an open link has the certificates of its handshake
+      TestNode other = node.equals(master) ? secondary : master;
+      other.process().stop();
+      other.start();
+      other.awaitListening();
+      Wait.until(
+          "the log names the expiry", SOON, () -> master.process().output().contains(reason));
+      Wait.untilAsserted(
+          "the 503 names the expiry",
+          SOON,
+          () -> assertThat(append(master).expect(503).body()).contains(reason));
+      Wait.untilAsserted(
+          "status answers",
+          SOON,
+          () -> assertThat(status(node).err()).contains("its certificate has expired"));
+
+      issue(node, healthy);
+      Wait.until("the warning ends", SOON, () -> gauge(node, EXPIRING) == 0);
+      Wait.until("appends work again", SOON, () -> append(master).status() == 201);
+    }
   }
 
   @Test
@@ -95,8 +122,32 @@ class CertificateExpiryIT {
     assertThat(master.api().cluster().has("expiringCertificate")).isFalse();
   }
 
+  /** Gives a node a certificate that ends in 20 s, until it has read one in time. */
+  private Instant expire(TestNode node) {
+    var end = new AtomicReference<>(Instant.EPOCH);
+    Wait.until(
+        "the node has the short certificate",
+        SOON,
+        () -> {
+          boolean hasEnded = end.get().isBefore(Instant.now());
+          if (gauge(node, EXPIRY) == end.get().getEpochSecond()) {
+            return true;
+          }
+          if (hasEnded) {
+            end.set(inDays(0).plusSeconds(20));
+            issue(node, end.get());
+          }
+          return false;
+        });
+    return end.get();
+  }
+
   private void issue(TestNode node, Instant end) throws Exception {
     write(files.resolve(node.id()), authority.issue(node.id(), end));
+  }
+
+  private static Answer append(TestNode master) {
+    return master.api().post("/messages", "{\"message\":\"a\",\"timeoutMs\":1000}");
   }
 
   private Processes.Finished status(TestNode node) {

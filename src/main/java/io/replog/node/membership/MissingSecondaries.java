@@ -10,6 +10,7 @@ import io.replog.core.Seat;
 import io.replog.node.replicator.PeerSession;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -122,6 +123,15 @@ public final class MissingSecondaries {
 
   private String withRemedy(List<String> nodes) {
     String names = String.join(", ", nodes);
+    Optional<String> certificateProblem =
+        context.secondaries().all().stream()
+            .filter(session -> !session.isIdentified() || nodes.contains(session.node()))
+            .filter(session -> session.certificateProblem() != null)
+            .map(session -> "; for " + session.node() + ", " + session.certificateProblem())
+            .findFirst();
+    if (certificateProblem.isPresent()) {
+      return names + certificateProblem.get();
+    }
     Workload workload = context.desired().workload();
     if (workload == null) {
       return names;

@@ -90,6 +90,7 @@ public final class PeerSession {
   private @Nullable Long slowCopyAtNanos;
   private boolean closed;
   private boolean lossLogged;
+  private @Nullable String certificateProblem;
 
   public PeerSession(
       String url,
@@ -123,6 +124,11 @@ public final class PeerSession {
   /** The secondary's node id, or its URL until the secondary has identified itself. */
   public String node() {
     return node == null ? url : node;
+  }
+
+  /** Returns the last failure with a certificate since the secondary has answered, or null. */
+  public @Nullable String certificateProblem() {
+    return certificateProblem;
   }
 
   public boolean isIdentified() {
@@ -383,6 +389,7 @@ public final class PeerSession {
       replicaStatus = response.status();
       hasReported = true;
       isInOtherCluster = false;
+      certificateProblem = null;
       backoff.reset();
       if (lossLogged) {
         lossLogged = false;
@@ -411,7 +418,12 @@ public final class PeerSession {
     forgetLink();
     Duration wait = backoff.next();
     boolean neverReached = replicaStatus == null && backoff.failures() == FAILURES_BEFORE_WARNING;
-    if (wasConnected || neverReached) {
+    boolean isOfCertificate = why.startsWith(PeerLinkHandler.CERTIFICATES);
+    boolean isNewCause = isOfCertificate && certificateProblem == null;
+    if (isOfCertificate) { // a peer that rejects this node may also just reset the connection
+      certificateProblem = why;
+    }
+    if (wasConnected || neverReached || isNewCause) {
       lossLogged = true;
       LOG.warn(
           "secondary not reachable secondary={} url={} why={} retryInMs={}",

@@ -56,14 +56,29 @@ existing StatefulSet ("live") nor an unbound claim. The message advises deleting
 {{- end -}}
 
 {{- $used := ternary (list $master) list (not (empty (include "replog.master.claim" $root))) -}}
-{{- range until (include "replog.secondary.running" . | int) }}{{ $used = append $used (printf "data-%s-%d" $set .) }}{{ end -}}
+{{- $running := include "replog.secondary.running" . | int -}}
+{{- range until $running }}{{ $used = append $used (printf "data-%s-%d" $set .) }}{{ end -}}
+
+{{- /* An installer may lack rights on claims. Helm reads the claim of a single master anyway. */ -}}
+{{- $claims := list -}}
+{{- if $change -}}
+{{- $claims = (lookup "v1" "PersistentVolumeClaim" $root.Release.Namespace "").items -}}
+{{- else if or (include "replog.master.claim" $root) ($root.Values.master.ephemeralVolume).enabled -}}
+{{- range $used }}{{ with (lookup "v1" "PersistentVolumeClaim" $root.Release.Namespace .) }}{{ $claims = append $claims . }}{{ end }}{{ end -}}
+{{- end -}}
+
 {{- $unbound := list }}{{ $described := list }}{{ $diskDiffers := false -}}
-{{- range (lookup "v1" "PersistentVolumeClaim" $root.Release.Namespace "").items -}}
+{{- range $claim := $claims -}}
+{{- /* a claim that somebody has made in advance may differ on purpose */ -}}
+{{- $isMadeByChart := dig "metadata" "labels" "app.kubernetes.io/component" "" . -}}
+{{- range $name, $value := include "replog.selectorLabels" $root | fromYaml -}}
+{{- $isMadeByChart = and $isMadeByChart (eq (dig "metadata" "labels" $name "" $claim) (toString $value)) -}}
+{{- end -}}
 {{- $isOurs := or (has .metadata.name $used) (regexMatch (printf "^data-%s-[0-9]+$" $set) .metadata.name) -}}
 {{- if and $isOurs (not .metadata.deletionTimestamp) (include "replog.claimDiffers" (dict "claim" . "persistence" $new)) -}}
 {{- if or .spec.volumeName .spec.dataSource .spec.dataSourceRef .spec.selector -}}
 {{- $diskDiffers = true -}}
-{{- else if and (has .metadata.name $used) (eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" .) $root.Release.Name) -}}
+{{- else if and (has .metadata.name $used) $isMadeByChart -}}
 {{- $unbound = append $unbound .metadata.name -}}
 {{- $described = append $described (printf "%s (class %q, %s)" .metadata.name (.spec.storageClassName | default "") .spec.resources.requests.storage) -}}
 {{- end -}}
@@ -71,13 +86,17 @@ existing StatefulSet ("live") nor an unbound claim. The message advises deleting
 {{- end -}}
 
 {{- $cause := "persistence: earlier claims have another class or size, and Kubernetes does not change them." -}}
-{{- $commands := list -}}
+{{- $commands := list }}{{ $options := "" -}}
 {{- $delete := printf "kubectl -n %s delete" $root.Release.Namespace -}}
 {{- with $change -}}
 {{- $cause = printf "persistence.%s: cannot change %s to %s: Kubernetes does not change the claims of a StatefulSet." .name .from .to -}}
 {{- $keep := ternary "repeat the present annotations" (printf "add --set persistence.%s=%s" .name (trimAll "\"" .from)) (eq .name "annotations") -}}
 {{- $cause = printf "%s To keep the disks as they are, as after a failed rollback, %s. \"Change the disks\" in docs/operations.md has the steps for a change." $cause $keep -}}
-{{- if $diskDiffers }}{{ fail $cause }}{{ end -}}
+{{- if or $diskDiffers (eq .name "annotations") }}{{ fail $cause }}{{ end -}}
+{{- $count := ternary "autoscaling.minReplicas" "replicaCount" $root.Values.secondaries.autoscaling.enabled -}}
+{{- if gt $running (include "replog.secondary.running" (dict "live" dict "root" $root) | int) -}}
+{{- $options = printf " with --set secondaries.%s=%d" $count $running -}}
+{{- end -}}
 {{- /* without orphan, whenDeleted=Delete would delete the bound claims too */ -}}
 {{- $commands = list (printf "%s statefulset %s --cascade=orphan" $delete $set) -}}
 {{- end -}}
@@ -86,5 +105,5 @@ existing StatefulSet ("live") nor an unbound claim. The message advises deleting
 {{- $cause = printf "%s These claims are unbound, and hold no data: %s." $cause (join ", " $described) -}}
 {{- $commands = append $commands (printf "%s pvc %s" $delete (join " " .)) -}}
 {{- end -}}
-{{- with $commands }}{{ fail (printf "%s To apply the new values, run `%s`, and repeat this command" $cause (join " && " .)) }}{{ end -}}
+{{- with $commands }}{{ fail (printf "%s To apply the new values, run `%s`, and repeat this command%s" $cause (join " && " .) $options) }}{{ end -}}
 {{- end -}}

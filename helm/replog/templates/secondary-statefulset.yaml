@@ -1,10 +1,11 @@
 {{- $live := dict -}}
 {{- if .Release.IsUpgrade }}{{ $live = lookup "apps/v1" "StatefulSet" .Release.Namespace (include "replog.secondary" .) }}{{ end -}}
-{{- include "replog.checkClaims" (dict "live" $live "root" .) -}}
 {{- include "replog.checkTokens" (dict "live" $live "root" .) -}}
 {{- include "replog.checkSecret" (dict "live" $live "root" .) -}}
 {{- $present := dict "live" $live "root" . -}}
 {{- include "replog.checkStop" $present -}}
+{{- /* last, because its advice can delete the StatefulSet that the other checks need */ -}}
+{{- include "replog.checkClaims" $present -}}
 {{- $recovers := include "replog.recoverFrom" . -}}
 apiVersion: apps/v1
 kind: StatefulSet

@@ -32,7 +32,7 @@ final class Chart {
       "or .Release.IsUpgrade (.Values.restore).url";
 
   private static final String LOOKS_UP_CLAIMS =
-      "(lookup \"v1\" \"PersistentVolumeClaim\" $root.Release.Namespace \"\")";
+      "(lookup \"v1\" \"PersistentVolumeClaim\" $root.Release.Namespace .)";
 
   /** The library renders no hooks. */
   private static final Path WITHOUT_HOOKS = copy();
@@ -109,8 +109,7 @@ final class Chart {
           }
           text =
               text.replace(
-                  LOOKS_UP_CLAIMS,
-                  "(and $root.Release.IsUpgrade " + LOOKS_UP_CLAIMS + " | default dict)");
+                  LOOKS_UP_CLAIMS, "(and $root.Release.IsUpgrade " + LOOKS_UP_CLAIMS + ")");
         }
         if (text.lines().anyMatch(line -> line.contains("lookup ") && line.contains(".restore"))) {
           throw new AssertionError(file + " has a lookup that would reach the user's cluster");

@@ -1,5 +1,6 @@
 package io.replog.chart;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -68,6 +69,55 @@ class ChartClaimsTest {
       assertThatThrownBy(() -> cluster.upgrade(Map.of()))
           .hasMessageContaining("after a failed rollback, add --set persistence.size=2Gi")
           .hasMessageNotContaining("kubectl");
+    }
+  }
+
+  @Test
+  void aClaimThatSomebodyHasMadeInAdvanceMayDiffer() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(Map.of())) {
+      cluster.addClaim("data-replog-secondary-0", SPEC.formatted("zone-a", "50Gi"), "team: a");
+
+      assertThatCode(() -> cluster.upgrade(Map.of())).doesNotThrowAnyException();
+    }
+  }
+
+  @Test
+  void aReleaseWithStandbysNeedsNoRightOnClaims() throws IOException {
+    Map<String, ?> values = Map.of("master.replicaCount", 2);
+    try (ClusterStub cluster = new ClusterStub(values)) {
+      cluster.upgrade(values);
+
+      assertThat(cluster.wasAskedForClaims).isFalse();
+    }
+  }
+
+  @Test
+  void noAdviceLeadsPastAnotherCheck() throws IOException {
+    try (ClusterStub cluster =
+        new ClusterStub(Map.of(CLASS, "standrd", "security.enabled", true))) {
+      assertThatThrownBy(() -> cluster.upgrade(Map.of(CLASS, "standard")))
+          .hasMessageContaining("security.enabled")
+          .hasMessageNotContaining(REPLACE_SET);
+    }
+  }
+
+  @Test
+  void newAnnotationsReplaceNoStatefulSet() throws IOException {
+    try (ClusterStub cluster = new ClusterStub(Map.of())) {
+      assertThatThrownBy(() -> cluster.upgrade(Map.of("persistence.annotations.a", "b")))
+          .hasMessageContaining("repeat the present annotations")
+          .hasMessageNotContaining("kubectl");
+    }
+  }
+
+  @Test
+  void theAdviceKeepsTheAutoscalersNumber() throws IOException {
+    String autoscaler = "secondaries.autoscaling.enabled";
+    try (ClusterStub cluster = new ClusterStub(Map.of(CLASS, "standrd", autoscaler, true))) {
+      cluster.scale(5, "Update");
+
+      assertThatThrownBy(() -> cluster.upgrade(Map.of(CLASS, "standard", autoscaler, true)))
+          .hasMessageContaining("with --set secondaries.autoscaling.minReplicas=5");
     }
   }
 

@@ -52,6 +52,9 @@ final class ClusterStub implements AutoCloseable {
   /** The pod that the last upgrade has run, or null. It succeeds at once. */
   volatile Manifest hookPod;
 
+  /** Whether any request has concerned claims. */
+  volatile boolean wasAskedForClaims;
+
   private final List<Map<String, Object>> claims = new ArrayList<>();
 
   /** Responses by path. */
@@ -112,17 +115,28 @@ final class ClusterStub implements AutoCloseable {
    * @param spec the members that its creator has written, as YAML
    */
   void addClaim(String name, String spec) {
+    addClaim(name, spec, "app.kubernetes.io/name: replog, app.kubernetes.io/component: secondary");
+  }
+
+  /** Adds a claim with the release's name and these further labels. */
+  void addClaim(String name, String spec, String labels) {
     String claim =
         """
+        kind: PersistentVolumeClaim
+        apiVersion: v1
         metadata:
           name: %s
-          labels: {app.kubernetes.io/instance: replog}
+          labels: {app.kubernetes.io/instance: replog, %s}
           managedFields: [{fieldsV1: {'f:spec': {%s}}}]
         spec: {%s}
         """
             .formatted(
-                name, spec.contains("storageClassName") ? "'f:storageClassName': {}" : "", spec);
+                name,
+                labels,
+                spec.contains("storageClassName") ? "'f:storageClassName': {}" : "",
+                spec);
     claims.add(new Yaml().load(claim));
+    responses.put("/api/v1" + NAMESPACE + "/persistentvolumeclaims/" + name, claims.getLast());
     responses.put(
         "/api/v1" + NAMESPACE + "/persistentvolumeclaims",
         Map.of(
@@ -246,6 +260,9 @@ final class ClusterStub implements AutoCloseable {
       pod.put("status", Map.of("phase", "Succeeded"));
       responses.put(path, Map.of("kind", "PodList", "apiVersion", "v1", "items", List.of(pod)));
       hookPod = new Manifest(pod);
+    }
+    if (path.contains("/persistentvolumeclaims")) {
+      wasAskedForClaims = true;
     }
     boolean found = true;
     // Helm validates hooks against the API's schemas; an empty body means that there are none

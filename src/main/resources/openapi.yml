@@ -2243,6 +2243,10 @@ components:
           description: What the loss of each node would cost; only of the active master
           items: {$ref: "#/components/schemas/AtRisk"}
         archive: {$ref: "#/components/schemas/Archive"}
+        clockOffsetMs:
+          type: integer
+          format: int64
+          description: How far the wall clock is ahead of the timestamps of new entries; only of the active master, and only beyond 10 s in either direction
         conditions:
           type: array
           description: Why nodes that answer cannot do their work. A secondary lists its own, a master also those of all nodes that it hears. Absent on nodes of release 0.5.0 or earlier

@@ -2,12 +2,15 @@ package io.replog.archive;
 
 import io.replog.core.Hash;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongBinaryOperator;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,25 +105,78 @@ public final class ArchivedEra {
     return unlessDamaged(() -> Instant.ofEpochMilli(log().startAt(sequence + 1).timestampBefore()));
   }
 
-  /** Returns the sequence before the first entry after a time. A gap counts as older. */
+  /**
+   * Returns the sequence before the first entry after a time. A gap counts as older.
+   *
+   * @throws ArchiveException if a later entry is not after that time. A master's clock was wrong
+   *     then, and only the operator can tell which one
+   */
   public long lastBy(Instant time) {
-    long later = time.toEpochMilli() + 1;
-    long from = log().first();
+    long millis = time.toEpochMilli();
+    List<Gap> gaps = gaps();
+    List<Long> candidates = new ArrayList<>();
     try {
-      for (Gap gap : gaps()) {
-        long found = log().firstSince(later, from, gap.first() - 1);
-        if (found < gap.first()) {
-          return found - 1;
-        }
-        from = gap.last() + 1;
-      }
-      return log().firstSince(later, from, last()) - 1;
+      long from = log().first();
+      do {
+        long later = firstAfter(millis, from, gaps);
+        candidates.add(later - 1);
+        from = firstUpTo(millis, later, gaps);
+      } while (from <= last());
     } catch (ArchiveException.Damaged e) {
       throw new ArchiveException(
           "cannot find the time in era %d: %s; give --to-sequence instead"
               .formatted(number(), e.getMessage()),
           e);
     }
+    if (candidates.size() > 1) {
+      throw new ArchiveException(
+          "the timestamps of era %d pass %s more than once, because a master's clock was wrong;"
+                  .formatted(number(), time)
+              + " choose with "
+              + candidates.stream()
+                  .filter(sequence -> sequence >= log().first())
+                  .map(this::describeCandidate)
+                  .collect(Collectors.joining(" or ")));
+    }
+    return candidates.getFirst();
+  }
+
+  private long firstAfter(long millis, long from, List<Gap> gaps) {
+    return search(from, gaps, (low, high) -> log().firstSince(millis + 1, low, high));
+  }
+
+  /** Damage after the wanted time must not prevent a restore, so it is only a warning. */
+  private long firstUpTo(long millis, long from, List<Gap> gaps) {
+    return search(
+        from,
+        gaps,
+        (low, high) -> unlessDamaged(() -> log().firstUpTo(millis, low, high)).orElse(high + 1));
+  }
+
+  /** Searches the ranges between the gaps. Without a match, a search returns its end plus one. */
+  private long search(long from, List<Gap> gaps, LongBinaryOperator inRange) {
+    long low = from;
+    for (Gap gap : gaps) {
+      if (gap.last() >= low) {
+        long found = inRange.applyAsLong(low, gap.first() - 1);
+        if (found < gap.first()) {
+          return found;
+        }
+        low = gap.last() + 1;
+      }
+    }
+    return inRange.applyAsLong(low, last());
+  }
+
+  private String describeCandidate(long sequence) {
+    String next =
+        sequence == last()
+            ? "the last entry"
+            : timeOf(sequence + 1)
+                .map(time -> "before an entry of " + time)
+                .orElse("before damage");
+    return "--to-sequence %d (%s%s)"
+        .formatted(sequence, timeOf(sequence).map(time -> "of " + time + ", ").orElse(""), next);
   }
 
   /** Returns the time of the newest own entry with an intact header, or else {@link #created}. */

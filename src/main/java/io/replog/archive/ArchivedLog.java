@@ -260,6 +260,37 @@ public final class ArchivedLog {
     return Optional.empty();
   }
 
+  /**
+   * Returns the first sequence from {@code from} to {@code last} of a time or earlier, or {@code
+   * last + 1}. Timestamps fall only between epochs, so this reads one block of each epoch.
+   */
+  long firstUpTo(long millis, long from, long last) {
+    for (long next = from; next <= last; ) {
+      FrameRun run = read(next);
+      FrameRun later =
+          run.takeWhile(frame -> frame.lastSequence() < from || frame.timestamp() > millis);
+      if (later.size() < run.size()) {
+        return Math.clamp(later.end().sequence(), from, last + 1);
+      }
+      next = skipBlocksOf(run.end().epochBefore(), run.end().sequence(), last);
+    }
+    return last + 1;
+  }
+
+  /** Returns the first sequence from {@code from} on whose block ends in a later epoch. */
+  private long skipBlocksOf(long epoch, long from, long last) {
+    long low = from;
+    for (long high = last + 1; low < high; ) {
+      long middle = (low + high) >>> 1;
+      if (blockOf(middle).end().epochBefore() > epoch) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+
   /** Returns where the newest blocks up to {@code last} begin that together have these bytes. */
   public long startKeeping(long bytes, long last) {
     long start = last + 1;

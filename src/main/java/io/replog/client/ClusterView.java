@@ -97,6 +97,14 @@ public record ClusterView(
             requireNonNullElse(found.text("notAfter"), "?"));
   }
 
+  /**
+   * Returns by how many milliseconds the active master's wall clock is ahead of the timestamps of
+   * new entries; null unless that master has answered, and they differ by over 10 s.
+   */
+  public @Nullable Long clockOffsetMs() {
+    return parsed().number("clockOffsetMs");
+  }
+
   /** Returns the state of the archive; null if the response names none. */
   public @Nullable ArchiveStatus archive() {
     return ArchiveStatus.in(json);

@@ -13,8 +13,8 @@ import java.util.Optional;
  *
  * <p>The master rebuilds this index from the log, so deduplication survives a change of master. The
  * index covers a window that ends at the newest entry and is limited by a number of entries, by
- * their bytes and by an age. {@link ElapsedTime} measures the age from the log and not from a
- * clock, so all nodes with the same log have the same window.
+ * their bytes and by an age. {@link ElapsedTime} measures the age back from the newest entry, and
+ * not from the present time.
  *
  * <p>Not thread-safe.
  */
@@ -72,7 +72,7 @@ public final class Deduplicator {
   private final ArrayDeque<Displaced> displacedBlocks = new ArrayDeque<>();
 
   private long committed;
-  private final ElapsedTime elapsed = new ElapsedTime();
+  private final ElapsedTime elapsed;
   private long newestSequence;
   private long newestMillis;
   private long logBytes;
@@ -83,7 +83,8 @@ public final class Deduplicator {
    *     least 1
    * @param windowMillis size of the window in milliseconds, at least 1
    */
-  public Deduplicator(long windowEntries, long windowBytes, long windowMillis) {
+  public Deduplicator(
+      long windowEntries, long windowBytes, long windowMillis, ElapsedTime.Gaps gaps) {
     if (windowEntries < 1 || windowBytes < 1 || windowMillis < 1) {
       throw new IllegalArgumentException(
           "the window must be at least one entry, one byte and one millisecond");
@@ -91,6 +92,7 @@ public final class Deduplicator {
     this.windowEntries = windowEntries;
     this.windowBytes = windowBytes;
     this.windowMillis = windowMillis;
+    this.elapsed = new ElapsedTime(gaps);
   }
 
   /**

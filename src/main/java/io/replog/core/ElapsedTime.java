@@ -8,24 +8,39 @@ import java.util.function.LongFunction;
  *
  * <p>Within an epoch, the elapsed time is the difference of the timestamps, because one master took
  * them from one {@link SlewedClock}. Between the last entry of an epoch and the first entry of the
- * next one, no time counts: the wall clocks of two masters may differ by any amount. So an entry
- * may be older than its computed age, but never younger, and every node computes the same age from
- * the same log.
+ * next one, only the time in {@link Gaps} counts: the wall clocks of two masters may differ by any
+ * amount. So an entry may be older than its computed age, but never younger.
  *
  * <p>Not thread-safe.
  */
 public final class ElapsedTime {
+  /** What masters have measured between epochs; see {@link EpochClock}. */
+  @FunctionalInterface
+  public interface Gaps {
+    /** Returns the time that is known to lie between an entry and any of a later epoch. */
+    long millisAfter(long epoch, long timestamp, long laterEpoch);
+  }
+
+  private final Gaps gaps;
   private long epoch;
   private long timestamp;
   private long millis;
 
+  public ElapsedTime(Gaps gaps) {
+    this.gaps = gaps;
+  }
+
   /**
-   * Adds the newest entry and returns the milliseconds from the first entry that was added to this
-   * one.
+   * Adds an entry and returns the milliseconds from the first entry that was added to this one.
+   * They are negative for a walk backwards.
    */
   public long upTo(long entryEpoch, long entryTimestamp) {
     if (entryEpoch == epoch) {
       millis += entryTimestamp - timestamp;
+    } else if (entryEpoch > epoch) {
+      millis += gaps.millisAfter(epoch, timestamp, entryEpoch);
+    } else {
+      millis -= gaps.millisAfter(entryEpoch, entryTimestamp, epoch);
     }
     epoch = entryEpoch;
     timestamp = entryTimestamp;
@@ -42,10 +57,10 @@ public final class ElapsedTime {
    * @return the sequence of that entry, {@code first - 1} if all entries are younger
    */
   public static long lastOlderThan(
-      long millis, long first, long newest, LongFunction<FrameHeader> headerAt) {
+      long millis, long first, long newest, LongFunction<FrameHeader> headerAt, Gaps gaps) {
     long remaining = millis;
     long last = newest;
-    while (last >= first) {
+    while (last >= first && remaining >= 0) {
       FrameHeader end = headerAt.apply(last);
       long firstYounger =
           firstSince(end.timestamp() - remaining, end.epoch(), first, last, headerAt);
@@ -54,17 +69,22 @@ public final class ElapsedTime {
       }
       remaining -= end.timestamp() - headerAt.apply(firstYounger).timestamp();
       last = firstYounger - 1;
+      FrameHeader before = headerAt.apply(last);
+      remaining -= gaps.millisAfter(before.epoch(), before.timestamp(), end.epoch());
     }
-    return first - 1;
+    return Math.max(last, first - 1);
   }
 
   /** Returns the milliseconds between two entries. Searches the beginning of each epoch. */
-  public static long between(long first, long newest, LongFunction<FrameHeader> headerAt) {
+  public static long between(
+      long first, long newest, LongFunction<FrameHeader> headerAt, Gaps gaps) {
+    ElapsedTime backwards = new ElapsedTime(gaps);
     long sum = 0;
     for (long last = newest; last >= first; ) {
       FrameHeader end = headerAt.apply(last);
       long begin = firstSince(0, end.epoch(), first, last, headerAt);
-      sum += end.timestamp() - headerAt.apply(begin).timestamp();
+      backwards.upTo(end.epoch(), end.timestamp());
+      sum = -backwards.upTo(end.epoch(), headerAt.apply(begin).timestamp());
       last = begin - 1;
     }
     return sum;

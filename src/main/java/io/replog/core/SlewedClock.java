@@ -18,7 +18,7 @@ public final class SlewedClock {
    * Maximum normal difference between the clocks of two machines, or of one clock before and after
    * a correction.
    */
-  static final long TOLERANCE_MILLIS = 10_000;
+  public static final long TOLERANCE_MILLIS = 10_000;
 
   private static final int SLEW = 10;
   private static final int MICROS = 1000;
@@ -66,10 +66,19 @@ public final class SlewedClock {
       if (Math.abs(wallMillis - expected) > TOLERANCE_MILLIS) {
         listener.jumped(expected, wallMillis);
       }
-      long difference = wallMicros - (micros + passed);
-      micros += passed + Math.clamp(difference, -passed / SLEW, passed / SLEW);
+      micros = microsAfter(passed, wallMillis);
     }
     return micros / MICROS;
+  }
+
+  /** Returns how far the wall clock is ahead of what {@link #millis} would return now. */
+  public long offsetMillis(long nanoTime, long wallMillis) {
+    return wallMillis - microsAfter((nanoTime - lastNanos) / 1000, wallMillis) / MICROS;
+  }
+
+  private long microsAfter(long passed, long wallMillis) {
+    long difference = wallMillis * MICROS - (micros + passed);
+    return micros + passed + Math.clamp(difference, -passed / SLEW, passed / SLEW);
   }
 
   /** Maximum number of milliseconds by which such a clock advances in a period of real time. */

@@ -23,6 +23,7 @@ import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.master.ActiveMaster;
 import io.replog.node.master.BootstrapPhase;
+import io.replog.node.master.ClockCorrection;
 import io.replog.node.master.Phase;
 import io.replog.node.master.PhaseMachine;
 import io.replog.node.master.RepairingPhase;
@@ -40,6 +41,7 @@ import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Attest;
+import io.replog.replication.PeerMessage.ClockReport;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerMessage.HealthReport;
@@ -87,6 +89,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   private final MasterContext context;
   private final PhaseMachine phases;
+  private final ClockCorrection correction;
   private final Semaphore queuePlaces = new Semaphore(QUEUE_FULL.limit());
   private final SecondaryRegistry registry;
   private final MemberDiscovery memberDiscovery;
@@ -137,6 +140,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
       localLog.streams().undescribed().watch();
     }
     this.phases = new PhaseMachine(context);
+    this.correction = new ClockCorrection(phases);
     this.registry = new SecondaryRegistry(context);
     this.removals = new Removals(context);
     context.secondaries(
@@ -217,6 +221,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
             .orElse(0));
     context.reportHealth(phases.phase().copiedSequence());
     phases.phase().tick();
+    correction.tick();
     context.kept().tick();
     detector.tick();
     load = currentLoad();
@@ -224,6 +229,9 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   private void refresh() {
+    if (correction.isElecting()) {
+      return;
+    }
     ClusterView now = view(phases.phase());
     StreamApi.Hold hold = streams().stats().hold();
     boolean changed = !now.equalsIgnoringContact(view) || !Objects.equals(hold, streamHold);
@@ -367,6 +375,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         context.kept().onMasterHeard(node);
       }
       case HealthReport report -> health.onReport(report, !report.node().equals(session.node()));
+      case ClockReport report -> localLog.epochClocks().learn(report);
       case ArchiveReport report -> history.archiveNote().learn(report.state());
       case WrongCluster(UUID cluster) ->
           LOG.warn(
@@ -421,7 +430,12 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   ClusterView buildView() {
-    return view(phases.phase());
+    return correction.isElecting() ? cluster() : view(phases.phase());
+  }
+
+  @Override
+  public long clockOffsetMillis() {
+    return correction.offsetMillis();
   }
 
   @Override
@@ -431,7 +445,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void erase(boolean givesUpHistory, Consumer<EraseResult> onResult) {
-    loop.execute(
+    request(
         () -> {
           if (phases.phase() instanceof ActiveMaster active) {
             active.compactor().erase(givesUpHistory, onResult);
@@ -443,7 +457,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void giveUpFile(Hash name, Consumer<GiveUpResult> onResult) {
-    loop.execute(
+    request(
         () -> {
           if (phases.phase() instanceof ActiveMaster active) {
             active.compactor().giveUp(name, onResult);
@@ -510,7 +524,8 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
           onTaken.run();
           start(request, onRefused, handle);
         };
-    via.execute(() -> loop.executeWithLowPriority(() -> afterDelay(append)));
+    via.execute(
+        () -> loop.executeWithLowPriority(() -> afterDelay(() -> correction.runOrHold(append))));
     return handle;
   }
 
@@ -542,7 +557,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   void renew(String name) {
-    loop.execute(
+    request(
         () -> {
           if (phases.phase() instanceof ActiveMaster active) {
             active.renew(name);
@@ -559,17 +574,17 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void readIndex(Consumer<ReadPermit> onResult) {
-    loop.execute(() -> phases.phase().readIndex(onResult));
+    request(() -> phases.phase().readIndex(onResult));
   }
 
   @Override
   public void verify(Consumer<@Nullable VerifyReport> onResult) {
-    loop.execute(() -> phases.phase().verify(onResult));
+    request(() -> phases.phase().verify(onResult));
   }
 
   @Override
   public void timeline(long sequence, Consumer<@Nullable EntryTimeline> onResult) {
-    loop.execute(() -> phases.phase().timeline(sequence, onResult));
+    request(() -> phases.phase().timeline(sequence, onResult));
   }
 
   @Override
@@ -599,12 +614,16 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     executeOrAnswer(onResult, new NotMaster(null), () -> phases.phase().trim(before, onResult));
   }
 
+  private void request(Runnable task) {
+    loop.execute(() -> correction.runOrHold(task));
+  }
+
   /**
    * Runs {@code request} on the node's thread, and answers {@code onFailure} if the disk fails. A
    * disk failure can only occur before the request has been answered.
    */
   private <A> void executeOrAnswer(Consumer<A> onResult, A onFailure, Runnable request) {
-    loop.execute(
+    request(
         () -> {
           try {
             request.run();

@@ -42,6 +42,7 @@ public final class Meters {
   public static final String DISK_FREE = "replog.disk.free.bytes";
   public static final String LOG_HELD = "replog.log.held";
   public static final String LOG_SYNC = "replog.log.sync";
+  public static final String CLOCK_OFFSET = "replog.clock.offset.seconds";
   public static final String TAKEOVERS = "replog.takeovers";
   public static final String BAD_SIGNATURES = "replog.bad.signatures";
   public static final String ROLLED_BACK = "replog.rolled.back.entries";

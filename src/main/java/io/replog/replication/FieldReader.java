@@ -3,6 +3,7 @@ package io.replog.replication;
 import io.replog.core.ArchiveState;
 import io.replog.core.Condition;
 import io.replog.core.Configuration;
+import io.replog.core.EpochClock;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.Membership;
@@ -143,6 +144,14 @@ final class FieldReader {
       heads.add(head());
     }
     return heads;
+  }
+
+  List<EpochClock> clocks() throws MalformedMessageException {
+    List<EpochClock> clocks = new ArrayList<>();
+    for (int left = count(EpochClock.MAX, "clocks"); left > 0; left--) {
+      clocks.add(new EpochClock(number(), number(), number()));
+    }
+    return clocks;
   }
 
   /** Omits the conditions that only a later release knows. */

@@ -3,6 +3,7 @@ package io.replog.replication;
 import io.replog.core.ArchiveState;
 import io.replog.core.Condition;
 import io.replog.core.Configuration;
+import io.replog.core.EpochClock;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.Membership;
@@ -173,6 +174,10 @@ final class FieldWriter {
 
   FieldWriter heads(List<Signed<LogHead>> values) {
     return list(values, this::head);
+  }
+
+  FieldWriter clocks(List<EpochClock> values) {
+    return list(values, one -> number(one.epoch()).number(one.millis()).number(one.byEpoch()));
   }
 
   FieldWriter disk(DiskReport value) {

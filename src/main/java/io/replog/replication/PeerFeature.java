@@ -18,6 +18,9 @@ public enum PeerFeature {
   /** No message. It is evidence for {@link PeerRelease}. */
   ABSENCE("absence"),
 
+  /** {@link PeerMessage.ClockReport} */
+  EPOCH_CLOCKS("epoch-clocks"),
+
   /** {@link PeerMessage.FreeSpace} */
   FREE_SPACE("free-space"),
 

@@ -2,6 +2,7 @@ package io.replog.replication;
 
 import io.replog.core.ArchiveState;
 import io.replog.core.Condition;
+import io.replog.core.EpochClock;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.Membership;
@@ -339,6 +340,18 @@ public sealed interface PeerMessage {
     @Override
     public PeerFeature feature() {
       return PeerFeature.ARCHIVE_STATE;
+    }
+  }
+
+  /**
+   * How long the epochs have lasted beyond their last entries. The active master sends it after
+   * each reading, and a secondary before its vote.
+   */
+  record ClockReport(UUID clusterId, List<EpochClock> clocks)
+      implements ToSecondary, FromSecondary {
+    @Override
+    public PeerFeature feature() {
+      return PeerFeature.EPOCH_CLOCKS;
     }
   }
 

@@ -4,6 +4,7 @@ import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
+import io.replog.replication.PeerMessage.ClockReport;
 import io.replog.replication.PeerMessage.Configure;
 import io.replog.replication.PeerMessage.DeliveryFailed;
 import io.replog.replication.PeerMessage.Diverged;
@@ -91,6 +92,7 @@ public final class PeerMessageCodec {
   private static final int KEPT_REQUEST = 37;
   private static final int KEPT_CHUNK = 38;
   private static final int HEALTH_REPORT = 39;
+  private static final int CLOCK_REPORT = 40;
   private static final int STATUS_RESPONSE = 65;
   private static final int VOTE_RESPONSE = 66;
   private static final int ACKNOWLEDGE = 67;
@@ -263,6 +265,7 @@ public final class PeerMessageCodec {
           out.type(KEPT_REQUEST).hash(m.name()).number(m.position()).flag(m.isSuspect());
       case KeptChunk m ->
           out.type(KEPT_CHUNK).hash(m.name()).number(m.position()).number(m.fileBytes());
+      case ClockReport m -> out.type(CLOCK_REPORT).id(m.clusterId()).clocks(m.clocks());
       case ArchiveReport m -> out.type(ARCHIVE_REPORT).archiveState(m.state());
       case HealthReport m ->
           out.type(HEALTH_REPORT)
@@ -385,6 +388,7 @@ public final class PeerMessageCodec {
       case KEPT_REQUEST -> new KeptRequest(fields.hash(), fields.number(), fields.flag());
       case KEPT_CHUNK ->
           new KeptChunk(fields.hash(), fields.number(), fields.number(), frames(in, owned));
+      case CLOCK_REPORT -> new ClockReport(fields.id(), fields.clocks());
       case ARCHIVE_REPORT -> new ArchiveReport(fields.archiveState());
       case HEALTH_REPORT ->
           new HealthReport(

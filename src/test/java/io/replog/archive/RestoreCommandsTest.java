@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Command;
 
 /**
@@ -192,6 +194,36 @@ class RestoreCommandsTest {
     assertThat(replog(1, "restore URL DIR --to-time 30")).contains("choose with --era 0");
     assertThat(replog(1, "restore URL DIR --to-time 10")).contains("choose with --era 0");
     assertThat(replog(0, "archive verify URL --to-time 2500")).contains("entries 5 to 5 ");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {100, 500, 100_000})
+  void aTimeThatTheTimestampsPassTwiceIsRefusedWithItsCandidates(int packBytes) {
+    SourceLog source = new SourceLog(store);
+    source.packBytes = packBytes;
+    source.fill(10).epoch++;
+    source.append(1_000_000, "a year ahead").fill(20).epoch++;
+    source.append(2_000_000, "still ahead").fill(3).epoch++;
+    source.append(200, "right again").fill(10);
+
+    assertThat(replog(1, "restore URL DIR --to-time 250 --accept-data-loss"))
+        .contains("more than once", "--to-sequence 20 (", "or --to-sequence 79 (");
+    assertThat(replog(1, "restore URL DIR --to-time 1500000"))
+        .contains("--to-sequence 61 (", "--to-sequence 89 (", "the last entry");
+    assertThat(directory.resolve("data")).doesNotExist();
+    assertThat(replog(0, "archive verify URL --to-time 50")).contains("1 to 10 are intact");
+    assertThat(replog(0, "archive verify URL --to-time 3000000")).contains("1 to 89 are intact");
+  }
+
+  @Test
+  void damageAfterATimeDoesNotPreventItsRestore() throws IOException {
+    SourceLog source = new SourceLog(store).fill(20);
+    source.epoch++;
+    source.fill(12);
+    Files.write(pack(source, 5), new byte[0]);
+
+    assertThat(replog(0, "archive verify URL --to-time 30"))
+        .contains("1 to 6 are intact", "Warning");
   }
 
   @Test

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class DeduplicatorTest {
   private static final Hash CONTENT = HashChain.ofContent(List.of());
 
-  private final Deduplicator deduplicator = new Deduplicator(2, 100, 1000);
+  private final Deduplicator deduplicator = new Deduplicator(2, 100, 1000, (_, _, _) -> 0);
 
   @BeforeEach
   void append() {
@@ -29,7 +29,7 @@ class DeduplicatorTest {
 
   @Test
   void forgetsAKeyOnceTheNewerFramesFillTheWindow() {
-    Deduplicator byBytes = new Deduplicator(1000, 100, 1000);
+    Deduplicator byBytes = new Deduplicator(1000, 100, 1000, (_, _, _) -> 0);
     byBytes.addBytes(5000); // the append's own frame does not count
     byBytes.remember("a", new Earlier(1, 1, 1, CONTENT), 1);
     byBytes.addBytes(99);
@@ -44,7 +44,7 @@ class DeduplicatorTest {
 
   @Test
   void aLaggingCommitProtectsDisplacedEntriesInBlocks() {
-    Deduplicator lagging = new Deduplicator(1, 100, 1000);
+    Deduplicator lagging = new Deduplicator(1, 100, 1000, (_, _, _) -> 0);
     for (long sequence = 1; sequence <= 25_000; sequence++) {
       lagging.remember("key" + sequence, new Earlier(sequence, sequence, 1, CONTENT), 1);
       lagging.written();
@@ -59,7 +59,7 @@ class DeduplicatorTest {
 
   @Test
   void truncatedFramesDoNotFillTheWindow() {
-    Deduplicator byBytes = new Deduplicator(1000, 100, 1000);
+    Deduplicator byBytes = new Deduplicator(1000, 100, 1000, (_, _, _) -> 0);
     byBytes.remember("a", new Earlier(1, 1, 1, CONTENT), 1);
     byBytes.addBytes(100);
     byBytes.advance(2, 1, 1);

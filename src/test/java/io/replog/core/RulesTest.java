@@ -48,7 +48,7 @@ class RulesTest {
 
     @Test
     void findsAnIdentityWithinTheWindow() {
-      Deduplicator deduplicator = new Deduplicator(3, 100, 1000);
+      Deduplicator deduplicator = new Deduplicator(3, 100, 1000, (_, _, _) -> 0);
       deduplicator.remember("a", at(1), 0);
 
       assertThat(deduplicator.find("a")).contains(at(1));
@@ -57,7 +57,7 @@ class RulesTest {
 
     @Test
     void limitsTheWindowByCountAndByAge() {
-      Deduplicator deduplicator = new Deduplicator(3, 100, 1000);
+      Deduplicator deduplicator = new Deduplicator(3, 100, 1000, (_, _, _) -> 0);
       deduplicator.remember("a", at(1), 0);
       deduplicator.advance(3, 1, 0);
       assertThat(deduplicator.find("a")).isPresent();
@@ -74,7 +74,7 @@ class RulesTest {
 
     @Test
     void forgetsTheKeysOfTruncatedEntries() {
-      Deduplicator deduplicator = new Deduplicator(10, 100, 1000);
+      Deduplicator deduplicator = new Deduplicator(10, 100, 1000, (_, _, _) -> 0);
       deduplicator.remember("kept", at(1), 0);
       deduplicator.remember("cut", at(2), 0);
 
@@ -86,7 +86,7 @@ class RulesTest {
 
     @Test
     void keepsIdentitiesThatAnUncommittedEntryDisplaced() {
-      Deduplicator deduplicator = new Deduplicator(3, 100, 1000);
+      Deduplicator deduplicator = new Deduplicator(3, 100, 1000, (_, _, _) -> 0);
       deduplicator.remember("first", at(1), 0);
       deduplicator.remember("second", at(2), 0);
       deduplicator.committed(3);
@@ -102,7 +102,7 @@ class RulesTest {
 
     @Test
     void restoresAKeyWhenTheEntryThatDisplacedItIsTruncated() {
-      Deduplicator deduplicator = new Deduplicator(3, 100, 1000);
+      Deduplicator deduplicator = new Deduplicator(3, 100, 1000, (_, _, _) -> 0);
       deduplicator.remember("a", at(1), 0);
       deduplicator.committed(2);
       deduplicator.remember("b", at(4), 0);
@@ -119,14 +119,14 @@ class RulesTest {
     @Test
     void aRebuiltWindowEqualsTheOriginal() {
       RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(3);
-      Deduplicator original = new Deduplicator(50, 100, 500);
+      Deduplicator original = new Deduplicator(50, 100, 500, (_, _, _) -> 0);
       long[] times = random.longs(1000, 0, 20).toArray();
       long time = 0;
       for (int i = 1; i <= 1000; i++) {
         time += times[i - 1];
         original.remember("k" + i, at(i), time);
       }
-      Deduplicator rebuilt = new Deduplicator(50, 100, 500);
+      Deduplicator rebuilt = new Deduplicator(50, 100, 500, (_, _, _) -> 0);
       long again = 0;
       for (int i = 1; i <= 1000; i++) {
         again += times[i - 1];

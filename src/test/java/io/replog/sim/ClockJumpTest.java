@@ -111,6 +111,8 @@ class ClockJumpTest {
     clock.run(Duration.ofSeconds(15));
     active(cluster).jumpClock(-YEAR);
     assertEntriesAndKeysAreKept(cluster);
+    clock.run(Duration.ofSeconds(30)); // the master has followed the jump, and waits for a minute
+    assertEntriesAndKeysAreKept(cluster);
     assertTimestampsAreRight(cluster);
   }
 

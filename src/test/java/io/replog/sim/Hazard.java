@@ -54,5 +54,8 @@ enum Hazard {
   SLOW_CORE,
 
   /** As many lying nodes as the ring of keys tolerates, in a {@link ByzantineRun}. */
-  LYING_NODES
+  LYING_NODES,
+
+  /** Daily restarts, sleeps and wrong clocks in a {@link WeeksRun}. */
+  WEEKS
 }

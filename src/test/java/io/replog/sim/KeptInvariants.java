@@ -83,6 +83,12 @@ final class KeptInvariants {
     messages.clear();
   }
 
+  /** A cap will drop the appends that a stream has now. */
+  void acceptLossOf(String stream) {
+    live.computeIfPresent(
+        stream, (_, read) -> new Read(new ArrayList<>(), read.isTrimmedWithLog()));
+  }
+
   FileHolders holders() {
     return holders;
   }

@@ -99,6 +99,12 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .flatMap(plain -> Stream.of(plain, plain.withCompaction()))
           .toList();
 
+  /** Ages of hours and days must end in time ({@link WeeksRun}). */
+  static final List<Profile> WEEKS =
+      Stream.of(new Profile("weeks", 2, 2, Set.of(Hazard.WEEKS), Duration.ofDays(14)))
+          .flatMap(plain -> Stream.of(plain, plain.withStreams(), plain.withCompaction()))
+          .toList();
+
   static final List<Profile> ALL =
       Stream.concat(
               WITHOUT_STREAMS.stream().flatMap(plain -> Stream.of(plain, plain.withStreams())),
@@ -106,7 +112,7 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .toList();
 
   static Profile named(String name) {
-    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES, LIVENESS, OPERATORS)
+    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES, LIVENESS, OPERATORS, WEEKS)
         .flatMap(List::stream)
         .filter(profile -> profile.name().equals(name))
         .findFirst()

@@ -208,6 +208,9 @@ final class Simulation {
     if (Profile.MISHAPS.contains(profile)) {
       return MishapRun.run(seed, profile, portBug, trace);
     }
+    if (profile.has(Hazard.WEEKS)) {
+      return WeeksRun.run(seed, profile, trace);
+    }
     if (profile.has(Hazard.OPERATOR)) {
       return OperatorRun.run(seed, profile, portBug, trace);
     }

@@ -112,6 +112,13 @@ final class StatusTable {
     }
     table.print(out);
     sick.print(out);
+    Long clockOffset = view.clockOffsetMs();
+    if (clockOffset != null) {
+      out.printf(
+          "New entries get timestamps %d s %s the master's clock. The master corrects that once"
+              + " enough secondaries are healthy for a takeover.%n",
+          Math.abs(clockOffset) / 1000, clockOffset > 0 ? "behind" : "ahead of");
+    }
     if (view.modeDetail() != null) {
       out.println(
           TerminalWriter.escapeLine(

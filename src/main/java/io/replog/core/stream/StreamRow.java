@@ -38,6 +38,9 @@ public record StreamRow(
   /** Number of producers that a stream remembers. It forgets the least recently active one. */
   public static final int MAX_PRODUCERS = 1000;
 
+  /** The name of the {@link #clock} row. No stream can have it. */
+  public static final String CLOCK = "__ds/clock";
+
   /**
    * The stored position of a reader.
    *
@@ -69,6 +72,14 @@ public record StreamRow(
         false,
         0,
         Front.WHOLE);
+  }
+
+  /**
+   * Returns the row that only records the stream clock. To releases up to 0.6.0 it is a deleted
+   * stream: their masters continue the clock at its time too, and then remove it.
+   */
+  public static StreamRow clock(long millis) {
+    return of(CLOCK, 0, StreamSettings.of("text/plain"), null, millis).asGone();
   }
 
   /** Returns the offset after the last append. */
@@ -105,7 +116,7 @@ public record StreamRow(
 
   /** Returns whether the stream is deleted, and no fork needs its row any more. */
   public boolean isUnused() {
-    return gone && forks == 0;
+    return gone && forks == 0 && !name.equals(CLOCK);
   }
 
   /** Returns the oldest entry that this stream needs: its anchor, or its first append. */

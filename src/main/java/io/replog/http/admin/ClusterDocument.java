@@ -12,6 +12,7 @@ import io.replog.core.Configuration;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
+import io.replog.core.SlewedClock;
 import io.replog.core.WriteConcern;
 import io.replog.evidence.Equivocation;
 import io.replog.http.problem.Json;
@@ -65,6 +66,7 @@ record ClusterDocument(
     @Nullable Compaction compaction,
     @Nullable ExpiringCertificate expiringCertificate,
     List<Condition> conditions,
+    @Nullable Long clockOffsetMs,
     Storage storage) {
 
   /**
@@ -284,6 +286,7 @@ record ClusterDocument(
   static ClusterDocument of(
       ClusterView view, Appends defaults, Node node, CertificateExpiry expiry) {
     List<Equivocation> evidence = node.evidence();
+    long clockOffset = node.clockOffsetMillis();
     return new ClusterDocument(
         view.clusterId(),
         view.node(),
@@ -310,6 +313,7 @@ record ClusterDocument(
         Compaction.of(node.compaction()),
         expiry.expiring(),
         view.conditions(),
+        Math.abs(clockOffset) > SlewedClock.TOLERANCE_MILLIS ? clockOffset : null,
         Storage.of(node.storage()));
   }
 

@@ -70,6 +70,10 @@ final class NodeMetrics {
         n -> n.watermarks().committedSequence());
     gauge(Meters.EPOCH, "Highest epoch that this node knows", n -> n.cluster().epoch());
     gauge(
+        Meters.CLOCK_OFFSET,
+        "How far the active master's wall clock is ahead of the timestamps of new entries",
+        n -> n.clockOffsetMillis() / 1000.0);
+    gauge(
         Meters.WRITABLE,
         "1 on the active master while it accepts appends",
         n -> toNumber(n.cluster().readWrite()));

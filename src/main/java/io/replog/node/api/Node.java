@@ -65,6 +65,11 @@ public interface Node
    */
   ClusterView cluster();
 
+  /** How far the wall clock is ahead of new entries' timestamps; 0 unless this node leads. */
+  default long clockOffsetMillis() {
+    return 0;
+  }
+
   /** Passes on the cluster as this node knows it now. */
   void cluster(Consumer<ClusterView> onResult);
 

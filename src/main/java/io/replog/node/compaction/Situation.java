@@ -1,5 +1,6 @@
 package io.replog.node.compaction;
 
+import io.replog.core.ElapsedTime;
 import io.replog.core.Hash;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.retention.StepTrimmer.Goals;
@@ -36,7 +37,8 @@ record Situation(
     Goals goals,
     OptionalDouble minDeadShare,
     long roomBytes,
-    long seal) {
+    long seal,
+    ElapsedTime.Gaps gaps) {
 
   long boundary() {
     return catalog.boundary().sequence();

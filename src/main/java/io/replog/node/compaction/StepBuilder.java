@@ -77,7 +77,7 @@ final class StepBuilder {
     boolean givesUp = before <= now.goals().messagesFrom();
     long messagesFrom = givesUp ? before : catalog.messagesFrom().sequence();
     LogStart end = catalog.boundary();
-    ElapsedTime time = new ElapsedTime();
+    ElapsedTime time = new ElapsedTime(now.gaps());
     time.upTo(end.epochBefore(), end.timestampBefore());
     long elapsed = catalog.elapsedMillis();
     FrameWalk frames = FrameWalk.of(log, end.sequence(), before);

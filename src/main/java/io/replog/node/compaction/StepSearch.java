@@ -237,7 +237,8 @@ final class StepSearch {
             ? OptionalDouble.of(inputs.isTight() ? 1.0 / 20 : 1.0 / 3)
             : OptionalDouble.empty(),
         disk.freeBytes() - StepPlanner.fileBytes(log.segmentBytes()) / 8,
-        inputs.seal());
+        inputs.seal(),
+        localLog.epochClocks());
   }
 
   private void onRound(Round round, Situation now, Inputs inputs, Holders.Fullest disk) {

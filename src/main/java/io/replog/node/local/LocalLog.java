@@ -69,6 +69,7 @@ public final class LocalLog {
   private final CatalogEntries catalogEntries;
   private final IncompleteMark incomplete;
   private final EpochEnds epochEnds;
+  private final EpochClocks epochClocks;
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private List<Frame> lastFrames = List.of();
@@ -106,6 +107,7 @@ public final class LocalLog {
     this.incomplete = new IncompleteMark(directory.disk(), log());
     this.catalogEntries = catalogEntries;
     this.epochEnds = new EpochEnds(directory, catalogEntries);
+    this.epochClocks = new EpochClocks(directory, loop);
     this.streams =
         new StreamApplier(log(), loop, this::committedSequence, seed, catalogEntries::onApplied);
     this.checkpoints =
@@ -118,6 +120,10 @@ public final class LocalLog {
 
   public SegmentedLog log() {
     return directory.log();
+  }
+
+  public EpochClocks epochClocks() {
+    return epochClocks;
   }
 
   /** The streams in the committed part of this log. */
@@ -593,6 +599,7 @@ public final class LocalLog {
       Thread.currentThread().interrupt();
     }
     checkpoints.close();
+    epochClocks.close();
     directory.close();
   }
 

@@ -19,7 +19,8 @@ public interface NodeLoop {
   }
 
   /**
-   * Wall-clock time in milliseconds since 1970 UTC. Informative: no protocol rule depends on it.
+   * Wall-clock time in milliseconds since 1970 UTC. See docs/internals/clocks.md for what may
+   * depend on it.
    */
   long currentTimeMillis();
 

@@ -73,6 +73,7 @@ public final class StreamApplier {
   /** The last snapshot while it is current and in use, since each copies all slots. */
   private WeakReference<StreamTable.@Nullable Snapshot> snapshot = new WeakReference<>(null);
 
+  private boolean hasClockRow;
   private long seenBytes;
   private @Nullable LogCursor cursor;
   private boolean isPartScheduled;
@@ -233,7 +234,8 @@ public final class StreamApplier {
     snapshot.clear();
     applied = sequence;
     cursor = null;
-    size = table.size();
+    hasClockRow = table.get(StreamRow.CLOCK) != null;
+    size = table.size() - (hasClockRow ? 1 : 0);
     memoryBytes = table.memoryBytes();
   }
 
@@ -285,7 +287,10 @@ public final class StreamApplier {
     List<StreamTable.Applied> changes = table.apply(frame);
     undescribed.onApplied(frame, table);
     snapshot.clear();
-    size = table.size();
+    for (StreamTable.Applied change : changes) {
+      hasClockRow = change.name().equals(StreamRow.CLOCK) ? change.after() != null : hasClockRow;
+    }
+    size = table.size() - (hasClockRow ? 1 : 0);
     memoryBytes = table.memoryBytes();
     for (StreamTable.Applied change : changes) {
       hold.onChange(change, frame.last().sequence());

@@ -95,6 +95,9 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   private final Retention retention;
   private final Compactor compactor;
   private final CommitNotifier commitNotifier;
+  private final DeduplicationWindow window;
+  private final IdleTime idleTime;
+  private boolean areClocksSaved;
   private boolean evaluationScheduled;
   private int ticks;
 
@@ -110,6 +113,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     this.phases = phases;
     this.context = phases.context();
     this.mastership = mastership;
+    this.window = window;
     this.replicators = context.newReplicators();
     LocalLog localLog = context.localLog();
     this.tracker =
@@ -138,6 +142,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
             context, overlay, replicators, absences::needsRoomOn, appends::assignedBytes);
     timeline.setMasterTimes(appends.appendedTimes(), appends.durableTimes());
     this.reads = new LinearizableReads(context, replicators, this::nextHeartbeat);
+    this.idleTime = new IdleTime(context, mastership, replicators, appends, reads);
     this.recordUpdater =
         new ClusterRecordUpdater(
             context, mastership, () -> phases.phase() == this, this::onBootstrapLost);
@@ -261,6 +266,53 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   /** Returns whether this master is sick, and has found a standby to take its place. */
   public boolean mayHandOver() {
     return handover.hasSuccessor();
+  }
+
+  // ---- for a ClockCorrection
+
+  long clockOffsetMillis() {
+    return appends.clockOffsetMillis();
+  }
+
+  boolean isServing() {
+    return availability.refusalOfAll() == null && !streamWrites.isStarting();
+  }
+
+  /**
+   * Returns whether an election would be quick. One that cannot finish would leave no master.
+   *
+   * @param needed the sequence that a voter must have stored
+   */
+  boolean mayBeginEpoch(long needed) {
+
+    return isServing()
+        && window.waitsFor() == null
+        && !handover.hasSuccessor()
+        && context.health().conditionsOf(context.config().id()).isEmpty()
+        && replicators.isTakeoverQuorum(
+            one ->
+                replicators.isHealthy(one)
+                    && replicators.hasStored(one, needed)
+                    && replicators.isQuick(one, 0));
+  }
+
+  /** Saves the time that the end of this epoch would lose. */
+  void saveClocks() {
+    areClocksSaved = false;
+    streamWrites.recordClock();
+    idleTime.note(() -> areClocksSaved = true);
+  }
+
+  /** Reads are confirmed in order, so none from before {@link #saveClocks} waits any more. */
+  boolean isDrained() {
+    return areClocksSaved
+        && appendsWaiting() == 0
+        && !appends.hasUnwritten()
+        && mayBeginEpoch(appends.nextSequence() - 1);
+  }
+
+  DeduplicationWindow window() {
+    return window;
   }
 
   // ---- appends
@@ -482,6 +534,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     replicators.retain(context.secondaries().all());
     replicators.forEach(SecondaryReplicator::tick);
     reads.tick();
+    idleTime.tick();
     appends.steps().tick();
     absences.tick();
     headroom.tick();

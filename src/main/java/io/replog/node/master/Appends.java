@@ -99,9 +99,6 @@ final class Appends {
    */
   private static final int MAX_TURN_BYTES = 1 << 20;
 
-  /** Capacity of {@link TokenKeys}: an estimated 6 MB of heap. */
-  private static final int MAX_TOKEN_KEYS = 20_000;
-
   private final NodeConfig config;
   private final NodeLoop loop;
   private final LocalLog localLog;
@@ -162,7 +159,7 @@ final class Appends {
     this.scheduleEvaluation = scheduleEvaluation;
     this.window = window;
     this.deduplicator = window.deduplicator();
-    this.tokenKeys = new TokenKeys(MAX_TOKEN_KEYS, config.appends().deduplicationAge());
+    this.tokenKeys = window.tokenKeys();
     this.lastSequence = localLog.lastSequence();
     this.lastHash = localLog.lastHash();
     this.confirmed = new ConfirmedEntries(lastSequence);
@@ -186,6 +183,15 @@ final class Appends {
   /** Called when the master becomes active. */
   void begin(MasterContext context) {
     window.begin(context, this::flush);
+  }
+
+  /** Returns the timestamp that an entry gets now. */
+  long timestamp() {
+    return clock.millis(loop.nanoTime(), loop.currentTimeMillis());
+  }
+
+  long clockOffsetMillis() {
+    return clock.offsetMillis(loop.nanoTime(), loop.currentTimeMillis());
   }
 
   AppendSteps steps() {
@@ -281,7 +287,7 @@ final class Appends {
    * the log.
    */
   Node.Cancellable assignSequence(AppendRequest request, Consumer<AppendOutcome> onResult) {
-    long timestamp = clock.millis(loop.nanoTime(), loop.currentTimeMillis());
+    long timestamp = timestamp();
     long first = lastSequence + 1;
     if (StreamImport.isImport(request)) {
       StreamImport.frames(request).forEach(payloads -> addFrame(request, payloads, timestamp));

@@ -7,8 +7,10 @@ import io.replog.core.ElapsedTime;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
+import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.SlewedClock;
+import io.replog.core.TokenKeys;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class DeduplicationWindow {
   private static final int PART_BYTES = 1 << 20;
 
+  /** Capacity of {@link TokenKeys}: an estimated 6 MB of heap. */
+  private static final int MAX_TOKEN_KEYS = 20_000;
+
   private final LocalLog localLog;
   private final boolean byContent;
   private final Deduplicator deduplicator;
@@ -37,7 +42,9 @@ final class DeduplicationWindow {
   /** Whether the loading begins with the log's first entry. */
   private final boolean isWholeLog;
 
-  private final ElapsedTime fromFirstEntry = new ElapsedTime();
+  private final ElapsedTime fromFirstEntry;
+  private final TokenKeys tokenKeys;
+  private @Nullable Hash lastHashAtEnd;
   private long newestSeal;
   private @Nullable KeptKeys keptKeys;
 
@@ -49,7 +56,10 @@ final class DeduplicationWindow {
         new Deduplicator(
             config.appends().deduplicationEntries(),
             config.appends().deduplicationBytes(),
-            SlewedClock.maxMillisIn(config.appends().deduplicationAge()));
+            SlewedClock.maxMillisIn(config.appends().deduplicationAge()),
+            localLog.epochClocks());
+    this.fromFirstEntry = new ElapsedTime(localLog.epochClocks());
+    this.tokenKeys = new TokenKeys(MAX_TOKEN_KEYS, config.appends().deduplicationAge());
     deduplicator.committed(lastSequence);
     // the window counts only frames, and each entry may have a segment with a header of its own
     long fileBytes =
@@ -64,6 +74,15 @@ final class DeduplicationWindow {
 
   Deduplicator deduplicator() {
     return deduplicator;
+  }
+
+  TokenKeys tokenKeys() {
+    return tokenKeys;
+  }
+
+  /** Returns whether the log is still as this window's master has left it. */
+  boolean isCurrent() {
+    return localLog.lastHash().equals(lastHashAtEnd);
   }
 
   boolean isLoaded() {
@@ -90,7 +109,7 @@ final class DeduplicationWindow {
   void begin(MasterContext context, Runnable flush) {
     // Only an erasure moves the boundary past a key of the window. Until that key has left the
     // window, only another erasure moves it further. So the log still has the seal, in any era.
-    if (isWholeLog && newestSeal > 0) {
+    if (keptKeys == null && isWholeLog && newestSeal > 0) {
       keptKeys = new KeptKeys(context, deduplicator, start, fromFirstEntry, newestSeal, flush);
       keptKeys.advance();
     }
@@ -98,6 +117,7 @@ final class DeduplicationWindow {
 
   /** Called when the master loses its role. */
   void end() {
+    lastHashAtEnd = localLog.lastHash();
     if (keptKeys != null) {
       keptKeys.end();
     }

@@ -71,8 +71,16 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   /** Null until a quorum is reconciled. */
   private @Nullable DeduplicationWindow window;
 
+  /** Null unless this node has led until now, and elects itself for a {@link ClockCorrection}. */
+  private final @Nullable DeduplicationWindow ownWindow;
+
   Takeover(PhaseMachine phases) {
+    this(phases, null);
+  }
+
+  Takeover(PhaseMachine phases, @Nullable DeduplicationWindow ownWindow) {
     super(phases);
+    this.ownWindow = ownWindow;
     NodeState state = context().state();
     UUID cluster = state.clusterId();
     if (cluster == null) {
@@ -287,6 +295,10 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     extendDeadline();
     context().reportHealth(copiedSequence()); // the promise has measured the disk
     requestVotes(false);
+    if (ownWindow != null) { // so the voters go on naming this master, and standbys on forwarding
+      Heartbeat heartbeat = nextHeartbeat();
+      context().secondaries().all().forEach(session -> session.send(heartbeat));
+    }
     countVotes(); // a cluster without secondaries needs no votes
   }
 
@@ -471,7 +483,10 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     LocalLog localLog = context().localLog();
     if (window == null) {
       localLog.saveState(state -> state.withIncumbentEpoch(mastership.epoch()));
-      window = new DeduplicationWindow(context().config(), localLog);
+      window =
+          ownWindow != null && ownWindow.isCurrent()
+              ? ownWindow
+              : new DeduplicationWindow(context().config(), localLog);
       load(window);
     } else if (window.isLoaded()) {
       ActiveMaster active = new ActiveMaster(phases(), mastership, replicators, window);

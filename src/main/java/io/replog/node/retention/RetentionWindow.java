@@ -61,12 +61,14 @@ final class RetentionWindow {
 
   /** Returns the end of the last segment or file that is so much older than the newest entry. */
   private long startWithoutOlderThan(long millis) {
-    long inLog = localLog.log().startWithoutOlderThan(millis);
+    long inLog = localLog.log().startWithoutOlderThan(millis, localLog.epochClocks());
     Catalog catalog = context.history().kept().published();
     if (catalog == null || inLog > Math.max(boundary(), localLog.log().firstSequence())) {
       return inLog;
     }
-    long newest = catalog.elapsedMillis() + localLog.log().elapsedSince(boundary());
+    long newest =
+        catalog.elapsedMillis()
+            + localLog.log().elapsedSince(catalog.boundary(), localLog.epochClocks());
     return localFiles().stream()
         .filter(file -> newest - file.elapsedMillis() > millis)
         .mapToLong(file -> file.end().sequence())

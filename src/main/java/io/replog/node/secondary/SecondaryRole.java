@@ -23,6 +23,7 @@ import io.replog.replication.PeerMessage.Acknowledge;
 import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
+import io.replog.replication.PeerMessage.ClockReport;
 import io.replog.replication.PeerMessage.Configure;
 import io.replog.replication.PeerMessage.Fenced;
 import io.replog.replication.PeerMessage.FetchRequest;
@@ -277,6 +278,7 @@ public final class SecondaryRole {
           history.archiveNote().adopt(report.state());
         }
       }
+      case ClockReport report -> localLog.epochClocks().learn(report);
       case HashRequest request -> send(peer, statusReporter.hash(request));
       case FetchRequest request -> send(peer, statusReporter.frames(request, replicaStatus(peer)));
       case HealthReport report -> onHealthReport(peer, report);
@@ -407,6 +409,7 @@ public final class SecondaryRole {
       LOG.info("promised node={} epoch={} to={}", config.id(), mastership.epoch(), peer.node());
       voteGranter.onPromised(peer, mastership.epoch());
       reportHealth(); // the promise has measured the disk
+      localLog.epochClocks().report().ifPresent(report -> send(peer, report));
 
       voteWhenDurable();
     }

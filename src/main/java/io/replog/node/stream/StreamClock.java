@@ -17,7 +17,8 @@ final class StreamClock {
   /** A node's report of uses may wait 3 s for the unreachable master before the node repeats it. */
   static final long MIN_GRACE_MILLIS = 4_000;
 
-  private static final long MAX_GRACE_MILLIS = 60_000;
+  static final long MAX_GRACE_MILLIS = 60_000;
+
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final MasterContext context;

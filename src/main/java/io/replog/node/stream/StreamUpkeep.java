@@ -20,9 +20,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends what no client asks for: it records the uses of streams, deletes those that have expired,
- * and corrects counts of forks. A scan of the table only suggests an expiry: the overlay decides,
- * once a quorum has confirmed that this master was not cut off at the deadline.
+ * Appends what no client asks for: it records the uses of streams and the clock, deletes the
+ * streams that have expired, and corrects counts of forks. A scan of the table only suggests an
+ * expiry: the overlay decides, once a quorum has confirmed that this master was not cut off at the
+ * deadline.
  *
  * <p>On the node's thread only.
  */
@@ -58,6 +59,7 @@ final class StreamUpkeep {
   private final Map<String, Due> watched = new HashMap<>();
 
   private Cancellable replay = () -> {};
+  private ClockRecord lastScan = new ClockRecord();
   private NodeLoop.@Nullable Timer timer;
   private long latestUseMillis;
   private long confirmedMillis = -1;
@@ -124,12 +126,26 @@ final class StreamUpkeep {
       hasOverflowed = false;
       // a stream that is only in the overlay needs the next scan
       mayHaveExpiries = applier.appliedSequence() < lastExpiringCreation;
-      isScanning = true;
-      applier.scan(this::suggest, () -> isScanning = false);
+      scan();
     }
     run();
     correctCounts();
     aging.tick();
+  }
+
+  /**
+   * Records the clock if a stream needs that. The record would age the uses that the log lacks.
+   *
+   * @param isLast whether the epoch is about to end
+   */
+  void recordClock(boolean isLast) {
+    if (mayAppend() && log.refusalOfAll() == null && !headroom.isReached() && uses.isEmpty()) {
+      boolean hasRow = overlay.row(StreamRow.CLOCK) != null;
+      StreamFrame frame = lastScan.frame(log.nextSequence(), clock.millis(), hasRow, isLast);
+      if (frame != null) {
+        append.accept(frame, _ -> {});
+      }
+    }
   }
 
   /** Restarts the TTL of a stream that a client has read, or has tried to write. */
@@ -220,6 +236,24 @@ final class StreamUpkeep {
     return ttl == null || row.gone()
         ? left
         : clock.withGrace(left + uses.millisAfterRecorded(row), ttl, row.anchor());
+  }
+
+  private void scan() {
+    ClockRecord found = new ClockRecord();
+    isScanning = true;
+    applier.scan(
+        row -> {
+          found.visit(row);
+          suggest(row);
+        },
+        () -> {
+          isScanning = false;
+          lastScan = found;
+          if (found.isNeeded() || applier.row(StreamRow.CLOCK) != null) {
+            mayHaveExpiries = true;
+            recordClock(false);
+          }
+        });
   }
 
   /** The row is from a snapshot, so it must not replace what is known of a newer stream. */

@@ -151,6 +151,16 @@ public final class StreamWrites {
     return upkeep.isReady();
   }
 
+  /** Returns whether requests must still wait for the table. */
+  public boolean isStarting() {
+    return context.config().streams().enabled() && !isReady();
+  }
+
+  /** Called before the master ends its epoch by choice. */
+  public void recordClock() {
+    upkeep.recordClock(true);
+  }
+
   /** Returns the number of requests that wait here, and not in the {@link MasterLog}. */
   public int waiting() {
     return waits.size();

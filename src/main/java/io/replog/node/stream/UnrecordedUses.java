@@ -29,6 +29,10 @@ final class UnrecordedUses {
     }
   }
 
+  boolean isEmpty() {
+    return millisByName.isEmpty();
+  }
+
   /** Dates the uses from before the start of the clock. */
   void dateAll(long clockMillis) {
     millisByName.replaceAll((_, _) -> clockMillis);

@@ -411,12 +411,13 @@ public final class SegmentedLog {
    * Returns where the log would begin without the segments that ended more than this time before
    * the newest entry.
    */
-  public long startWithoutOlderThan(long millis) {
+  public long startWithoutOlderThan(long millis, ElapsedTime.Gaps gaps) {
     LogView current = view;
     if (current.sealed().isEmpty()) {
       return current.first();
     }
-    long old = ElapsedTime.lastOlderThan(millis, current.first(), current.last(), reader::headerAt);
+    long old =
+        ElapsedTime.lastOlderThan(millis, current.first(), current.last(), reader::headerAt, gaps);
     List<SealedSegment> dropped = current.sealedSegmentsBefore(old + 1);
     return dropped.isEmpty() ? current.first() : dropped.getLast().last() + 1;
   }
@@ -429,11 +430,18 @@ public final class SegmentedLog {
     return reader.read(current -> new TimeSearch(reader, current, millis).first());
   }
 
-  /** Returns the milliseconds from an entry, or from the log's first, to the newest. */
-  public long elapsedSince(long sequence) {
+  /** Returns the milliseconds from the entry before a place to the newest. */
+  public long elapsedSince(LogStart place, ElapsedTime.Gaps gaps) {
     LogView current = view;
-    return ElapsedTime.between(
-        Math.max(sequence, current.first()), current.last(), reader::headerAt);
+    long from = Math.max(place.sequence(), current.first());
+    if (from > current.last()) {
+      return 0;
+    }
+    ElapsedTime time = new ElapsedTime(gaps);
+    time.upTo(place.epochBefore(), place.timestampBefore());
+    FrameHeader next = reader.headerAt(from);
+    return time.upTo(next.epoch(), next.timestamp())
+        + ElapsedTime.between(from, current.last(), reader::headerAt, gaps);
   }
 
   /** Returns the hash of an entry or of the one before the first; empty for other sequences. */

@@ -1,0 +1,163 @@
+package io.replog.node.master;
+
+import io.replog.core.SlewedClock;
+import io.replog.node.membership.MasterContext;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Begins a new epoch when the wall clock has jumped, because timestamps may jump only between
+ * epochs. The master holds new requests, lets the running ones finish, and elects itself by an
+ * ordinary {@link Takeover}. It invites no standby, and its clients see only a delay. No safety
+ * rule relies on this class. On the node's thread only.
+ */
+public final class ClockCorrection {
+  private static final Logger LOG = LoggerFactory.getLogger(ClockCorrection.class);
+
+  /** A clock that returns within this time costs no epoch. */
+  private static final Duration CONFIRMATION = Duration.ofSeconds(5);
+
+  private static final Duration FIRST_RETRY = Duration.ofSeconds(5);
+  private static final Duration BETWEEN_EPOCHS = Duration.ofMinutes(1);
+  private static final int LOOKS_PER_HEARTBEAT = 50;
+
+  private enum Step {
+    WATCHING,
+    DRAINING,
+    ELECTING,
+    RESTING
+  }
+
+  private final PhaseMachine phases;
+  private final MasterContext context;
+  private final ArrayDeque<Runnable> held = new ArrayDeque<>();
+  private Step step = Step.WATCHING;
+  private long stepBeganNanos;
+  private Duration rest = Duration.ZERO;
+  private long committedAtLastTick;
+  private volatile long offsetMillis;
+
+  public ClockCorrection(PhaseMachine phases) {
+    this.phases = phases;
+    this.context = phases.context();
+    this.stepBeganNanos = context.loop().nanoTime();
+  }
+
+  /** Returns how far the wall clock is ahead of this master's timestamps. From any thread. */
+  public long offsetMillis() {
+    return offsetMillis;
+  }
+
+  /** Called at every heartbeat. */
+  public void tick() {
+    ActiveMaster master = phases.phase() instanceof ActiveMaster active ? active : null;
+    offsetMillis = master == null ? 0 : master.clockOffsetMillis();
+    if (step == Step.RESTING && hasLasted(rest)) {
+      begin(Step.WATCHING);
+    } else if (step == Step.WATCHING) {
+      if (master == null || Math.abs(offsetMillis) <= SlewedClock.TOLERANCE_MILLIS) {
+        rest = Duration.ZERO;
+        begin(Step.WATCHING);
+      } else if (hasLasted(CONFIRMATION) && master.mayBeginEpoch(committedAtLastTick)) {
+        begin(Step.DRAINING);
+        master.saveClocks();
+        drain(master);
+      }
+    }
+    committedAtLastTick = context.localLog().committedSequence();
+  }
+
+  /** Runs a client's request, now or after the correction. Requests keep their order. */
+  public void runOrHold(Runnable request) {
+    if (isHolding() || !held.isEmpty()) {
+      held.add(request);
+    } else {
+      request.run();
+    }
+  }
+
+  /** Returns whether this node is between its two epochs. It shows itself as the master then. */
+  public boolean isElecting() {
+    return step == Step.ELECTING
+        && (phases.phase() instanceof Takeover || phases.phase() instanceof Standby)
+        && context.active() == null
+        && !phases.isRetired();
+  }
+
+  private void drain(ActiveMaster master) {
+    Duration limit = context.config().detection().electionTimeout().multipliedBy(2);
+    if (phases.phase() != master || phases.isRetired() || hasLasted(limit)) {
+      end(
+          Duration.ofMillis(
+              Math.clamp(2 * rest.toMillis(), FIRST_RETRY.toMillis(), BETWEEN_EPOCHS.toMillis())));
+    } else if (master.isDrained()) {
+      elect(master);
+    } else {
+      soon(() -> drain(master));
+    }
+  }
+
+  private void elect(ActiveMaster master) {
+    Instant now = Instant.ofEpochMilli(context.loop().currentTimeMillis());
+    LOG.warn(
+        "beginning a new epoch for the wall clock node={} epoch={} expected={} actual={}",
+        context.config().id(),
+        master.epoch(),
+        now.minusMillis(master.clockOffsetMillis()),
+        now);
+    begin(Step.ELECTING);
+    soon(this::awaitEpoch); // first, because a failure of the disk ends this task
+    phases.become(new Standby(phases));
+    phases.become(new Takeover(phases, master.window()));
+  }
+
+  private void awaitEpoch() {
+    boolean isStarting = phases.phase() instanceof ActiveMaster master && !master.isServing();
+    Duration limit = context.config().replication().requestTimeout().multipliedBy(2);
+    if ((isElecting() || isStarting) && !hasLasted(limit)) {
+      soon(this::awaitEpoch);
+    } else {
+      end(BETWEEN_EPOCHS);
+    }
+  }
+
+  private void end(Duration untilNext) {
+    rest = untilNext;
+    begin(Step.RESTING);
+    release();
+  }
+
+  /** A failure of the disk ends the request that meets it, but must not strand the others. */
+  private void release() {
+    try {
+      while (!held.isEmpty()) {
+        held.removeFirst().run();
+      }
+    } finally {
+      if (!held.isEmpty()) {
+        context.loop().execute(this::release);
+      }
+    }
+  }
+
+  private boolean isHolding() {
+    return step == Step.DRAINING || step == Step.ELECTING;
+  }
+
+  private void soon(Runnable task) {
+    Duration heartbeat = context.config().detection().heartbeat();
+    var _ = context.loop().schedule(heartbeat.dividedBy(LOOKS_PER_HEARTBEAT), task);
+  }
+
+  private void begin(Step next) {
+    step = next;
+    stepBeganNanos = context.loop().nanoTime();
+  }
+
+  private boolean hasLasted(Duration time) {
+    return context.loop().nanoTime() - stepBeganNanos >= time.toNanos();
+  }
+}

@@ -1,0 +1,50 @@
+package io.replog.node.stream;
+
+import io.replog.core.stream.StreamFrame;
+import io.replog.core.stream.StreamRow;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides from one scan of the table whether the master writes the {@link StreamRow#clock} row. The
+ * next master continues the {@link StreamClock} at the highest {@code used} of all rows, so without
+ * that row each restart would renew the TTLs of an idle cluster. On the node's thread only.
+ */
+final class ClockRecord {
+  private static final long MIN_INTERVAL_MILLIS = 10_000;
+  private static final int RECORDS_PER_LIMIT = 100;
+  private static final long NONE = Long.MAX_VALUE;
+
+  private long recordedMillis;
+  private long shortestMillis = NONE;
+
+  void visit(StreamRow row) {
+    recordedMillis = Math.max(recordedMillis, row.usedMillis());
+    Long ttlSeconds = row.settings().ttlSeconds();
+    long cap = row.front().cohorts().isEmpty() ? NONE : row.settings().caps().seconds() * 1000;
+    long life = ttlSeconds == null ? cap : ttlSeconds * 1000;
+    // the grace after a takeover begins a shorter TTL anew in any case
+    if (!row.gone() && life > StreamClock.MAX_GRACE_MILLIS) {
+      shortestMillis = Math.min(shortestMillis, Math.min(life, cap));
+    }
+  }
+
+  boolean isNeeded() {
+    return shortestMillis != NONE;
+  }
+
+  /**
+   * Returns the frame that writes or deletes the row, or null.
+   *
+   * @param isLast whether the epoch is about to end
+   */
+  @Nullable StreamFrame frame(long sequence, long nowMillis, boolean hasRow, boolean isLast) {
+    StreamFrame frame = new StreamFrame(sequence);
+    long interval = Math.max(MIN_INTERVAL_MILLIS, shortestMillis / RECORDS_PER_LIMIT);
+    if (isNeeded() && (isLast || nowMillis - recordedMillis > interval)) {
+      frame.state(StreamRow.clock(nowMillis));
+    } else if (!isNeeded() && hasRow) {
+      frame.delete(StreamRow.CLOCK);
+    }
+    return frame.size() == 0 ? null : frame;
+  }
+}

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class CrashTest {
   private static final int STEPS = 60;
-  private static final int SEEDS = Integer.getInteger("replog.crash.seeds", 6);
+  private static final int SEEDS = Integer.getInteger("replog.crash.seeds", 9);
 
   @Test
   void aCrashAtAnyOperationLosesNoDurableEntry() {

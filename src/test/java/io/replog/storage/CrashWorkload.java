@@ -34,9 +34,11 @@ import java.util.random.RandomGenerator;
  * a crash. It tracks the acknowledged changes and the change in progress.
  */
 final class CrashWorkload {
-  private static final LogOptions OPTIONS = new LogOptions(1500, 512, 1024, 2);
+  /** By seed, the log ends with zeros after every write, after some writes, or never. */
+  private static final List<Integer> LARGE_WRITE_BYTES = List.of(Integer.MAX_VALUE, 300, 0);
 
   private final SimDisk disk;
+  private final LogOptions options;
   private final RandomGenerator random;
   private final Supplier<UUID> ids;
   private final FrameSource source = new FrameSource();
@@ -66,6 +68,13 @@ final class CrashWorkload {
 
   CrashWorkload(SimDisk disk, long seed) {
     this.disk = disk;
+    this.options =
+        new LogOptions(
+            1500,
+            512,
+            1024,
+            LARGE_WRITE_BYTES.get(Math.floorMod(seed, LARGE_WRITE_BYTES.size())),
+            2);
     this.random = new SplittableRandom(seed);
     SplittableRandom idSource = new SplittableRandom(seed + 1);
     this.ids = () -> new UUID(idSource.nextLong(), idSource.nextLong());
@@ -113,7 +122,7 @@ final class CrashWorkload {
   }
 
   private void open() {
-    directory = DataDirectory.open(disk, "secondary-0", ids, OPTIONS);
+    directory = DataDirectory.open(disk, "secondary-0", ids, options);
     groupCommit = directory.groupCommit(Runnable::run, this::synced);
     found = directory.state();
     saved = found;

@@ -9,11 +9,20 @@ package io.replog.storage.log;
  * @param firstChunkBytes number of bytes by which a new segment file is first preallocated with
  *     zeros
  * @param chunkBytes number of bytes of each later preallocation
+ * @param largeWriteBytes writes of this size get no preallocation, which would make the disk write
+ *     each of their bytes twice
  * @param openSegments maximum number of sealed segments that {@link SealedSegmentCache} keeps open
  */
-public record LogOptions(int segmentBytes, int firstChunkBytes, int chunkBytes, int openSegments) {
+public record LogOptions(
+    int segmentBytes, int firstChunkBytes, int chunkBytes, int largeWriteBytes, int openSegments) {
   /** The next fsync has to write a whole chunk of zeros, and all appends wait for it. */
   public static final LogOptions DEFAULT = new LogOptions(64 << 20, 256 << 10, 256 << 10, 16);
+
+  /**
+   * For one writer on an ext4 with limited throughput, the zeros begin to cost more than the
+   * journal between 32 and 64 KiB.
+   */
+  private static final int LARGE_WRITE_BYTES = 48 << 10;
 
   private static final int MAX_SEGMENT_BYTES = 1 << 30;
   private static final int MIN_SEGMENT_BYTES = 256;
@@ -30,13 +39,18 @@ public record LogOptions(int segmentBytes, int firstChunkBytes, int chunkBytes, 
     }
   }
 
+  /** Creates options with the usual size of a large write. */
+  public LogOptions(int segmentBytes, int firstChunkBytes, int chunkBytes, int openSegments) {
+    this(segmentBytes, firstChunkBytes, chunkBytes, LARGE_WRITE_BYTES, openSegments);
+  }
+
   /** Returns these options for a writer that rarely fsyncs, and so gains nothing from zeros. */
   public LogOptions withoutPreallocation() {
-    return new LogOptions(segmentBytes, 0, 0, openSegments);
+    return new LogOptions(segmentBytes, 0, 0, largeWriteBytes, openSegments);
   }
 
   /** Returns these options with another segment size in bytes. */
   public LogOptions withSegmentBytes(int bytes) {
-    return new LogOptions(bytes, firstChunkBytes, chunkBytes, openSegments);
+    return new LogOptions(bytes, firstChunkBytes, chunkBytes, largeWriteBytes, openSegments);
   }
 }

@@ -11,19 +11,16 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Writes the frames that {@link SegmentedLog} appends to segment files. It preallocates each file
- * with zeros, so that most fsyncs do not have to record a new file length in the journal of the
- * file system. Only the node thread uses this class, except for {@link #writeIndex}. It never
- * fsyncs.
+ * Writes the frames that {@link SegmentedLog} appends to segment files. While the writes are small,
+ * it preallocates each file with zeros, so that most fsyncs do not have to record a new file length
+ * in the journal of the file system. Only the node thread uses this class, except for {@link
+ * #writeIndex}. It never fsyncs.
  */
 final class SegmentWriter {
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /**
-   * After a write of at least this size the file is not preallocated: the cost of the new file
-   * length is small in comparison.
-   */
-  private static final int LARGE_WRITE_BYTES = 192 << 10;
+  /** The newest write makes up one part in this many of {@link #meanWriteBytes}. */
+  private static final int MEAN_PARTS = 8;
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 << 10).asReadOnlyBuffer();
 
@@ -33,6 +30,9 @@ final class SegmentWriter {
 
   /** Length of the active segment file in bytes, including the preallocated zeros. */
   private long allocated;
+
+  /** A moving average, so that a small write among large ones causes no zeros. */
+  private int meanWriteBytes;
 
   SegmentWriter(Disk disk, LogOptions options) {
     this.disk = disk;
@@ -106,7 +106,9 @@ final class SegmentWriter {
     }
     flush(active.file().file(), writeAt);
     allocated = Math.max(allocated, after.end());
-    if (after.end() - view.end() < LARGE_WRITE_BYTES) {
+    int written = after.end() - view.end();
+    meanWriteBytes += (written - meanWriteBytes) / MEAN_PARTS;
+    if (Math.max(written, meanWriteBytes) < options.largeWriteBytes()) {
       preallocate(active.file().file(), after.end());
     }
     return after;

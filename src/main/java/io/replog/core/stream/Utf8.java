@@ -2,21 +2,33 @@ package io.replog.core.stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.HexFormat;
 
 /** Checks UTF-8, and percent-encodes it for paths and for the headers of stream entries. */
-final class Utf8 {
+public final class Utf8 {
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+  private static final long HIGH_BITS = 0x8080808080808080L;
+  private static final VarHandle WORDS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
   private Utf8() {}
 
+  public static boolean isAscii(byte[] bytes) {
+    return endOfAscii(bytes, 0) == bytes.length;
+  }
+
   /** Returns whether the bytes are well-formed: shortest forms only, and no surrogates. */
-  static boolean isValid(byte[] bytes) {
+  public static boolean isValid(byte[] bytes) {
     int at = 0;
     while (at < bytes.length) {
       int lead = bytes[at++] & 0xff;
       if (lead < 0x80) {
+        at = endOfAscii(bytes, at);
         continue;
       }
       int more = lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : 1;
@@ -36,6 +48,21 @@ final class Utf8 {
       }
     }
     return true;
+  }
+
+  /** Returns where a run of ASCII ends. Looks at eight bytes at a time. */
+  private static int endOfAscii(byte[] bytes, int from) {
+    int at = from;
+    for (; at < bytes.length - (Long.BYTES - 1); at += Long.BYTES) {
+      long high = (long) WORDS.get(bytes, at) & HIGH_BITS;
+      if (high != 0) {
+        return at + Long.numberOfTrailingZeros(high) / Byte.SIZE;
+      }
+    }
+    while (at < bytes.length && bytes[at] >= 0) {
+      at++;
+    }
+    return at;
   }
 
   static boolean isContinuation(byte b) {

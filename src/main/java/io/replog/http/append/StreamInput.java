@@ -4,6 +4,7 @@ import io.micronaut.http.HttpHeaders;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamSettings;
 import io.replog.core.stream.TextForms;
+import io.replog.core.stream.Utf8;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.ContentType;
 import io.replog.http.request.RequestBody;
@@ -70,8 +71,7 @@ final class StreamInput {
         return null;
       }
       if (charset.equals(TextForms.UTF_8) || isMislabelledUtf8(charset, bytes)) {
-        boolean isAscii = IntStream.range(0, bytes.length).allMatch(i -> bytes[i] >= 0);
-        return new TextForms(charset, sent, sent, "", isAscii);
+        return new TextForms(charset, sent, sent, "", Utf8.isAscii(bytes));
       }
     }
     try {

@@ -114,6 +114,23 @@ class StreamBodyTest {
   }
 
   @Test
+  void aCharacterIsCheckedAtEveryPlaceInARunOfAscii() {
+    byte[][] inserts = {
+      {}, {(byte) 0x80}, {(byte) 0xc3}, "é".getBytes(UTF_8), "😀".getBytes(UTF_8)
+    };
+    for (int before = 0; before < 27; before++) {
+      for (int after = 0; after < 19; after++) {
+        for (byte[] insert : inserts) {
+          byte[] data = "a".repeat(before + insert.length + after).getBytes(UTF_8);
+          System.arraycopy(insert, 0, data, before, insert.length);
+          assertThat(Utf8.isValid(data)).isEqualTo(isUtf8(data));
+          assertThat(Utf8.isAscii(data)).isEqualTo(insert.length == 0);
+        }
+      }
+    }
+  }
+
+  @Test
   void aLongBodyIsSplitBetweenCharacters() {
     List<byte[]> bodies = new ArrayList<>();
     for (int shift = 0; shift < 4; shift++) {

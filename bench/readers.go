@@ -1,5 +1,5 @@
-// Readers is the client of bench/reads for replays, live events and large appends. It checks what it reads, and prints
-// as JSON how many bytes or events it has got or sent.
+// Readers is the client of bench/reads and bench/large for replays, live events and large appends. It checks what it
+// reads, and prints as JSON how many bytes or events it has got or sent.
 package main
 
 import (
@@ -24,6 +24,7 @@ var (
 	length  = flag.Int64("length", 0, "replay the streams in turn; each must have so many bytes")
 	readers = flag.Int("readers", 0, "or else create the streams, each with one writer and so many live readers")
 	blob    = flag.Int("blob", 0, "or else create the streams, each with one writer of so many random bytes")
+	text    = flag.Bool("text", false, "these bytes are letters")
 	seconds = flag.Float64("seconds", 1, "duration")
 
 	client = http.Client{Timeout: time.Minute,
@@ -110,6 +111,11 @@ func upload(stream int) step {
 	body := make([]byte, *blob)
 	_, err := rand.Read(body)
 	check(err)
+	if *text {
+		for i, random := range body {
+			body[i] = 'a' + random%26
+		}
+	}
 	return func(int) int64 {
 		discard(call("POST", stream, "", body))
 		return int64(len(body))

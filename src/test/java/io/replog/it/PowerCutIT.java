@@ -2,15 +2,25 @@ package io.replog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.core.Hash;
+import io.replog.it.PowerCutWriters.Sizes;
+import io.replog.storage.disk.Disk;
+import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.FileDisk;
+import io.replog.storage.log.LogFiles;
 import io.replog.storage.recovery.LogVerifier;
 import io.replog.storage.recovery.VerifyReport;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * One node, a majority and all nodes lose power under writers, with compaction and an archive. Each
  * node and the archive have a {@link LoopDisk}; {@link PowerCutFilesIT} has the control for it.
+ * Every second cut meets logs that end with zeros, and the others meet logs that end with a frame.
  *
  * <p>{@code -Dreplog.it.power.cuts=N} sets the number of cuts, {@code -Dreplog.it.seed=N} repeats
  * the choice of nodes.
@@ -33,6 +44,7 @@ class PowerCutIT {
   private final LoopDisks disks = new LoopDisks(processes);
   private final Map<TestNode, LoopDisk> diskOf = new HashMap<>();
   private final Random random = new Random(SEED);
+  private final Set<Boolean> wasPadded = new HashSet<>();
   private LoopDisk archive;
   private TestCluster cluster;
 
@@ -62,14 +74,24 @@ class PowerCutIT {
     try (PowerCutWriters writers = new PowerCutWriters(cluster)) {
       for (int round = 0; round < CUTS; round++) {
         awaitCompaction();
+        boolean pads = round % 2 == 1;
+        writers.use(pads ? Sizes.SMALL : Sizes.LARGE);
         writers.awaitProgress(1 + random.nextInt(10));
         List<TestNode> victims = victims(round);
+        Wait.until(
+            pads ? "the logs end with zeros" : "the logs end with a frame",
+            TestNode.TO_LOAD,
+            () -> victims.stream().allMatch(node -> isPadded(node) == pads));
         cut(victims);
+        writers.use(Sizes.MIXED);
         victims.forEach(node -> checkDisk(node, writers.durableOn(node)));
         victims.forEach(TestNode::start);
         victims.forEach(TestNode::awaitLive); // the other nodes may not be ready before that
         cluster.awaitWhole();
       }
+      assertThat(wasPadded)
+          .as("the ends of the cut logs")
+          .hasSizeGreaterThanOrEqualTo(Math.min(CUTS, 2));
       writers.awaitProgress(1);
       writers.finish();
       cluster.assertEqualLogs();
@@ -137,10 +159,27 @@ class PowerCutIT {
     dark.forEach(LoopDisk::remount);
   }
 
+  /** Returns whether the newest segment has zeros in the place of its last frame's hash. */
+  private static boolean isPadded(TestNode node) {
+    Disk disk = new FileDisk(node.data());
+    try (DiskFile file =
+        disk.open(LogFiles.segment(LogFiles.segments(disk).getLast()), Disk.Access.READ)) {
+      ByteBuffer end = ByteBuffer.allocate(Hash.BYTES);
+      file.read(end, Math.max(0, file.size() - Hash.BYTES));
+      return end.flip().equals(ByteBuffer.allocate(Hash.BYTES));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** Checks a disk before its node starts, because replication would hide a loss. */
-  private static void checkDisk(TestNode node, long durable) {
+  private void checkDisk(TestNode node, long durable) {
+    boolean isPadded = isPadded(node);
+    wasPadded.add(isPadded);
     VerifyReport report = LogVerifier.verify(new FileDisk(node.data()));
-    System.out.printf("cut %s at %d; %d was durable%n", node.id(), report.lastSequence(), durable);
+    System.out.printf(
+        "cut %s at %d; %d was durable; padded=%b%n",
+        node.id(), report.lastSequence(), durable, isPadded);
     assertThat(report.lastSequence()).as("%s", report).isGreaterThanOrEqualTo(durable);
     // a node that was still fetching kept files lacks them, with or without a cut
     assertThat(report.damages())

@@ -29,23 +29,38 @@ final class PowerCutWriters implements AutoCloseable {
   private static final String WASTE = "/v1/stream/waste";
   private static final Duration TO_ANSWER = Duration.ofSeconds(8);
 
+  /** The sizes of the appends, which decide whether a node pads its log with zeros. */
+  enum Sizes {
+    MIXED,
+    SMALL,
+    LARGE
+  }
+
   private final List<NodeApi> masters;
   private final Map<String, List<String>> acknowledged = new ConcurrentHashMap<>();
   private final Map<String, Long> durable = new ConcurrentHashMap<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Future<?>> running = new ArrayList<>();
   private volatile boolean finishing;
+  private volatile Sizes sizes = Sizes.MIXED;
 
   PowerCutWriters(TestCluster cluster) {
     masters = cluster.masters().stream().map(TestNode::api).toList();
     NodeApi master = cluster.awaitActive().api();
     send(master, "PUT", STREAM, "").expect(201);
     send(master, "PUT", WASTE, "", "Replog-Max-Appends", "3").expect(201);
-    start("short", 10, (node, text) -> append(node, Append.of(text).w("majority")));
+    start("short", 10, (node, text) -> append(node, Append.of(text + pad(0)).w("majority")));
     start("long", 20, (node, text) -> append(node, Append.of(text + pad(9000)).w("majority")));
-    start("all", 20, (node, text) -> append(node, Append.of(text).w("all")));
-    start("stream", 10, (node, text) -> send(node, "POST", STREAM, text + "\n").status() == 204);
+    start("all", 20, (node, text) -> append(node, Append.of(text + pad(0)).w("all")));
+    start(
+        "stream",
+        10,
+        (node, text) -> send(node, "POST", STREAM, text + pad(0) + "\n").status() == 204);
     start("waste", 100, (node, _) -> send(node, "POST", WASTE, pad(200_000)).status() == 204);
+  }
+
+  void use(Sizes next) {
+    sizes = next;
   }
 
   /** Waits until each client has had this many more appends acknowledged. */
@@ -83,7 +98,7 @@ final class PowerCutWriters implements AutoCloseable {
     String offset = "-1";
     do {
       page = LongLivedData.read(node, STREAM + "?offset=" + offset).expect(200);
-      stored.addAll(page.body().lines().toList());
+      stored.addAll(page.body().lines().map(String::strip).toList());
       offset = page.header("Stream-Next-Offset").orElseThrow();
     } while (page.header("Stream-Up-To-Date").isEmpty());
     for (String name : List.of("short", "long", "all", "stream")) {
@@ -145,8 +160,14 @@ final class PowerCutWriters implements AutoCloseable {
     return true;
   }
 
-  private static String pad(int length) {
-    return " ".repeat(length);
+  private String pad(int length) {
+    return " "
+        .repeat(
+            switch (sizes) {
+              case MIXED -> length;
+              case SMALL -> Math.min(length, 100);
+              case LARGE -> Math.max(length, 64 << 10);
+            });
   }
 
   private static Answer send(

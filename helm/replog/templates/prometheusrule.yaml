@@ -279,7 +279,7 @@ spec:
             runbook: docs/operations.md#work-waits-or-keeps-failing
         - alert: ReplogCertificateExpires
           # Prometheus cannot scrape a node whose certificate has expired, so the alert keeps the last value.
-          expr: last_over_time(replog_certificate_expiring{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1d]) == 1 and on (pod) up{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}
+          expr: last_over_time(replog_certificate_expiring{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[1d]) == 1 and on (pod, instance) up{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}
           for: 0m
           labels:
             severity: warning

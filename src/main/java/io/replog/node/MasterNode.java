@@ -521,11 +521,19 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     Runnable append =
         () -> {
           queuePlaces.release();
-          onTaken.run();
-          start(request, onRefused, handle);
+          Refusal tooMany = correction.refusal();
+          if (tooMany != null) {
+            onTaken.run();
+            onRefused.accept(tooMany);
+            return;
+          }
+          correction.runOrHold(
+              () -> {
+                onTaken.run();
+                start(request, onRefused, handle);
+              });
         };
-    via.execute(
-        () -> loop.executeWithLowPriority(() -> afterDelay(() -> correction.runOrHold(append))));
+    via.execute(() -> loop.executeWithLowPriority(() -> afterDelay(append)));
     return handle;
   }
 

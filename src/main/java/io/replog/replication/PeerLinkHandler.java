@@ -8,6 +8,9 @@ public interface PeerLinkHandler {
   /** Begins the reason of a link that has ended because of a certificate. */
   String CERTIFICATES = "the two nodes do not accept each other's certificates: ";
 
+  /** Begins the reason for the end of a link that got no connection. */
+  String CANNOT_CONNECT = "cannot connect: ";
+
   /**
    * Called when another {@link #PROGRESS_BYTES} of a long message have arrived. The peer's
    * heartbeats wait behind that message, so this call is the only sign that the peer is alive.

@@ -73,6 +73,7 @@ class ChartFilesTest {
             .replace("{}", "")
             .replace("by (namespace)", "by (job)")
             .replace("on (pod)", "on (instance)")
+            .replace("on (pod, instance)", "on (instance)")
             .replace("$labels.pod", "$labels.instance");
     assertThat(alerts).contains("ReplogNotWritable").doesNotContain("namespace", "pod");
     check(

@@ -36,6 +36,7 @@ final class LoneMaster implements NodeLoop {
   final SimDisk disk = new SimDisk("master-0");
   MasterNode node;
   Long retainedBytes;
+  Duration retainedAge;
   boolean compacts;
   long wallOffsetMillis = 1_700_000_000_000L;
 
@@ -78,7 +79,7 @@ final class LoneMaster implements NodeLoop {
             Settings.defaults(NodeSettings.Replication.class),
             Records.with(Settings.defaults(NodeSettings.Appends.class), "deduplicationEntries", 1),
             AppendLogMode.OFF,
-            new NodeSettings.Retention(retainedBytes, null, NodeSettings.Retention.NEVER),
+            new NodeSettings.Retention(retainedBytes, retainedAge, NodeSettings.Retention.NEVER),
             new NodeSettings.Streams(streamsEnabled, streamMemory, Duration.ofSeconds(1)),
             compacts,
             null);

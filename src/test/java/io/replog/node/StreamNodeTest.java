@@ -39,6 +39,7 @@ import io.replog.node.api.StreamApi;
 import io.replog.storage.StreamTableFile;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -420,6 +421,67 @@ class StreamNodeTest {
   }
 
   @Test
+  void aRecordOfTheClockAgesNoUseThatTheReserveKeepsOutOfTheLog() {
+    write("read", expiring(200L, null));
+    master.pass(Duration.ofSeconds(150));
+    assertThat(row(StreamRow.CLOCK)).isNotNull();
+    leaveFree(2 * LoneMaster.SEGMENT_BYTES);
+    master.pass(Duration.ofSeconds(2));
+    master.node.streams().renew("read");
+    master.pass(SECOND);
+
+    master.start(true, null);
+    master.pass(Duration.ofSeconds(190));
+    assertThat(row("read")).isNotNull();
+  }
+
+  @Test
+  void recordsOfTheClockMakeNoIdleLogLoseEntries() {
+    master.retainedAge = Duration.ofSeconds(60);
+    master.start(true, null);
+    write("s", expiring(1000L, null));
+    fillSegments();
+    for (int restarts = 0; restarts < 2; restarts++) {
+      master.pass(Duration.ofSeconds(100));
+      master.start(true, null);
+    }
+    assertThat(row(StreamRow.CLOCK)).isNotNull();
+    assertThat(master.node.log().firstSequence()).isEqualTo(1);
+
+    write("other", put(""));
+    master.pass(Duration.ofSeconds(31));
+    assertThat(master.node.log().firstSequence()).isGreaterThan(1);
+  }
+
+  @Test
+  void aMasterWithoutSecondariesFollowsAJumpOfItsClock() {
+    write("s", put(""));
+    master.wallOffsetMillis += Duration.ofHours(8).toMillis();
+    master.pass(Duration.ofSeconds(7));
+
+    write("s", append("a"));
+    assertThat(master.currentTimeMillis() - master.node.log().lastTimestamp()).isBetween(0L, 2000L);
+  }
+
+  @Test
+  void theElectionAfterAJumpHoldsMoreAppendsThanTheQueueOfTheNodeTakes() {
+    write("s", put(""));
+    master.wallOffsetMillis += Duration.ofHours(8).toMillis();
+    master.pass(Duration.ofMillis(4900));
+    master.holdSyncs(true);
+    List<AtomicReference<StreamOutcome>> outcomes = new ArrayList<>();
+    for (int round = 0; round < 5; round++) {
+      IntStream.range(0, 400).forEach(_ -> outcomes.add(send("s", append("a"))));
+      master.pass(Duration.ofMillis(round == 0 ? 600 : 10));
+    }
+    master.holdSyncs(false);
+    master.pass(SECOND);
+
+    assertThat(outcomes).allMatch(outcome -> outcome.get() instanceof Appended);
+    assertThat(master.node.cluster().epoch()).isEqualTo(2);
+  }
+
+  @Test
   void theCountOfForksIsCorrectedOnceTheDiskHasRoom() {
     write("s", put("a"));
     IntStream.range(0, 3).forEach(i -> write("f" + i, fork("s", null, 0)));
@@ -529,9 +591,10 @@ class StreamNodeTest {
     write("s", expiring(10L, null));
     master.pass(Duration.ofSeconds(9));
     master.node.streams().renew("s");
+    master.pass(Duration.ofSeconds(7)); // so the TTL ends before the jump begins a new epoch
     master.wallOffsetMillis += Duration.ofDays(1).toMillis();
 
-    master.pass(Duration.ofMillis(10_999));
+    master.pass(Duration.ofMillis(3_999));
     assertThat(row("s")).isNotNull();
     master.pass(Duration.ofMillis(1));
     assertThat(row("s")).isNull();

@@ -93,7 +93,8 @@ public final class TailCommand extends ReplogCommand {
 
     @Override
     public void onNewCause(ClientException cause) {
-      err.println("replog: the outage has a new cause: " + Failure.message(cause));
+      err.println(
+          "replog: the outage has a new cause: " + Failure.message(cause) + "; reconnecting");
     }
 
     @Override

@@ -76,7 +76,7 @@ public record StreamRow(
 
   /**
    * Returns the row that only records the stream clock. To releases up to 0.6.0 it is a deleted
-   * stream: their masters continue the clock at its time too, and then remove it.
+   * stream: their masters continue the clock at its time too.
    */
   public static StreamRow clock(long millis) {
     return of(CLOCK, 0, StreamSettings.of("text/plain"), null, millis).asGone();

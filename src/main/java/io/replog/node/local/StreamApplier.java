@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -74,6 +75,11 @@ public final class StreamApplier {
   private WeakReference<StreamTable.@Nullable Snapshot> snapshot = new WeakReference<>(null);
 
   private boolean hasClockRow;
+
+  /** The newest entry that only records the clock, and the last other entry before it. */
+  private long clockRecord = -1;
+
+  private long beforeClockRecords;
   private long seenBytes;
   private @Nullable LogCursor cursor;
   private boolean isPartScheduled;
@@ -104,6 +110,16 @@ public final class StreamApplier {
 
   public boolean isEmpty() {
     return table.size() == 0;
+  }
+
+  /**
+   * Returns the newest applied entry that is more than a record of the stream clock, or 0 if a
+   * saved table hides it. Returns nothing while the clock has no row.
+   */
+  public OptionalLong lastBeforeClockRecords() {
+    return hasClockRow
+        ? OptionalLong.of(applied == clockRecord ? beforeClockRecords : applied)
+        : OptionalLong.empty();
   }
 
   public long memoryBytes() {
@@ -234,7 +250,10 @@ public final class StreamApplier {
     snapshot.clear();
     applied = sequence;
     cursor = null;
-    hasClockRow = table.get(StreamRow.CLOCK) != null;
+    StreamRow clock = table.get(StreamRow.CLOCK);
+    hasClockRow = clock != null;
+    clockRecord = clock == null ? -1 : clock.anchor();
+    beforeClockRecords = 0;
     size = table.size() - (hasClockRow ? 1 : 0);
     memoryBytes = table.memoryBytes();
   }
@@ -289,6 +308,11 @@ public final class StreamApplier {
     snapshot.clear();
     for (StreamTable.Applied change : changes) {
       hasClockRow = change.name().equals(StreamRow.CLOCK) ? change.after() != null : hasClockRow;
+    }
+    if (changes.size() == 1 && changes.getFirst().name().equals(StreamRow.CLOCK)) {
+      long previous = frame.first().sequence() - 1;
+      beforeClockRecords = previous == clockRecord ? beforeClockRecords : previous;
+      clockRecord = frame.last().sequence();
     }
     size = table.size() - (hasClockRow ? 1 : 0);
     memoryBytes = table.memoryBytes();

@@ -54,6 +54,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -284,16 +285,17 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
    * @param needed the sequence that a voter must have stored
    */
   boolean mayBeginEpoch(long needed) {
-
+    Predicate<SecondaryReplicator> canVote =
+        one ->
+            replicators.isHealthy(one)
+                && replicators.hasStored(one, needed)
+                && replicators.isQuick(one, 0);
+    boolean needsNoVote = replicators.isWriteQuorum(_ -> false);
     return isServing()
         && window.waitsFor() == null
         && !handover.hasSuccessor()
         && context.health().conditionsOf(context.config().id()).isEmpty()
-        && replicators.isTakeoverQuorum(
-            one ->
-                replicators.isHealthy(one)
-                    && replicators.hasStored(one, needed)
-                    && replicators.isQuick(one, 0));
+        && (needsNoVote || replicators.isTakeoverQuorum(canVote));
   }
 
   /** Saves the time that the end of this epoch would lose. */
@@ -308,6 +310,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     return areClocksSaved
         && appendsWaiting() == 0
         && !appends.hasUnwritten()
+        && !streamWrites.hasUnrecordedUses()
         && mayBeginEpoch(appends.nextSequence() - 1);
   }
 

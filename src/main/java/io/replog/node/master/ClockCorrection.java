@@ -1,10 +1,12 @@
 package io.replog.node.master;
 
+import io.replog.core.Refusal;
 import io.replog.core.SlewedClock;
 import io.replog.node.membership.MasterContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,6 +79,12 @@ public final class ClockCorrection {
     } else {
       request.run();
     }
+  }
+
+  /** Returns the refusal of a further append, or null. Held ones have the limit of waiting ones. */
+  public @Nullable Refusal refusal() {
+    int limit = context.config().appends().maxWaiting();
+    return held.size() >= limit ? new Refusal.Overloaded(limit) : null;
   }
 
   /** Returns whether this node is between its two epochs. It shows itself as the master then. */

@@ -422,6 +422,8 @@ public final class PeerSession {
     boolean isNewCause = isOfCertificate && certificateProblem == null;
     if (isOfCertificate) { // a peer that rejects this node may also just reset the connection
       certificateProblem = why;
+    } else if (why.startsWith(PeerLinkHandler.CANNOT_CONNECT)) {
+      certificateProblem = null;
     }
     if (wasConnected || neverReached || isNewCause) {
       lossLogged = true;

@@ -14,12 +14,17 @@ import java.util.List;
 final class RetentionWindow {
   private final MasterContext context;
   private final LocalLog localLog;
+
+  /** The end of the log when this master began. */
+  private final long adopted;
+
   private long startByAge;
   private long nextSearchNanos;
 
   RetentionWindow(MasterContext context) {
     this.context = context;
     this.localLog = context.localLog();
+    this.adopted = localLog.lastSequence();
     this.nextSearchNanos = context.loop().nanoTime();
   }
 
@@ -79,9 +84,14 @@ final class RetentionWindow {
   /** The search reads the log once for each epoch within the age, so it runs only now and then. */
   private long startByAge(Duration age) {
     long now = context.loop().nanoTime();
-    if (now - nextSearchNanos >= 0) {
+    // records of the stream clock must not make an idle log lose its entries
+    long newest = localLog.streams().lastBeforeClockRecords().orElse(localLog.lastSequence());
+    boolean isKnown =
+        localLog.streams().appliedSequence() >= adopted && newest >= localLog.log().firstSequence();
+    if (now - nextSearchNanos >= 0 && isKnown) {
       nextSearchNanos = now + age.dividedBy(100).toNanos();
-      startByAge = startWithoutOlderThan(SlewedClock.maxMillisIn(age));
+      long idleMillis = localLog.log().elapsedAfter(newest, localLog.epochClocks());
+      startByAge = startWithoutOlderThan(SlewedClock.maxMillisIn(age) + idleMillis);
     }
     return startByAge;
   }

@@ -129,6 +129,7 @@ final class StreamUpkeep {
       scan();
     }
     run();
+    takeClockBack();
     correctCounts();
     aging.tick();
   }
@@ -145,6 +146,25 @@ final class StreamUpkeep {
       if (frame != null) {
         append.accept(frame, _ -> {});
       }
+    }
+  }
+
+  boolean hasUnrecordedUses() {
+    return !uses.isEmpty();
+  }
+
+  /**
+   * Deletes the clock's row while the disks have no room for a use. The next master then begins at
+   * the latest recorded use, instead of finding a stream old whose use it does not know.
+   */
+  private void takeClockBack() {
+    if (hasUnrecordedUses()
+        && headroom.isReached()
+        && mayAppend()
+        && overlay.row(StreamRow.CLOCK) != null) {
+      StreamFrame frame = new StreamFrame(log.nextSequence());
+      frame.delete(StreamRow.CLOCK);
+      append.accept(frame, _ -> {});
     }
   }
 

@@ -156,6 +156,11 @@ public final class StreamWrites {
     return context.config().streams().enabled() && !isReady();
   }
 
+  /** Returns whether the end of this epoch would lose a renewal of a TTL. */
+  public boolean hasUnrecordedUses() {
+    return upkeep.hasUnrecordedUses();
+  }
+
   /** Called before the master ends its epoch by choice. */
   public void recordClock() {
     upkeep.recordClock(true);

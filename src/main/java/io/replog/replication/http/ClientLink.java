@@ -101,7 +101,7 @@ final class ClientLink extends HttpLink {
                   end(
                       failure.getCause() instanceof UnknownHostException unknown
                           ? String.valueOf(unknown.getMessage())
-                          : "cannot connect: " + failure.getCause());
+                          : PeerLinkHandler.CANNOT_CONNECT + failure.getCause());
                   return null;
                 });
   }
@@ -140,7 +140,7 @@ final class ClientLink extends HttpLink {
                     done -> {
                       Throwable cause = done.cause();
                       if (cause != null) {
-                        end("cannot connect: " + cause.getMessage());
+                        end(PeerLinkHandler.CANNOT_CONNECT + cause.getMessage());
                       }
                     });
   }

@@ -430,6 +430,12 @@ public final class SegmentedLog {
     return reader.read(current -> new TimeSearch(reader, current, millis).first());
   }
 
+  /** Returns the milliseconds from an entry of this log to the newest. */
+  public long elapsedAfter(long sequence, ElapsedTime.Gaps gaps) {
+    long last = view.last();
+    return sequence == last ? 0 : ElapsedTime.between(sequence, last, reader::headerAt, gaps);
+  }
+
   /** Returns the milliseconds from the entry before a place to the newest. */
   public long elapsedSince(LogStart place, ElapsedTime.Gaps gaps) {
     LogView current = view;

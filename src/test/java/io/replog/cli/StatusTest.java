@@ -57,6 +57,13 @@ class StatusTest {
   }
 
   @Test
+  void statusNamesTimestampsThatLag() {
+    node.answers(200, JSON, "{\"node\":\"m\",\"role\":\"MASTER\",\"clockOffsetMs\":28800000}");
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString()).contains("timestamps 28800 s behind the master's clock");
+  }
+
+  @Test
   void statusNamesAnExpiringCertificateOnce() {
     node.answers(
         200,

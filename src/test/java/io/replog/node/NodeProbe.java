@@ -4,12 +4,14 @@ import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.Node;
 import io.replog.node.local.StreamApplier;
 import io.replog.node.master.ActiveMaster;
+import io.replog.node.master.ClockCorrection;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.Replicators;
 import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.lang.reflect.Field;
+import java.util.Collection;
 import java.util.UUID;
 
 /** Gives the simulator access to package-private state of a node. */
@@ -26,6 +28,19 @@ public final class NodeProbe {
     Field isScheduled = StreamApplier.class.getDeclaredField("isPartScheduled");
     isScheduled.setAccessible(true);
     isScheduled.set(((LocalNode) node).localLog.streams(), true);
+  }
+
+  /** Returns whether a master holds requests until it has followed a jump of its clock. */
+  public static boolean holdsRequests(Node master) {
+    try {
+      Field correction = MasterNode.class.getDeclaredField("correction");
+      Field held = ClockCorrection.class.getDeclaredField("held");
+      correction.setAccessible(true);
+      held.setAccessible(true);
+      return !((Collection<?>) held.get(correction.get(master))).isEmpty();
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(e.getMessage(), e);
+    }
   }
 
   /** Returns how far a node has replayed its streams. */

@@ -472,10 +472,16 @@ class Invariants implements SimNode.Watcher {
           && position <= upTo
           && other.isSeen()
           && !other.isDelayed()
-          && isNotStronger(waits, append)) {
+          && isNotStronger(waits, append)
+          && !mayBeHeldRetry(node, waits)) {
         throw new Violation("9", waits + " waits although " + append + " is completed");
       }
     }
+  }
+
+  /** A retry has the position of its first attempt, although the master has not begun it yet. */
+  private static boolean mayBeHeldRetry(SimNode node, Operation.Append append) {
+    return append.key() != null && NodeProbe.holdsRequests(node.node());
   }
 
   private static boolean isNotStronger(Operation.Append one, Operation.Append other) {

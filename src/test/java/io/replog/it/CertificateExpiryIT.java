@@ -98,6 +98,14 @@ class CertificateExpiryIT {
           "status answers",
           SOON,
           () -> assertThat(status(node).err()).contains("its certificate has expired"));
+      if (other.equals(secondary)) {
+        secondary.process().stop();
+        Wait.untilAsserted(
+            "the 503 blames no certificate for a node that is down",
+            SOON,
+            () -> assertThat(append(master).expect(503).body()).doesNotContain("certificate"));
+        secondary.start();
+      }
 
       issue(node, healthy);
       Wait.until("the warning ends", SOON, () -> gauge(node, EXPIRING) == 0);
@@ -155,7 +163,7 @@ class CertificateExpiryIT {
     return processes.run(trust, "", "status", "--url", "https://127.0.0.1:" + node.port());
   }
 
-  private static long gauge(TestNode node, String name) {
+  static long gauge(TestNode node, String name) {
     return node.api()
         .get("/prometheus")
         .body()

@@ -23,6 +23,8 @@ class ClocksIT {
   private static final Duration TO_HAPPEN = Duration.ofMinutes(2);
   private static final long NIGHT = Duration.ofHours(8).toMillis();
 
+  private static final String OFFSET = "replog_clock_offset_seconds";
+
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
   @Test
@@ -52,6 +54,10 @@ class ClocksIT {
     Path next = Files.writeString(offset.resolveSibling("next"), "+8h\n");
     Files.move(next, offset, StandardCopyOption.ATOMIC_MOVE);
     Wait.until(
+        "the gauge has the step",
+        TO_HAPPEN,
+        () -> Math.abs(CertificateExpiryIT.gauge(master, OFFSET) - NIGHT / 1000) < 60);
+    Wait.until(
         "a new epoch",
         Duration.ofSeconds(30),
         () -> master.api().cluster().number("epoch") > epoch);
@@ -63,6 +69,7 @@ class ClocksIT {
     Wait.until("a second", TO_HAPPEN, () -> System.currentTimeMillis() + NIGHT > time + 500);
     long mistake = master.api().append("mistake").sequence();
 
+    assertThat(CertificateExpiryIT.gauge(master, OFFSET)).isBetween(-10L, 10L);
     assertThat(cluster.active().id()).isEqualTo(master.id());
     assertThat(master.api().cluster().number("epoch")).isEqualTo(epoch + 1);
     assertThat(master.api().records().get((int) before - 1).number("timestamp"))

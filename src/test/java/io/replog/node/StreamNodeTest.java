@@ -52,6 +52,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The streams of one master, at the moments that a random run of the simulator seldom hits. */
 class StreamNodeTest {
@@ -432,6 +434,59 @@ class StreamNodeTest {
 
     master.start(true, null);
     master.pass(Duration.ofSeconds(190));
+    assertThat(row("read")).isNotNull();
+  }
+
+  /** Reads a stream at the reserve, 150 s after its last recorded use and just after another's. */
+  private void readAtTheReserveAfterAnotherUse() {
+    write("read", expiring(200L, null));
+    write("idle", expiring(200L, null));
+    master.pass(Duration.ofSeconds(150));
+    write("later", expiring(2000L, null));
+    leaveFree(2 * LoneMaster.SEGMENT_BYTES);
+    master.pass(Duration.ofSeconds(2));
+    master.node.streams().renew("read");
+    master.pass(SECOND);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theUseOfAnotherStreamAgesNoUseThatTheReserveKeepsOutOfTheLog(boolean getsRoom) {
+    readAtTheReserveAfterAnotherUse();
+    master.start(true, null);
+    if (getsRoom) {
+      master.disk.setCapacity(Long.MAX_VALUE);
+    }
+    master.pass(Duration.ofSeconds(100));
+    master.start(true, null);
+    master.pass(Duration.ofSeconds(100));
+    assertThat(row("read")).isNotNull();
+
+    master.pass(Duration.ofSeconds(getsRoom ? 45 : 125));
+    assertThat(row("read")).isNull();
+  }
+
+  @Test
+  void oneEntryStandsForAllUsesAtTheReserveAndKeepsNoIdleStreamFromThisMaster() {
+    readAtTheReserveAfterAnotherUse();
+    long last = master.node.log().lastSequence();
+    for (int reads = 0; reads < 8; reads++) {
+      master.node.streams().renew("read");
+      master.node.streams().renew("later");
+      master.pass(Duration.ofSeconds(10));
+    }
+    assertThat(row("idle")).isNull();
+    assertThat(master.node.log().lastSequence()).isEqualTo(last + 1);
+  }
+
+  @Test
+  void aMasterThatHasRecordedItsUsesRenewsNoOtherStreamForItsSuccessor() {
+    readAtTheReserveAfterAnotherUse();
+    master.disk.setCapacity(Long.MAX_VALUE);
+    master.pass(Duration.ofSeconds(16));
+    master.start(true, null);
+    master.pass(Duration.ofSeconds(75));
+    assertThat(row("idle")).isNull();
     assertThat(row("read")).isNotNull();
   }
 

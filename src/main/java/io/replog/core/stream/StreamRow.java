@@ -77,9 +77,19 @@ public record StreamRow(
   /**
    * Returns the row that only records the stream clock. To releases up to 0.6.0 it is a deleted
    * stream: their masters continue the clock at its time too.
+   *
+   * @param renewedMillis see {@link #renewedMillis}; the row keeps it as its id, in seconds
    */
-  public static StreamRow clock(long millis) {
-    return of(CLOCK, 0, StreamSettings.of("text/plain"), null, millis).asGone();
+  public static StreamRow clock(long millis, long renewedMillis) {
+    int seconds = Math.clamp(Math.ceilDiv(renewedMillis, 1000), 0, Integer.MAX_VALUE);
+    return of(CLOCK, seconds, StreamSettings.of("text/plain"), null, millis).asGone();
+  }
+
+  /**
+   * Of the {@link #clock} row: the time from which the next master counts a TTL at the earliest.
+   */
+  public long renewedMillis() {
+    return id * 1000L;
   }
 
   /** Returns the offset after the last append. */

@@ -35,13 +35,14 @@ final class ClockRecord {
   /**
    * Returns the frame that writes or deletes the row, or null.
    *
-   * @param isLast whether the epoch is about to end
+   * @param row as it should be now
+   * @param isUrgent whether the write cannot wait for its interval
    */
-  @Nullable StreamFrame frame(long sequence, long nowMillis, boolean hasRow, boolean isLast) {
+  @Nullable StreamFrame frame(long sequence, StreamRow row, boolean hasRow, boolean isUrgent) {
     StreamFrame frame = new StreamFrame(sequence);
     long interval = Math.max(MIN_INTERVAL_MILLIS, shortestMillis / RECORDS_PER_LIMIT);
-    if (isNeeded() && (isLast || nowMillis - recordedMillis > interval)) {
-      frame.state(StreamRow.clock(nowMillis));
+    if (isNeeded() && (isUrgent || row.usedMillis() - recordedMillis > interval)) {
+      frame.state(row);
     } else if (!isNeeded() && hasRow) {
       frame.delete(StreamRow.CLOCK);
     }

@@ -50,6 +50,8 @@ public final class StreamOverlay {
   /** The producers and readers of all versions. */
   private long members;
 
+  private long latestUseMillis;
+
   public StreamOverlay(LocalLog localLog) {
     this.localLog = localLog;
   }
@@ -106,6 +108,11 @@ public final class StreamOverlay {
     return version == null ? 0 : version.sequence();
   }
 
+  /** Returns the highest {@code used} that this master has written. */
+  long latestUseMillis() {
+    return latestUseMillis;
+  }
+
   /** Returns the memory of the table once it has these rows; rather too much than too little. */
   long memoryBytes() {
     dropApplied();
@@ -118,6 +125,7 @@ public final class StreamOverlay {
         (name, row) -> {
           Version version = new Version(row, lastSequence);
           members += version.members();
+          latestUseMillis = Math.max(latestUseMillis, row == null ? 0 : row.usedMillis());
           forget(unwritten.putLast(name, version));
         });
     if (bytes > 0) {

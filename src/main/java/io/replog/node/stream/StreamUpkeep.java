@@ -129,7 +129,7 @@ final class StreamUpkeep {
       scan();
     }
     run();
-    takeClockBack();
+    renewAllForSuccessor();
     correctCounts();
     aging.tick();
   }
@@ -142,7 +142,9 @@ final class StreamUpkeep {
   void recordClock(boolean isLast) {
     if (mayAppend() && log.refusalOfAll() == null && !headroom.isReached() && uses.isEmpty()) {
       boolean hasRow = overlay.row(StreamRow.CLOCK) != null;
-      StreamFrame frame = lastScan.frame(log.nextSequence(), clock.millis(), hasRow, isLast);
+      StreamRow row = StreamRow.clock(clock.millis(), uses.renewedMillis());
+      boolean isUrgent = isLast || recordedRenewalMillis() > row.renewedMillis();
+      StreamFrame frame = lastScan.frame(log.nextSequence(), row, hasRow, isUrgent);
       if (frame != null) {
         append.accept(frame, _ -> {});
       }
@@ -154,27 +156,34 @@ final class StreamUpkeep {
   }
 
   /**
-   * Deletes the clock's row while the disks have no room for a use. The next master then begins at
-   * the latest recorded use, instead of finding a stream old whose use it does not know.
+   * Writes one entry instead of the uses for which the disks have no room. The next master cannot
+   * know which streams were used, so it begins all TTLs anew. The row has no {@code used}, because
+   * a master up to 0.6.0 would only find the streams older.
    */
-  private void takeClockBack() {
-    if (hasUnrecordedUses()
-        && headroom.isReached()
+  private void renewAllForSuccessor() {
+    long startMillis = Math.max(latestUseMillis, overlay.latestUseMillis());
+    if (uses.areAgedBy(startMillis)
+        && recordedRenewalMillis() < startMillis
         && mayAppend()
-        && overlay.row(StreamRow.CLOCK) != null) {
+        && !mayRecordUse()) {
       StreamFrame frame = new StreamFrame(log.nextSequence());
-      frame.delete(StreamRow.CLOCK);
+      frame.state(StreamRow.clock(0, startMillis));
       append.accept(frame, _ -> {});
     }
+  }
+
+  private long recordedRenewalMillis() {
+    StreamRow row = overlay.row(StreamRow.CLOCK);
+    return row == null ? 0 : row.renewedMillis();
   }
 
   /** Restarts the TTL of a stream that a client has read, or has tried to write. */
   void renew(String name) {
     StreamRow row = hasEnded ? null : overlay.row(name);
     if (row != null
-        && row.settings().ttlSeconds() != null
+        && row.settings().ttlSeconds() instanceof Long ttlSeconds
         && (!isReady || rulesAt(clock.millis()).renew(row) != null)) {
-      uses.add(name, clock.millis());
+      uses.add(row, ttlSeconds * 1000, clock.millis());
       schedule();
     }
   }
@@ -214,6 +223,7 @@ final class StreamUpkeep {
     applier.scan(
         row -> {
           latestUseMillis = Math.max(latestUseMillis, row.usedMillis());
+          lastScan.visit(row);
           count(surplus, row.name(), row.forks());
           if (row.settings().fork() != null) {
             count(surplus, row.settings().fork().source(), -1);
@@ -226,7 +236,7 @@ final class StreamUpkeep {
           surplus.values().removeIf(count -> count < 0); // an import may lack the source
           surplus.forEach(overlay::recount);
           clock.start(latestUseMillis);
-          uses.dateAll(latestUseMillis);
+          uses.dateAll(latestUseMillis, recordedRenewalMillis());
           isReady = true;
         });
   }

@@ -26,6 +26,8 @@ class DocsTest {
   private static final Pattern CODE = Pattern.compile("`[^`\n]*`");
   private static final Pattern NAME_OF_CODE =
       Pattern.compile("`([A-Z][a-z]+[A-Z]\\w*)(?:[.#](\\w+)(?:\\(\\))?)?`");
+  private static final Pattern NAME_OF_TEST =
+      Pattern.compile("`([A-Z]\\w*)#(\\w+)`|`([A-Z]\\w*(?:Test|IT))`");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.+)$");
   private static final Pattern MENTION = Pattern.compile("\\bdocs/[\\w/-]+\\.md(#[\\w-]+)?");
   private static final Path README = Path.of("README.md");
@@ -128,6 +130,34 @@ class DocsTest {
           .forEach(name -> unknown.add(document + " names " + name.group()));
     }
     assertThat(unknown).isEmpty();
+  }
+
+  /** A mention in another file does not count here: the named class must declare the method. */
+  @Test
+  void everyTestThatThePageOnTestingNamesExists() throws IOException {
+    List<Path> sources = TidyTest.files(file -> file.startsWith("src/test/java"));
+    List<MatchResult> names =
+        NAME_OF_TEST.matcher(prose(Path.of("docs/internals/testing.md"))).results().toList();
+    assertThat(names).anyMatch(name -> name.group(2) != null);
+    List<String> unknown = new ArrayList<>();
+    for (MatchResult name : names) {
+      String file = (name.group(1) == null ? name.group(3) : name.group(1)) + ".java";
+      boolean exists = false;
+      for (Path source : sources.stream().filter(one -> one.endsWith(file)).toList()) {
+        exists |= name.group(2) == null || declares(source, name.group(2));
+      }
+      if (!exists) {
+        unknown.add(name.group());
+      }
+    }
+    assertThat(unknown).isEmpty();
+  }
+
+  /** The formatter indents the declaration of a method by two spaces, and every call by more. */
+  private static boolean declares(Path source, String method) throws IOException {
+    return Pattern.compile("(?m)^  [\\w@][^=(\n]* " + method + "\\(")
+        .matcher(Files.readString(source, UTF_8))
+        .find();
   }
 
   /** A reader may copy an example into a file of tokens, and everybody knows the example. */

@@ -245,6 +245,22 @@ class ReadTest {
   }
 
   @Test
+  void onlyAMajorityReadWaitsUntilAnEntryOfAnEarlierMasterIsReplaced() {
+    node.append("a");
+    node.appendUncommitted("of an earlier master");
+
+    assertThat(api.get("/messages?atLeast=2&wait=20000").json())
+        .containsEntry("messages", List.of("a", "of an earlier master"));
+    CompletableFuture<Answer> read =
+        api.later(api.request("/messages?concern=majority&atLeast=2&wait=20000").build());
+    await().until(() -> node.listeners() == 1);
+    node.cutAfter(1);
+    node.append("my own");
+
+    assertThat(read.join().json()).containsEntry("messages", List.of("a", "my own"));
+  }
+
+  @Test
   void aReadReturnsWhenTheNodeHasCaughtUp() {
     CompletableFuture<Answer> read =
         api.later(api.request("/messages?atLeast=2&wait=20000").build());

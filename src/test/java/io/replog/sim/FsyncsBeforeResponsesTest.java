@@ -45,10 +45,13 @@ class FsyncsBeforeResponsesTest {
   }
 
   @Test
-  void anAppendWithoutJournalCompletesBeforeAnyFsync() {
+  void anAppendWithoutJournalCompletesBeforeAnyFsyncAndStillReachesEveryDisk() {
     List<Integer> synced = append(new WriteConcern.All(), false);
 
     assertThat(synced).hasSize(APPENDS).contains(0);
+    assertThat(cluster.nodes())
+        .hasSize(3)
+        .allMatch(node -> isOnMedium(node, "<message %d>".formatted(APPENDS - 1)));
   }
 
   /** Appends messages. Returns for each of them how many disks had it when its append completed. */

@@ -13,20 +13,8 @@ keywords:
   - replication
   - consensus
   - durable
-# src/build/package replaces OWNER
-home: https://github.com/OWNER/replog
-sources:
-  - https://github.com/OWNER/replog
-maintainers:
-  - name: OWNER
-    url: https://github.com/OWNER
 # src/main/resources/pages/icon.svg
 icon: data:image/svg+xml;base64,PHN2ZyB4bWxucz0iaHR0cDovL3d3dy53My5vcmcvMjAwMC9zdmciIHZpZXdCb3g9IjAgMCAzMiAzMiI+PHJlY3Qgd2lkdGg9IjMyIiBoZWlnaHQ9IjMyIiByeD0iNyIgZmlsbD0iIzFmNWZiZiIvPjxnIGZpbGw9IiNmZmYiPjxyZWN0IHg9IjYiIHk9IjciIHdpZHRoPSIyMCIgaGVpZ2h0PSI0IiByeD0iMiIvPjxyZWN0IHg9IjYiIHk9IjE0IiB3aWR0aD0iMjAiIGhlaWdodD0iNCIgcng9IjIiIG9wYWNpdHk9Ii44Ii8+PHJlY3QgeD0iNiIgeT0iMjEiIHdpZHRoPSIxMiIgaGVpZ2h0PSI0IiByeD0iMiIgb3BhY2l0eT0iLjYiLz48L2c+PC9zdmc+
 annotations:
   artifacthub.io/category: streaming-messaging
   artifacthub.io/license: Apache-2.0
-  artifacthub.io/links: |
-    - name: Documentation
-      url: https://github.com/OWNER/replog/tree/main/docs
-    - name: Operations by symptom
-      url: https://github.com/OWNER/replog/blob/main/docs/operations.md#on-kubernetes

@@ -18,6 +18,7 @@ import io.replog.node.api.Faults;
 import io.replog.node.api.NodeStats;
 import io.replog.node.api.StreamApi;
 import io.replog.node.evidence.EvidenceKeys;
+import io.replog.node.health.MasterReadiness;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
@@ -94,12 +95,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   private final SecondaryRegistry registry;
   private final MemberDiscovery memberDiscovery;
   private final Removals removals;
+  private final MasterReadiness readiness;
   private volatile ClusterView view;
   private volatile Load load = new Load(0, Map.of(), 0);
   private volatile boolean stopped;
   private volatile boolean mayHandOver;
-  private volatile boolean isSickStandby;
-  private volatile boolean isReady;
   private StreamApi.@Nullable Hold streamHold;
   private CompactionApi.@Nullable Status shownCompaction;
 
@@ -143,6 +143,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     this.correction = new ClockCorrection(phases);
     this.registry = new SecondaryRegistry(context);
     this.removals = new Removals(context);
+    this.readiness = new MasterReadiness(context.kept()::isReady);
     context.secondaries(
         new SecondarySessions((url, node) -> newSession(url, node, transport, this)));
     this.memberDiscovery =
@@ -237,12 +238,8 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     boolean changed = !now.equalsIgnoringContact(view) || !Objects.equals(hold, streamHold);
     view = now;
     mayHandOver = phases.phase() instanceof ActiveMaster active && active.mayHandOver();
-    isSickStandby = now.active() != null && health.shouldLeaveClientsTo(now.active().node());
-    isReady =
-        now.active() != null
-            && (now.role() == NodeRole.MASTER
-                ? now.readOnlyReason() != ClusterView.ReadOnlyReason.NOT_ACTIVE || mayHandOver
-                : now.membership().committed().version() > 0 && !isSickStandby);
+    readiness.update(
+        now, mayHandOver, now.active() != null && health.shouldLeaveClientsTo(now.active().node()));
     streamHold = hold;
     changed |= !Objects.equals(compaction(), shownCompaction);
     shownCompaction = compaction();
@@ -657,20 +654,21 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     return null;
   }
 
-  /**
-   * Returns whether this node is the active master, or knows the active master and can forward
-   * requests to it. The master of a new cluster accepts appends only after the first configuration
-   * is committed, so neither the master nor a standby is ready before that. A master that loses its
-   * quorum later stays ready, since it still serves reads.
-   */
   @Override
   public boolean isReady() {
-    return isReady && (role() == NodeRole.MASTER || context.kept().isReady());
+    return readiness.isReady();
   }
 
   @Override
-  public boolean isSickStandby() {
-    return isSickStandby;
+  public boolean passesReadinessProbe() {
+    return readiness.passesProbe(this::cluster);
+  }
+
+  /**
+   * Gives the readiness probe the rules of a Kubernetes Service. Call it before the first probe.
+   */
+  public void placeBehind(MasterReadiness.Service service) {
+    readiness.placeBehind(service);
   }
 
   @Override

@@ -5,7 +5,6 @@ import io.micronaut.context.ApplicationContextBuilder;
 import io.replog.cluster.kubernetes.KubernetesCluster;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
-import io.replog.http.admin.ServiceReadiness;
 import io.replog.http.connection.ConnectionDrain;
 import io.replog.http.connection.ConnectionRelay;
 import io.replog.http.response.OpenResponses;
@@ -13,6 +12,7 @@ import io.replog.http.settings.ProxyTimeouts;
 import io.replog.node.MasterNode;
 import io.replog.node.SecondaryNode;
 import io.replog.node.api.Node;
+import io.replog.node.health.MasterReadiness;
 import io.replog.node.membership.ClusterEnvironment;
 import io.replog.storage.DataDirectory;
 import java.net.InetSocketAddress;
@@ -33,8 +33,7 @@ final class KubernetesLifecycle implements ProcessLifecycle {
   /** Null for a secondary, which does not use the API. */
   private final @Nullable KubernetesCluster cluster;
 
-  // Both are null unless this node is a master behind a Kubernetes Service
-  private final @Nullable ServiceReadiness readiness;
+  /** Null unless this node is a master behind a Kubernetes Service. */
   private volatile @Nullable KubernetesReporter reporter;
 
   KubernetesLifecycle(NodeSettings settings, NodeSettings.Kubernetes kubernetes, NodeTrust trust) {
@@ -44,23 +43,17 @@ final class KubernetesLifecycle implements ProcessLifecycle {
     this.cluster = settings.kind() == NodeKind.MASTER ? new KubernetesCluster(kubernetes) : null;
     this.handover =
         new DirectoryHandover(settings.data(), kubernetes.replacedWithin(), settings.advertise());
-    this.readiness =
-        kubernetes.clientService() == null
-            ? null
-            : new ServiceReadiness(
-                System::nanoTime, () -> reporter != null && reporter.doOthersServe());
   }
 
   @Override
   public ProxyTimeouts proxyTimeouts() {
-    return readiness == null ? ProxyTimeouts.DEFAULT : ProxyTimeouts.BEHIND_SERVICE;
+    return kubernetes.clientService() == null
+        ? ProxyTimeouts.DEFAULT
+        : ProxyTimeouts.BEHIND_SERVICE;
   }
 
   @Override
   public void configure(ApplicationContextBuilder context, Map<String, Object> properties) {
-    if (readiness != null) {
-      context.singletons(readiness);
-    }
     if (cluster != null) {
       context.environments(KubernetesCluster.ENVIRONMENT);
       properties.putAll(cluster.properties());
@@ -87,12 +80,12 @@ final class KubernetesLifecycle implements ProcessLifecycle {
 
   @Override
   public void onCreated(ApplicationContext context, Node node, boolean knowsMembers) {
-    if (readiness == null || !(node instanceof MasterNode master)) {
+    if (kubernetes.clientService() == null || !(node instanceof MasterNode master)) {
       return;
     }
-    if (knowsMembers) {
-      readiness.onStartedWithLog();
-    }
+    master.placeBehind(
+        new MasterReadiness.Service(
+            knowsMembers, System::nanoTime, () -> reporter != null && reporter.doOthersServe()));
     InetSocketAddress predecessor = handover.predecessor();
     if (predecessor != null) {
       context.getBean(ConnectionDrain.class).expectRelay(predecessor.getAddress());

@@ -13,7 +13,6 @@ import io.replog.node.api.Node;
 import jakarta.inject.Singleton;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
@@ -25,22 +24,18 @@ import org.reactivestreams.Publisher;
 final class ClusterHealth implements HealthIndicator {
   private final Node node;
   private final BeanProvider<SelfRegistration> registration;
-  private final @Nullable ServiceReadiness service;
 
   /**
    * @param registration present if this node registers itself at the master
-   * @param service null unless this node is a master behind a Kubernetes Service
    */
-  ClusterHealth(
-      Node node, BeanProvider<SelfRegistration> registration, @Nullable ServiceReadiness service) {
-    this.service = service;
+  ClusterHealth(Node node, BeanProvider<SelfRegistration> registration) {
     this.node = node;
     this.registration = registration;
   }
 
   @Override
   public Publisher<HealthResult> getResult() {
-    boolean takesRequests = node.isReady();
+    boolean isReady = node.passesReadinessProbe();
     ClusterView view = node.cluster();
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("node", view.node());
@@ -56,10 +51,6 @@ final class ClusterHealth implements HealthIndicator {
     if (view.discovery() != null) {
       details.put("discovery", view.discovery());
     }
-    boolean isReady =
-        service == null
-            ? takesRequests
-            : service.isReady(view, takesRequests) && !node.isSickStandby();
     return Publishers.just(
         HealthResult.builder("cluster", isReady ? HealthStatus.UP : HealthStatus.DOWN)
             .details(details)

@@ -10,12 +10,12 @@ public interface Lifecycle {
    */
   boolean isAlive();
 
-  /** Readiness probe: returns whether this node may get requests. */
+  /** Returns whether this node may get requests. The gauge {@code replog_ready} shows it. */
   boolean isReady();
 
-  /** Returns whether this standby's disk is stalled or full, and the active master's is not. */
-  default boolean isSickStandby() {
-    return false;
+  /** Readiness probe: like {@link #isReady}, except on a master behind a Kubernetes Service. */
+  default boolean passesReadinessProbe() {
+    return isReady();
   }
 
   /** Returns whether this master is sick, and has found a standby to take its place. */

@@ -40,6 +40,29 @@ public final class Views {
         List.of());
   }
 
+  /** Returns the same view with a known active master. */
+  public static ClusterView led(ClusterView view) {
+    return new ClusterView(
+        view.clusterId(),
+        view.node(),
+        view.role(),
+        view.readOnlyReason(),
+        view.readOnlyDetail(),
+        view.epoch(),
+        view.firstSequence(),
+        view.lastSequence(),
+        view.committedSequence(),
+        new ClusterView.Active("active", "http://active"),
+        view.quorum(),
+        view.membership(),
+        view.nodes(),
+        view.deduplication(),
+        view.masters(),
+        view.discovery(),
+        view.lossForecast(),
+        view.conditions());
+  }
+
   public static ClusterView.Secondary secondary(String id, ReplicationState state, long last) {
     return new ClusterView.Secondary(
         id, "http://" + id, NodeStatus.HEALTHY, true, state, last, 0, 0L);

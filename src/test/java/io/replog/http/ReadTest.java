@@ -8,7 +8,7 @@ import io.micronaut.http.HttpRequest;
 import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.http.Api.Answer;
-import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadParameters;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReadPermit;
 import java.net.Socket;
@@ -213,7 +213,7 @@ class ReadTest {
   @CsvSource({"60000, 45000", "45001, 45000", "44999, 44999", "0, 0"})
   void theLongestPollEndsBeforeProxiesTimeOut(long requestedMs, long waitedMs) {
     assertThat(
-            ReadQuery.ofList(HttpRequest.GET("/messages?wait=" + requestedMs), Show.ENTRIES)
+            ReadParameters.ofList(HttpRequest.GET("/messages?wait=" + requestedMs), Show.ENTRIES)
                 .maxWait())
         .hasMillis(waitedMs);
   }

@@ -12,7 +12,7 @@ import io.replog.http.append.AppendBodyReader;
 import io.replog.http.append.AppendFormat;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
-import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadParameters;
 import io.replog.http.request.QueryParameters;
 import io.replog.node.api.Faults;
 import java.util.Arrays;
@@ -57,7 +57,7 @@ public final class RequestFuzz {
       case 2 -> SecondaryBody.read(bytes);
       case 3 -> ManualEntryBody.read(bytes);
       case 4 -> QueryParameters.parse("from", new String(bytes, UTF_8), 1, Long.MAX_VALUE);
-      case 5 -> ReadQuery.ofList(HttpRequest.GET("/messages?" + encoded(bytes)), Show.ENTRIES);
+      case 5 -> ReadParameters.ofList(HttpRequest.GET("/messages?" + encoded(bytes)), Show.ENTRIES);
       default ->
           QueryParameters.of(HttpRequest.GET("/frames?" + encoded(bytes)), List.of("from", "upTo"));
     }

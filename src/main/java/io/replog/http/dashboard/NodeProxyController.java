@@ -20,7 +20,7 @@ import io.replog.core.stream.StreamName;
 import io.replog.http.admin.FaultsBody;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
-import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadParameters;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
@@ -80,7 +80,7 @@ final class NodeProxyController {
       path += "&sparse=true";
     }
     if (query.has("show")) {
-      path += "&show=" + ReadQuery.show(query, Show.ENTRIES);
+      path += "&show=" + ReadParameters.show(query, Show.ENTRIES);
     }
     return proxy.get(request, id, path, wait);
   }

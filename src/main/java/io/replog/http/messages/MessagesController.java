@@ -21,21 +21,28 @@ import io.replog.http.read.EntryListSource;
 import io.replog.http.read.ListResponses;
 import io.replog.http.read.MessageWait;
 import io.replog.http.read.ReadBarrier;
-import io.replog.http.read.ReadBarrier.Bounds;
-import io.replog.http.read.ReadQuery;
+import io.replog.http.read.ReadParameters;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.read.SparsePage;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
+import io.replog.node.read.Bounds;
+import io.replog.node.read.ReadQuery;
+import io.replog.node.read.ReadStep;
+import io.replog.node.read.WaitRules;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the log as a list or as a live stream of server-sent events. */
+/**
+ * Serves the log as a list or as a live stream of server-sent events. {@link WaitRules} chooses the
+ * steps of a read, and this class takes them.
+ */
 @Controller("/messages")
 final class MessagesController {
   private final Node node;
+  private final WaitRules rules;
   private final ReadBarrier barrier;
   private final ListResponses lists;
   private final ReadableLog log;
@@ -52,6 +59,11 @@ final class MessagesController {
       CursorLocator cursors,
       HttpSettings settings) {
     this.node = node;
+    this.rules =
+        new WaitRules(
+            System::nanoTime,
+            () -> node.log().firstSequence(),
+            () -> node.watermarks().committedSequence());
     this.barrier = barrier;
     this.lists = lists;
     this.log = log;
@@ -69,59 +81,61 @@ final class MessagesController {
     Show byDefault = format == MessageFormat.JSON ? jsonShows : Show.ENTRIES;
     ReadQuery query =
         format == MessageFormat.EVENTS
-            ? ReadQuery.ofTail(request)
-            : ReadQuery.ofList(request, byDefault);
-    Long last = query.last();
-    if (last != null) {
-      return barrier.read(
-          query.atLeast() == null ? query.withoutWaiting() : query,
-          connection,
-          bounds ->
-              (query.showsMessages() && bounds.manualEntries().isEmpty()
-                      ? log.startOfLastMessages(query, bounds.last(), connection)
-                      : log.startNear(bounds.last() - last + 1, query, connection))
-                  .thenCompose(started -> respondWithLast(started, format, bounds, connection)));
-    }
-    return log.start(query, connection)
-        .thenCompose(started -> respond(started, format, connection));
+            ? ReadParameters.ofTail(request)
+            : ReadParameters.ofList(request, byDefault);
+    return take(
+        format == MessageFormat.EVENTS ? rules.tail(query) : rules.list(query), format, connection);
   }
 
-  /** A list ends where its count began, unless it has to wait for its first entry. */
-  private CompletableFuture<HttpResponse<?>> respondWithLast(
-      ReadQuery query, MessageFormat format, Bounds bounds, ClientConnection connection) {
-    boolean waits = query.from() > bounds.last() && query.maxWait().isPositive();
-    return (format == MessageFormat.EVENTS || waits
-            ? respond(query, format, connection)
-            : list(query, null, format, bounds, connection))
-        .thenApply(response -> response);
+  /** Takes a step and those that follow from it. */
+  private CompletableFuture<? extends HttpResponse<?>> take(
+      ReadStep step, MessageFormat format, ClientConnection connection) {
+    return switch (step) {
+      case ReadStep.Await(var query, var next) ->
+          barrier.read(query, connection, bounds -> take(next.apply(bounds), format, connection));
+      case ReadStep.FindStart(var query, var next) ->
+          log.start(query, connection)
+              .thenCompose(started -> take(next.apply(started), format, connection));
+      case ReadStep.FindNear(var query, long sequence, var next) ->
+          log.startNear(sequence, query, connection)
+              .thenCompose(started -> take(next.apply(started), format, connection));
+      case ReadStep.FindLastMessages(var query, long upTo, var next) ->
+          log.startOfLastMessages(query, upTo, connection)
+              .thenCompose(started -> take(next.apply(started), format, connection));
+      case ReadStep.FindTime(var query, var next) ->
+          log.search(query, connection)
+              .thenComposeAsync(
+                  found -> take(next.apply(found), format, connection), connection::execute);
+      case ReadStep.FindCursor find ->
+          cursors
+              .locate(find.cursor(), find.query(), connection)
+              .thenComposeAsync(
+                  location -> onLocated(find, location, format, connection), connection::execute);
+      case ReadStep.SendList(var query, var hashBefore, var bounds) ->
+          list(query, hashBefore, format, bounds, connection);
+      case ReadStep.SendTail(var query) -> tail(query, connection);
+    };
   }
 
-  private CompletableFuture<? extends HttpResponse<?>> respond(
-      ReadQuery query, MessageFormat format, ClientConnection connection) {
-    if (format == MessageFormat.EVENTS) {
-      return tail(query, connection);
-    }
-    if (query.since() != null && query.showsMessages()) {
-      return startSince(query, connection)
-          .thenCompose(started -> awaitList(started, null, format, connection));
-    }
-    if (query.since() != null) {
-      long deadline = System.nanoTime() + query.maxWait().toNanos();
-      return listSince(
-          query.atLeast() == null ? query.withoutWaiting() : query, deadline, format, connection);
-    }
-    Cursor after = query.after();
-    return after == null
-        ? awaitList(query, null, format, connection)
-        : listAfter(after, query, format, connection);
+  private CompletableFuture<? extends HttpResponse<?>> onLocated(
+      ReadStep.FindCursor find,
+      Location location,
+      MessageFormat format,
+      ClientConnection connection) {
+    ReadStep ifUnknown = find.ifUnknown();
+    return switch (location) {
+      case Found found -> take(find.ifFound().apply(found.hash()), format, connection);
+      case Location.Truncated truncated ->
+          CompletableFuture.completedFuture(truncated.problem().response());
+      case Location.Unknown unknown ->
+          ifUnknown == null
+              ? CompletableFuture.completedFuture(unknown.problem().response())
+              : take(ifUnknown, format, connection);
+    };
   }
 
   private CompletableFuture<? extends HttpResponse<?>> tail(
       ReadQuery query, ClientConnection connection) {
-    if (query.since() != null) {
-      return startSince(query, connection)
-          .thenApply(started -> tails.open(started, null, connection));
-    }
     Cursor after = query.after();
     if (after == null) {
       return CompletableFuture.completedFuture(tails.open(query, null, connection));
@@ -137,87 +151,6 @@ final class MessagesController {
             connection::execute);
   }
 
-  /**
-   * Returns the query with the first sequence for a reader that skips older entries. A rollback can
-   * put newer entries in the place of uncommitted ones.
-   */
-  private CompletableFuture<ReadQuery> startSince(ReadQuery query, ClientConnection connection) {
-    long uncommitted = Math.max(query.from(), node.watermarks().committedSequence() + 1);
-    return log.search(query, connection)
-        .thenApplyAsync(
-            found -> query.at(Math.min(found, uncommitted), query.maxWait()), connection::execute);
-  }
-
-  /**
-   * Responds with the entries since a time. If the read concern shows none, it waits and searches
-   * again, because the entries that arrive may still be older.
-   */
-  private CompletableFuture<HttpResponse<?>> listSince(
-      ReadQuery query, long deadlineNanos, MessageFormat format, ClientConnection connection) {
-    return barrier.read(
-        query,
-        connection,
-        bounds ->
-            log.search(query, connection)
-                .thenComposeAsync(
-                    found -> {
-                      Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
-                      // a wait that has ended early without new entries means that the node stops
-                      boolean mayWait =
-                          query.atLeast() == null
-                              && left.isPositive()
-                              && (query.maxWait().isZero() || found != query.from());
-                      if (found > bounds.last() && mayWait) {
-                        return listSince(query.at(found, left), deadlineNanos, format, connection);
-                      }
-                      long from =
-                          Math.min(found, Math.max(bounds.last() + 1, node.log().firstSequence()));
-                      return list(query.at(from, Duration.ZERO), null, format, bounds, connection)
-                          .thenApply(response -> response);
-                    },
-                    connection::execute));
-  }
-
-  /**
-   * Responds with the entries after a cursor. If this node cannot tell yet whether its log contains
-   * the cursor's entry, it waits for a commit at that sequence and then looks once more.
-   */
-  private CompletableFuture<HttpResponse<?>> listAfter(
-      Cursor after, ReadQuery query, MessageFormat format, ClientConnection connection) {
-    return cursors
-        .locate(after, query, connection)
-        .thenComposeAsync(
-            location ->
-                switch (location) {
-                  case Found found -> awaitList(query, found.hash(), format, connection);
-                  case Location.Truncated truncated ->
-                      CompletableFuture.completedFuture(truncated.problem().response());
-                  case Location.Unknown unknown when query.maxWait().isZero() ->
-                      CompletableFuture.completedFuture(unknown.problem().response());
-                  case Location.Unknown unknown ->
-                      barrier.read(
-                          query.waitingForCommit(after),
-                          connection,
-                          bounds -> listAfter(after, query.withoutWaiting(), format, connection));
-                },
-            connection::execute);
-  }
-
-  /** Responds with a list when the barrier allows it. {@link MessageWait} waits for a message. */
-  private CompletableFuture<HttpResponse<?>> awaitList(
-      ReadQuery query, @Nullable Hash hash, MessageFormat format, ClientConnection connection) {
-    return barrier.read(
-        query.showsMessages() && query.atLeast() == null ? query.withoutWaiting() : query,
-        connection,
-        bounds -> list(query, hash, format, bounds, connection));
-  }
-
-  /**
-   * Responds with a list.
-   *
-   * @param hash hash of the entry before the first one, which the log must still contain; null if
-   *     the client named a sequence instead of a cursor
-   */
   private CompletableFuture<? extends HttpResponse<?>> list(
       ReadQuery query,
       @Nullable Hash hash,

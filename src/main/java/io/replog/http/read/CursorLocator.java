@@ -12,6 +12,7 @@ import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node;
+import io.replog.node.read.ReadQuery;
 import io.replog.storage.log.RollbackFile.Truncation;
 import io.replog.storage.log.SegmentedLog;
 import jakarta.inject.Singleton;

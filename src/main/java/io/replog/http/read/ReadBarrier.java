@@ -11,9 +11,9 @@ import io.replog.http.response.Permits;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node;
-import io.replog.node.api.Node.Watermarks;
+import io.replog.node.read.Bounds;
+import io.replog.node.read.ReadQuery;
 import jakarta.inject.Singleton;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -21,10 +21,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Decides when {@code MessagesController} may answer a read, and up to which sequence. A
- * linearizable read first confirms with a quorum that this node is the active master. A read with
- * {@code wait} waits until the log has the requested entry or the time is over. Waiting reads use
- * callbacks; they neither block a thread nor poll.
+ * Holds a read of {@code MessagesController} until it may be answered. A linearizable read first
+ * confirms with a quorum that this node is the active master. A read with {@code wait} waits until
+ * the log has the requested entry or the time is over. Waiting reads use callbacks; they neither
+ * block a thread nor poll.
  */
 @Singleton
 public final class ReadBarrier {
@@ -39,16 +39,6 @@ public final class ReadBarrier {
     this.node = node;
     this.openResponses = openResponses;
   }
-
-  /**
-   * The part of the log that a response may show.
-   *
-   * @param last last sequence that the read concern shows
-   * @param committed the committed sequence
-   * @param manualEntries messages of {@code POST /replicate}, shown instead of the log; empty on a
-   *     node that belongs to a cluster
-   */
-  public record Bounds(long last, long committed, List<String> manualEntries) {}
 
   /**
    * Waits until a read may be answered.
@@ -168,24 +158,12 @@ public final class ReadBarrier {
   }
 
   private boolean hasRequestedEntry(ReadQuery query, long readIndex) {
-    Long atLeast = query.atLeast();
-    Long since = query.since();
-    if (atLeast == null && since != null && node.log().lastTimestamp() < since) {
-      return false;
-    }
-    return bounds(query.concern(), readIndex).last() >= (atLeast == null ? query.from() : atLeast);
+    return query.hasRequestedEntry(
+        () -> node.log().lastTimestamp(), () -> bounds(query.concern(), readIndex).last());
   }
 
   private Bounds bounds(ReadConcern concern, long readIndex) {
-    List<String> manualEntries = node.manualEntries();
-    Watermarks marks = node.watermarks();
-    long committed = Math.max(readIndex, marks.committedSequence());
-    if (concern != ReadConcern.LOCAL) {
-      return new Bounds(committed, committed, List.of());
-    }
-    return manualEntries.isEmpty()
-        ? new Bounds(marks.lastSequence(), committed, manualEntries)
-        : new Bounds(manualEntries.size(), committed, manualEntries);
+    return Bounds.of(concern, readIndex, node.manualEntries(), node.watermarks());
   }
 
   private static Problem behind(long atLeast, long last) {

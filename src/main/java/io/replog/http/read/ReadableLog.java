@@ -18,6 +18,7 @@ import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.Node;
+import io.replog.node.read.ReadQuery;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import jakarta.inject.Named;

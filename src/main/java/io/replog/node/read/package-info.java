@@ -1,6 +1,7 @@
 /**
  * The rules of reads on every role: {@link io.replog.node.read.ReadIndex} confirms that a node is
  * current, and {@link io.replog.node.read.Renewals} keeps the streams that are read from expiring.
+ * {@link io.replog.node.read.WaitRules} says for what a read of messages waits.
  */
 @NullMarked
 package io.replog.node.read;

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.core.ReadConcern;
-import io.replog.http.read.ReadQuery;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.Node;
+import io.replog.node.read.ReadQuery;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;

@@ -4,10 +4,10 @@ import io.micronaut.http.HttpRequest;
 import io.replog.config.Show;
 import io.replog.config.Spelling;
 import io.replog.core.Cursor;
-import io.replog.core.LogStart;
 import io.replog.core.ReadConcern;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
+import io.replog.node.read.ReadQuery;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -15,47 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The parameters of {@code GET /messages}.
- *
- * @param from first sequence; 0 for the beginning of the log
- * @param limit maximum number of messages; {@link Long#MAX_VALUE} for no limit
- * @param concern which entries the response may show
- * @param maxWait how long to wait for entries that the log does not have yet
- * @param atLeast sequence that the log must have reached for a response; null for none
- * @param after cursor to continue after; null if the client named a sequence
- * @param since time of the first entry, in milliseconds since 1970 UTC; null for none
- * @param last number of entries before the end with which to begin; null for another start
- * @param isSparse whether the read passes over the holes of a compacted log
- * @param showsMessages whether the read also skips the entries of streams and of compaction
- */
-public record ReadQuery(
-    long from,
-    long limit,
-    ReadConcern concern,
-    Duration maxWait,
-    @Nullable Long atLeast,
-    @Nullable Cursor after,
-    @Nullable Long since,
-    @Nullable Long last,
-    boolean isSparse,
-    boolean showsMessages) {
-  private static final long FROM_START = 0;
-
-  /** The query for all messages on this node's disk. */
-  public static final ReadQuery ALL_MESSAGES =
-      new ReadQuery(
-          FROM_START,
-          Long.MAX_VALUE,
-          ReadConcern.LOCAL,
-          Duration.ZERO,
-          null,
-          null,
-          null,
-          null,
-          true,
-          true);
-
+/** Parses the parameters of {@code GET /messages} into a {@link ReadQuery}. */
+public final class ReadParameters {
   private static final List<String> PARAMETERS =
       List.of(
           "from", "after", "since", "last", "limit", "concern", "wait", "atLeast", "sparse",
@@ -63,6 +24,8 @@ public record ReadQuery(
   private static final List<String> TAIL_PARAMETERS =
       List.of("from", "after", "since", "last", "limit", "concern", "sparse", "show");
   private static final String LAST_EVENT_ID = "Last-Event-ID";
+
+  private ReadParameters() {}
 
   /**
    * Parses the query of a list.
@@ -106,7 +69,7 @@ public record ReadQuery(
           after == null
               ? QueryParameters.parse("header " + LAST_EVENT_ID, lastEventId, 0, Long.MAX_VALUE - 1)
                   + 1
-              : FROM_START;
+              : ReadQuery.FROM_START;
     }
     return new ReadQuery(
         after == null ? from : after.sequence() + 1,
@@ -139,7 +102,7 @@ public record ReadQuery(
   }
 
   private static long from(QueryParameters query) {
-    return query.wholeNumber("from", 1, Long.MAX_VALUE, FROM_START);
+    return query.wholeNumber("from", 1, Long.MAX_VALUE, ReadQuery.FROM_START);
   }
 
   private static @Nullable Cursor after(QueryParameters query) {
@@ -174,60 +137,6 @@ public record ReadQuery(
     return query.wholeNumber("last", 0, Long.MAX_VALUE, 0);
   }
 
-  boolean lacksStart() {
-    return from == FROM_START && since == null;
-  }
-
-  /** Returns this query with the actual first sequence instead of 0. */
-  ReadQuery startingAt(LogStart start) {
-    return at(Math.max(from, start.sequence()), maxWait);
-  }
-
-  /** Returns whether the client has asked for entries before a start. */
-  boolean beginsBefore(LogStart start) {
-    return start.sequence() > 1
-        && (since == null
-            ? from != FROM_START && from < start.sequence()
-            : since <= start.timestampBefore());
-  }
-
-  /** Returns a query that waits until an entry with the cursor's sequence is committed. */
-  public ReadQuery waitingForCommit(Cursor cursor) {
-    return new ReadQuery(
-        cursor.sequence(),
-        limit,
-        ReadConcern.MAJORITY,
-        maxWait,
-        null,
-        cursor,
-        since,
-        last,
-        isSparse,
-        showsMessages);
-  }
-
-  /**
-   * Returns this query with the sequence that a search has found, and the rest of its waiting time.
-   */
-  public ReadQuery at(long sequence, Duration wait) {
-    return new ReadQuery(
-        sequence, limit, concern, wait, atLeast, after, since, last, isSparse, showsMessages);
-  }
-
-  /** Returns this query without a waiting time. */
-  public ReadQuery withoutWaiting() {
-    return at(from, Duration.ZERO);
-  }
-
-  /**
-   * Returns the last sequence of the response.
-   *
-   * @param lastVisible last sequence that the read concern shows
-   */
-  public long end(long lastVisible) {
-    return limit > lastVisible - from ? lastVisible : from + limit - 1;
-  }
-
   private static ReadConcern concern(QueryParameters query, List<ReadConcern> allowed) {
     String text = query.text("concern");
     if (text == null) {
@@ -240,7 +149,9 @@ public record ReadQuery(
             () ->
                 ProblemException.invalid(
                     "parameter \"concern\" must be one of "
-                        + allowed.stream().map(ReadQuery::name).collect(Collectors.joining(", "))));
+                        + allowed.stream()
+                            .map(ReadParameters::name)
+                            .collect(Collectors.joining(", "))));
   }
 
   private static String name(ReadConcern concern) {

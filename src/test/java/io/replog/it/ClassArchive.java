@@ -169,7 +169,8 @@ final class ClassArchive {
       throws IOException {
     List<String> command = new ArrayList<>(List.of(ReplogProcess.java().toString()));
     command.addAll(ReplogProcess.SMALL);
-    command.add("-XX:-AOTAdapterCaching"); // a cache may outlive the machine's processor
+    // a cache may outlive the machine's processor
+    command.addAll(List.of("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching"));
     command.addAll(layout);
     command.addAll(arguments);
     return ReplogProcess.builder(command, environment)

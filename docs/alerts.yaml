@@ -211,7 +211,8 @@ groups:
           description: The oldest work of the reader {{ $labels.reader }} has been unfinished for over 15 minutes. Its workers are dead, hang, fail or are too few.
           runbook: docs/operations.md#work-waits-or-keeps-failing
       - alert: ReplogPoolVanished
-        expr: last_over_time((max by (reader, prefix) (replog_pool_backlog_streams))[1d:1m]) > 0 unless max by (reader, prefix) (replog_pool_backlog_streams)
+        # The gauge is also missing while nobody leads, and while the scrapes of the active master fail.
+        expr: last_over_time((max by (reader, prefix) (replog_pool_backlog_streams))[1d:1m]) > 0 unless max by (reader, prefix) (replog_pool_backlog_streams) and on () replog_writable == 1
         for: 5m
         labels:
           severity: warning

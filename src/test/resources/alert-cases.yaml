@@ -6,8 +6,10 @@ tests:
     input_series:
       - series: replog_pool_backlog_streams{instance="a",reader="shipper",prefix="orders/"}
         values: 3x20 stale _x59 3x10
+      - series: replog_writable{instance="a"}
+        values: 1x20 stale 1x70
     alert_rule_test:
-      - {eval_time: 20m, alertname: ReplogPoolVanished, exp_alerts: []}
+      - {eval_time: 26m, alertname: ReplogPoolVanished, exp_alerts: []}
       - eval_time: 27m
         alertname: ReplogPoolVanished
         exp_alerts: &vanished
@@ -25,10 +27,25 @@ tests:
         values: 3x10 stale
       - series: replog_pool_backlog_streams{instance="b",reader="shipper",prefix="orders/"}
         values: _x13 3x10 0x5 stale
+      - series: replog_writable{instance="b"}
+        values: 0x10 1x50
     alert_rule_test:
       - {eval_time: 12m, alertname: ReplogPoolVanished, exp_alerts: []}
       - {eval_time: 20m, alertname: ReplogPoolVanished, exp_alerts: []}
       - {eval_time: 60m, alertname: ReplogPoolVanished, exp_alerts: []}
+  - name: the scrapes of the active master fail, while its workers go on
+    interval: 1m
+    input_series:
+      - series: replog_pool_backlog_streams{instance="a",reader="shipper",prefix="orders/"}
+        values: 3x10 stale _x29 3x10
+      - series: replog_writable{instance="a"}
+        values: 1x10 stale _x29 1x10
+      - series: replog_writable{instance="b"}
+        values: 0x51
+    alert_rule_test:
+      - {eval_time: 20m, alertname: ReplogPoolVanished, exp_alerts: []}
+      - {eval_time: 40m, alertname: ReplogPoolVanished, exp_alerts: []}
+      - {eval_time: 50m, alertname: ReplogPoolVanished, exp_alerts: []}
   - name: a disk is slow, stalls, and recovers
     interval: 1m
     input_series:

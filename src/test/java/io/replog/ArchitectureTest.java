@@ -336,6 +336,17 @@ class ArchitectureTest {
           .resideInAPackage("io.micronaut..")
           .allowEmptyShould(true);
 
+  /** Micronaut's binding ignores unknown names, and the jar has no bean validation. */
+  @ArchTest
+  static final ArchRule controllersParseTheirOwnInput =
+      noClasses()
+          .that()
+          .resideInAPackage(ROOT + ".http..")
+          .should()
+          .dependOnClassesThat(
+              nameMatching("io.micronaut.http.annotation.(Body|QueryValue)|jakarta.validation.*"))
+          .because("QueryParameters and StrictJsonReader reject what a route does not know");
+
   /** Permits a package to use itself, {@code json}, the named parts of replog, and any library. */
   private static ArchRule mayUse(String part, String... others) {
     String[] allowed =

@@ -6,8 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
+import io.replog.http.access.AccessTable;
+import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.problem.Problem;
 import io.replog.node.api.ClusterView;
+import io.swagger.v3.oas.models.Operation;
+import io.swagger.v3.oas.models.PathItem;
 import io.swagger.v3.oas.models.examples.Example;
 import io.swagger.v3.oas.models.media.Content;
 import io.swagger.v3.oas.models.media.MediaType;
@@ -56,6 +60,36 @@ class OpenApiTest {
     served.addAll(List.of("GET /health/liveness", "GET /health/readiness"));
     served.add("HEAD /v1/stream/{name}"); // the only HEAD that says more than its GET
     assertThat(described).isEqualTo(served);
+  }
+
+  @Test
+  void theRouterKnowsEveryRouteThatTakesABodyFromAClient() {
+    Set<String> withBody = new TreeSet<>();
+    for (AccessTable.Rule rule : AccessTable.RULES) {
+      PathItem item = document.paths().get(rule.path());
+      Operation operation =
+          item == null
+              ? null
+              : item.readOperationsMap().get(PathItem.HttpMethod.valueOf(rule.method()));
+      if (operation != null
+          && operation.getRequestBody() != null
+          && !Set.of(Permission.OPERATE, Permission.JOIN, Permission.NODE)
+              .contains(rule.permission())) {
+        withBody.add(rule.name());
+      }
+    }
+    assertThat(withBody)
+        .as("a new route also needs a case in RequestRouter.collector, or it gets no body")
+        .containsExactlyInAnyOrder(
+            "POST /",
+            "POST /messages",
+            "PUT /v1/stream/{name}",
+            "POST /v1/stream/{name}",
+            "PUT /v1/starts/{name}",
+            "PUT /v1/readers/{reader}/{name}",
+            "POST /v1/poll",
+            "POST /v1/leases/{reader}/{name}",
+            "POST /nodes/{id}/v1/leases/{reader}/{name}");
   }
 
   @Test

@@ -446,7 +446,7 @@ class StreamNodeTest {
     leaveFree(2 * LoneMaster.SEGMENT_BYTES);
     master.pass(Duration.ofSeconds(2));
     master.node.streams().renew("read");
-    master.pass(SECOND);
+    master.pass(Duration.ofMillis(1));
   }
 
   @ParameterizedTest

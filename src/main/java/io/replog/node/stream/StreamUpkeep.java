@@ -129,7 +129,6 @@ final class StreamUpkeep {
       scan();
     }
     run();
-    renewAllForSuccessor();
     correctCounts();
     aging.tick();
   }
@@ -161,15 +160,18 @@ final class StreamUpkeep {
    * a master up to 0.6.0 would only find the streams older.
    */
   private void renewAllForSuccessor() {
-    long startMillis = Math.max(latestUseMillis, overlay.latestUseMillis());
-    if (uses.areAgedBy(startMillis)
-        && recordedRenewalMillis() < startMillis
-        && mayAppend()
-        && !mayRecordUse()) {
-      StreamFrame frame = new StreamFrame(log.nextSequence());
-      frame.state(StreamRow.clock(0, startMillis));
-      append.accept(frame, _ -> {});
-    }
+    StreamFrame frame = new StreamFrame(log.nextSequence());
+    frame.state(StreamRow.clock(0, successorsStartMillis()));
+    append.accept(frame, _ -> {});
+  }
+
+  private boolean wouldSuccessorAgeUses() {
+    long startMillis = successorsStartMillis();
+    return uses.areAgedBy(startMillis) && recordedRenewalMillis() < startMillis;
+  }
+
+  private long successorsStartMillis() {
+    return Math.max(latestUseMillis, overlay.latestUseMillis());
   }
 
   private long recordedRenewalMillis() {
@@ -323,6 +325,8 @@ final class StreamUpkeep {
     for (int step = 0; step < MAX_STEPS_PER_TURN && mayAppend(); step++) {
       if (mayRecordUse()) {
         recordUse(uses.removeFirst());
+      } else if (wouldSuccessorAgeUses()) {
+        renewAllForSuccessor();
       } else if (!mayExpire() || millisUntilFirst() > 0) {
         break;
       } else if (deadlines.getFirst().millis() <= confirmedMillis) {
@@ -412,10 +416,14 @@ final class StreamUpkeep {
       timer.cancel();
       timer = null;
     }
-    if (mayAppend() && (mayRecordUse() || mayExpire())) {
-      long millis = mayRecordUse() ? 0 : Math.max(0, millisUntilFirst());
+    if (mayAppend() && (hasUsesToWrite() || mayExpire())) {
+      long millis = hasUsesToWrite() ? 0 : Math.max(0, millisUntilFirst());
       timer = context.loop().schedule(Duration.ofMillis(millis), this::run);
     }
+  }
+
+  private boolean hasUsesToWrite() {
+    return mayRecordUse() || wouldSuccessorAgeUses();
   }
 
   private long millisUntilFirst() {

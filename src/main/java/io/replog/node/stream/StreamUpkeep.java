@@ -72,6 +72,9 @@ final class StreamUpkeep {
   private boolean mayHaveExpiries = true;
   private boolean hasEnded;
 
+  /** After a refusal, the master tries again at the next heartbeat. */
+  private boolean hasTriedToRenewAll;
+
   /**
    * @param append gives a frame its sequences, and adds its rows to the overlay
    */
@@ -128,6 +131,7 @@ final class StreamUpkeep {
       mayHaveExpiries = applier.appliedSequence() < lastExpiringCreation;
       scan();
     }
+    hasTriedToRenewAll = false;
     run();
     correctCounts();
     aging.tick();
@@ -160,14 +164,17 @@ final class StreamUpkeep {
    * a master up to 0.6.0 would only find the streams older.
    */
   private void renewAllForSuccessor() {
+    hasTriedToRenewAll = true;
     StreamFrame frame = new StreamFrame(log.nextSequence());
     frame.state(StreamRow.clock(0, successorsStartMillis()));
     append.accept(frame, _ -> {});
   }
 
-  private boolean wouldSuccessorAgeUses() {
+  private boolean mustRenewAll() {
     long startMillis = successorsStartMillis();
-    return uses.areAgedBy(startMillis) && recordedRenewalMillis() < startMillis;
+    return !hasTriedToRenewAll
+        && uses.areAgedBy(startMillis)
+        && recordedRenewalMillis() < startMillis;
   }
 
   private long successorsStartMillis() {
@@ -325,7 +332,7 @@ final class StreamUpkeep {
     for (int step = 0; step < MAX_STEPS_PER_TURN && mayAppend(); step++) {
       if (mayRecordUse()) {
         recordUse(uses.removeFirst());
-      } else if (wouldSuccessorAgeUses()) {
+      } else if (mustRenewAll()) {
         renewAllForSuccessor();
       } else if (!mayExpire() || millisUntilFirst() > 0) {
         break;
@@ -423,7 +430,7 @@ final class StreamUpkeep {
   }
 
   private boolean hasUsesToWrite() {
-    return mayRecordUse() || wouldSuccessorAgeUses();
+    return mayRecordUse() || mustRenewAll();
   }
 
   private long millisUntilFirst() {

@@ -51,8 +51,8 @@ public final class LocalLog {
   private static final Logger LOG = LoggerFactory.getLogger(LocalLog.class);
   private static final Hash NO_HASH = Hash.of(new byte[Hash.BYTES]);
 
-  /** Maximum bytes of the last append that are cached for the replicators: one batch. */
-  private static final int MAX_CACHED_BYTES = 256 << 10;
+  /** Maximum bytes of the last append that are cached for the replicators. */
+  private static final int MAX_CACHED_BYTES = 1 << 20;
 
   private static final long LOGGED_FSYNC_MILLIS = 1000;
 

@@ -201,9 +201,12 @@ public abstract class Exchange {
       headers
           .remove(HttpHeaderNames.CONTENT_LENGTH)
           .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
-      handler().send(new DefaultHttpResponse(version, head.getNettyHttpStatus(), headers));
-      stream = new StreamWriter(handler());
+      var start = new DefaultHttpResponse(version, head.getNettyHttpStatus(), headers);
+      var context = handler().context();
+      handler().write(context, start, context.newPromise());
+      stream = new StreamWriter(handler(), HttpUtil.isTransferEncodingChunked(start));
       body.pieces().subscribe(stream);
+      context.flush(); // a first piece that is ready shares the head's system call
       return false;
     }
     byte[] body = Objects.requireNonNullElse((byte[]) response.body(), new byte[0]);

@@ -55,6 +55,9 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   /** Number of unhandled wake-ups. While it is not 0, a task is queued or running. */
   private final AtomicInteger wakeUps = new AtomicInteger();
 
+  /** Chunks on their way to the event loop, which a chunk that is made there must not overtake. */
+  private final AtomicInteger queuedChunks = new AtomicInteger();
+
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /** The chunk to send before those of the source; null once it is sent. */
@@ -204,11 +207,16 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
         close();
       } else if (chunk.length > 0) {
         demand.decrementAndGet();
-        if (chunk.length >= BULK_CHUNK_BYTES) {
+        if (queuedChunks.get() == 0 && connection.channel().eventLoop().inEventLoop()) {
+          deliver(client, chunk);
+        } else {
+          queuedChunks.incrementAndGet();
           eventLoop.execute(
-              () -> connection.tryLargeSendBuffer(source instanceof ServerSentEvents));
+              () -> {
+                deliver(client, chunk);
+                queuedChunks.decrementAndGet();
+              });
         }
-        eventLoop.execute(() -> client.onNext(ReadBufferFactory.getJdkFactory().adapt(chunk)));
         return true;
       }
     } catch (Throwable e) {
@@ -217,6 +225,16 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       close();
     }
     return false;
+  }
+
+  /** On the event loop only. */
+  private void deliver(Subscriber<? super ReadBuffer> client, byte[] chunk) {
+    if (chunk.length >= BULK_CHUNK_BYTES) {
+      connection.tryLargeSendBuffer(source instanceof ServerSentEvents);
+    }
+    if (connection.channel().isActive()) {
+      client.onNext(ReadBufferFactory.getJdkFactory().adapt(chunk));
+    }
   }
 
   private void close() {

@@ -215,11 +215,15 @@ class SlowStreamsTest {
     Deque<Runnable> readers = new ArrayDeque<>();
     EmbeddedChannel channel = new EmbeddedChannel();
     List<Object> received = new ArrayList<>();
-    Flux.from(new ChunkPublisher(() -> new byte[1], new ClientConnection(channel), readers::add))
+    ChunkSource closing =
+        () -> {
+          var _ = channel.pipeline().close();
+          return new byte[1];
+        };
+    Flux.from(new ChunkPublisher(closing, new ClientConnection(channel), readers::add))
         .subscribe(received::add);
 
     readers.remove().run();
-    var _ = channel.pipeline().close(); // before the tasks of the event loop
     channel.runPendingTasks();
 
     assertThat(received).isEmpty();

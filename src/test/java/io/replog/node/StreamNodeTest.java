@@ -509,6 +509,18 @@ class StreamNodeTest {
   }
 
   @Test
+  void theReplicatorsGetAWriteOfUpToOneMebibyteFromMemory() {
+    write("s", put(""));
+    for (int appends : List.of(15, 16)) {
+      long first = master.node.log().lastSequence() + 1;
+      IntStream.range(0, appends).forEach(_ -> send("s", append("a".repeat(64 << 10))));
+      master.pass(SECOND);
+      assertThat(master.node.log().lastSequence()).isEqualTo(first + appends - 1);
+      assertThat(master.node.localLog.lastAppendIfBeginsAt(first) != null).isEqualTo(appends == 15);
+    }
+  }
+
+  @Test
   void aMasterWithoutSecondariesFollowsAJumpOfItsClock() {
     write("s", put(""));
     master.wallOffsetMillis += Duration.ofHours(8).toMillis();

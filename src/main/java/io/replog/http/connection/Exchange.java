@@ -202,11 +202,9 @@ public abstract class Exchange {
           .remove(HttpHeaderNames.CONTENT_LENGTH)
           .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
       var start = new DefaultHttpResponse(version, head.getNettyHttpStatus(), headers);
-      var context = handler().context();
-      handler().write(context, start, context.newPromise());
+      handler().send(start);
       stream = new StreamWriter(handler(), HttpUtil.isTransferEncodingChunked(start));
       body.pieces().subscribe(stream);
-      context.flush(); // a first piece that is ready shares the head's system call
       return false;
     }
     byte[] body = Objects.requireNonNullElse((byte[]) response.body(), new byte[0]);

@@ -213,8 +213,8 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
           queuedChunks.incrementAndGet();
           eventLoop.execute(
               () -> {
-                deliver(client, chunk);
                 queuedChunks.decrementAndGet();
+                deliver(client, chunk);
               });
         }
         return true;
@@ -233,7 +233,12 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       connection.tryLargeSendBuffer(source instanceof ServerSentEvents);
     }
     if (connection.channel().isActive()) {
-      client.onNext(ReadBufferFactory.getJdkFactory().adapt(chunk));
+      try {
+        client.onNext(ReadBufferFactory.getJdkFactory().adapt(chunk));
+      } catch (Throwable e) { // such as a lack of direct memory
+        cancel();
+        client.onError(e);
+      }
     }
   }
 

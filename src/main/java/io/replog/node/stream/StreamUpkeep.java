@@ -189,8 +189,9 @@ final class StreamUpkeep {
   /** Restarts the TTL of a stream that a client has read, or has tried to write. */
   void renew(String name) {
     StreamRow row = hasEnded ? null : overlay.row(name);
+    Long ttlSeconds = row == null ? null : row.settings().ttlSeconds();
     if (row != null
-        && row.settings().ttlSeconds() instanceof Long ttlSeconds
+        && ttlSeconds != null
         && (!isReady || rulesAt(clock.millis()).renew(row) != null)) {
       uses.add(row, ttlSeconds * 1000, clock.millis());
       schedule();

@@ -171,7 +171,7 @@ class DocsTest {
       }
     }
     for (Path file : files) {
-      Files.readString(file, UTF_8)
+      new String(Files.readAllBytes(file), UTF_8) // k8s/e2e leaves compiled Python files
           .lines()
           .filter(DocsTest::isToken)
           .forEach(line -> valid.add(file + ": " + line.strip()));

@@ -1,0 +1,102 @@
+"""The part `production`: from the last release to the production values, with tokens and TLS."""
+
+import contextlib
+import tempfile
+import threading
+
+from .cluster import LOAD, LOAD_POD, MASTER, PRODUCTION, SECONDARIES, Cluster, Failed, settings, until
+from .load import Load
+from .shared import archive_values, compact, cordoned, new_namespace, other_machines, released_chart
+
+
+def released(cluster: Cluster, load: Load) -> None:
+    """the chart and image of the last release run under load, with a stream and tokens"""
+    machine = other_machines(cluster)[0]
+    new_namespace(cluster, load)
+    cluster.values = {**cluster.given, "security.enabled": "true", "podLabels.e2e": cluster.namespace}
+    with tempfile.TemporaryDirectory() as directory, cordoned(machine):  # keeps the secondaries off the master's machine
+        cluster.helm("install", released_chart(directory), *settings(
+            {**cluster.values, **cluster.released_image, r"master.nodeSelector.kubernetes\.io/hostname": machine, "antiAffinity": "hard"}))
+        until("the secondaries have their machines", 120, lambda: sum("nodeName" in p["spec"] for p in cluster.pods("secondary")) == 2)
+    load.ensure()
+    cluster.await_whole()
+    load.add_streams()
+    load.more()
+
+
+def upgrade(cluster: Cluster, load: Load) -> str:
+    """helm upgrade of every pod to this chart and image under load: never two secondaries down at once; log, stream and tokens hold"""
+    load.ensure()
+    fewest, ended = [2], threading.Event()
+
+    def watch() -> None:
+        while not ended.wait(0.5):
+            with contextlib.suppress(Failed):
+                ready = cluster.get(SECONDARIES)["status"].get("readyReplicas", 0)
+                fewest[0] = min(fewest[0], ready)
+
+    watching = threading.Thread(target=watch, daemon=True)
+    watching.start()
+    try:
+        cluster.install("upgrade", master__podAnnotations__round="second", secondaries__podAnnotations__round="second")
+        cluster.kubectl("rollout", "status", SECONDARIES, "--timeout=240s", seconds=250)
+        cluster.kubectl("rollout", "status", MASTER, "--timeout=120s", seconds=130)
+        load.more()
+        cluster.await_settled(1, 2)
+    finally:
+        ended.set()
+        watching.join(10)
+    if fewest[0] < 1:
+        raise Failed("two secondaries were down at once")
+    load.more()
+    until("the earlier record is protected from Argo CD", 30, lambda: "argocd.argoproj.io/sync-options" in cluster.get(
+        "configmap", "replog-cluster")["metadata"]["annotations"])
+    return f"{load.check()} answered appends"
+
+
+def production(cluster: Cluster, load: Load) -> str:
+    """helm upgrade to values-production.yaml with compaction under load, which passes the stream; every read shows the append before it"""
+    other_machines(cluster)
+    if load.begun:
+        load.add_streams()
+    cluster.values = {**cluster.given, "podLabels.e2e": cluster.namespace, "retention.bytes": "10Gi", "retention.absentAfter": "15s",
+                      "compaction.enabled": "true", "faults.enabled": "true", **archive_values(cluster)}
+    for index, name in enumerate(("REPLOG_SEGMENT_SIZE", "REPLOG_DEDUPLICATION_WINDOW_BYTES")):  # so that compaction needs little data
+        cluster.values.update({f"extraEnv[{index}].name": name, f"extraEnv[{index}].value": "1MiB"})
+    cluster.install("upgrade", "--values", PRODUCTION)
+    load.ensure()
+    cluster.await_settled()
+    load.add_streams()
+    load.more()
+    load.check_streams()
+    seen = cluster.kubectl("exec", LOAD_POD, "--", "bash", "-c", LOAD, "load", "reads", cluster.address, "100", seconds=240).strip()
+    if seen != "200 reads showed their message":
+        raise Failed(seen)
+    compact(cluster, load)
+    return seen
+
+
+def active_pod(cluster: Cluster, load: Load) -> None:
+    """the active master's pod is deleted by its label under load"""
+    other_machines(cluster)
+    load.ensure()
+    until("the label shows the active master", 30, lambda: cluster.labelled_active() == [cluster.active()[0]])
+    cluster.paste("operate/kubernetes.md", "switchover")
+    cluster.await_settled()
+    cluster.await_event("TookOver", cluster.active()[0])
+    load.more()
+
+
+def pause(cluster: Cluster, load: Load) -> str:
+    """the secondaries go to zero under load, and the master says how to go on; then `paused` stops the masters too; all resume"""
+    load.ensure()
+    cluster.await_settled()
+    load.more()
+    cluster.kubectl("scale", SECONDARIES, "--replicas=0")
+    remedy = "secondary-0, secondary-1, secondary-2; scale the StatefulSet replog-secondary from 0 to 3 replicas"
+    until("an append gets 503 with the remedy", 90, lambda: remedy in cluster.send("POST", "/messages", {"message": "m"}, 503))
+    cluster.paste("operate/kubernetes.md", "pause", seconds=180)
+    cluster.paste("operate/kubernetes.md", "resume", seconds=360)
+    cluster.await_settled()
+    load.more()
+    return f"{load.check()} answered appends"

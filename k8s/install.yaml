@@ -333,7 +333,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "12e662af75"
+        replog.io/template: "48833f5eea"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master

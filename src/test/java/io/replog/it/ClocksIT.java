@@ -89,7 +89,7 @@ class ClocksIT {
   }
 
   @Test
-  void theLastReleaseOpensTheDirectoriesAndContinuesTheClockOfStreams() {
+  void aReleaseWithoutClocksOpensTheDirectoriesAndContinuesTheClockOfStreams() {
     ReleasedJar release = ReleasedJar.of("0.6.0", processes);
     TestCluster cluster =
         TestCluster.with(processes)

@@ -39,7 +39,7 @@ class UpgradeIT {
 
   /** Two secondaries give every mix of versions. The last release has the three of production. */
   @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
-  @CsvSource({"0.6.0, true, 3", "0.1.0, true, 2"})
+  @CsvSource({"0.7.0, true, 3", "0.1.0, true, 2"})
   void fromTheNewestAndTheOldestRelease(String version, boolean isSecure, int secondaries)
       throws Exception {
     keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(version, isSecure, secondaries);
@@ -47,7 +47,14 @@ class UpgradeIT {
 
   @Tag("full")
   @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
-  @CsvSource({"0.5.0, true", "0.4.0, true", "0.3.0, true", "0.2.0, false", "0.2.0, true"})
+  @CsvSource({
+    "0.6.0, true",
+    "0.5.0, true",
+    "0.4.0, true",
+    "0.3.0, true",
+    "0.2.0, false",
+    "0.2.0, true"
+  })
   void fromTheReleasesBetween(String version, boolean isSecure) throws Exception {
     keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(version, isSecure, 2);
   }

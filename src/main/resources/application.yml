@@ -22,8 +22,6 @@ micronaut:
       child-options:
         # Detects a dead client of a waiting append; nothing else does.
         so_keepalive: true
-        # Linux doubles this size. Without one, each client that stops reading keeps 4 MiB in the kernel.
-        so_sndbuf: 65536
   metrics:
     binders:
       # Looking up a meter by its tags costs more than all other HTTP work of an append. Appends have

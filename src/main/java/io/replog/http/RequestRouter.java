@@ -66,10 +66,13 @@ final class RequestRouter implements Exchange.Router {
   public Exchange route(HttpRequest request) {
     Caller caller = authenticator.authenticate(request.headers(), connection);
     connection.channel().attr(ClientConnection.CALLER).set(caller);
+    Use use = use(request, caller);
+    if (use != Use.NODE || !RequestCheck.opensReplicationStream(request)) {
+      connection.limitSendBuffer();
+    }
     String origin = request.headers().get(HttpHeaderNames.ORIGIN, "");
     boolean isAllowedPage = origins.contains(origin);
-    return exchange(request, caller, isAllowedPage)
-        .from(use(request, caller), isAllowedPage ? origin : null);
+    return exchange(request, caller, isAllowedPage).from(use, isAllowedPage ? origin : null);
   }
 
   private Exchange exchange(HttpRequest request, Caller caller, boolean isAllowedPage) {

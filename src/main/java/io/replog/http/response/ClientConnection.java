@@ -43,17 +43,17 @@ public final class ClientConnection {
   private static final WriteBufferWaterMark SMALL_UNSENT_OUTPUT =
       new WriteBufferWaterMark(1 << 10, 2 << 10);
 
-  /** Linux doubles this size. */
+  // Linux doubles these sizes.
+  private static final int SEND_BUFFER_BYTES = 64 << 10;
   private static final int SMALL_SEND_BUFFER_BYTES = 12 << 10;
-
   private static final int LARGE_SEND_BUFFER_BYTES = 512 << 10;
   private static final int MAX_LARGE_SEND_BUFFERS = 32;
 
   /** For the whole process, because the kernel's buffers count toward its container's memory. */
   private static final Semaphore LARGE_SEND_BUFFERS = new Semaphore(MAX_LARGE_SEND_BUFFERS);
 
-  private static final AttributeKey<Boolean> HAS_LARGE_SEND_BUFFER =
-      AttributeKey.valueOf("replog-has-large-send-buffer");
+  private static final AttributeKey<Integer> SEND_BUFFER =
+      AttributeKey.valueOf("replog-send-buffer");
 
   private final Channel channel;
 
@@ -120,10 +120,23 @@ public final class ClientConnection {
 
   /** Makes the connection keep little output, in the node and the kernel, if its client stalls. */
   public void useSmallBuffers() {
-    channel
-        .config()
-        .setWriteBufferWaterMark(SMALL_UNSENT_OUTPUT)
-        .setOption(ChannelOption.SO_SNDBUF, SMALL_SEND_BUFFER_BYTES);
+    channel.config().setWriteBufferWaterMark(SMALL_UNSENT_OUTPUT);
+  }
+
+  /**
+   * Sets the size of the kernel's send buffer, unless it is set. Without a size, each client that
+   * stops reading keeps 4 MiB in the kernel. A size ends the kernel's tuning for good, so a
+   * replication link must never get one. On the event loop only.
+   */
+  public void limitSendBuffer() {
+    if (!channel.hasAttr(SEND_BUFFER) && channel.isActive()) {
+      setSendBuffer(hasSmallBuffers() ? SMALL_SEND_BUFFER_BYTES : SEND_BUFFER_BYTES);
+    }
+  }
+
+  private void setSendBuffer(int bytes) {
+    channel.attr(SEND_BUFFER).set(bytes);
+    channel.config().setOption(ChannelOption.SO_SNDBUF, bytes);
   }
 
   /** Returns true after {@link #useSmallBuffers}. */
@@ -140,11 +153,11 @@ public final class ClientConnection {
   void tryLargeSendBuffer(boolean isEndless) {
     if (channel.isActive()
         && (!isEndless || LARGE_SEND_BUFFERS.availablePermits() > MAX_LARGE_SEND_BUFFERS / 2)
-        && !channel.hasAttr(HAS_LARGE_SEND_BUFFER)
+        && !(channel.hasAttr(SEND_BUFFER)
+            && channel.attr(SEND_BUFFER).get() == LARGE_SEND_BUFFER_BYTES)
         && LARGE_SEND_BUFFERS.tryAcquire()) {
-      channel.attr(HAS_LARGE_SEND_BUFFER).set(true);
       channel.closeFuture().addListener(_ -> LARGE_SEND_BUFFERS.release());
-      channel.config().setOption(ChannelOption.SO_SNDBUF, LARGE_SEND_BUFFER_BYTES);
+      setSendBuffer(LARGE_SEND_BUFFER_BYTES);
     }
   }
 

@@ -2247,6 +2247,16 @@ components:
           type: integer
           format: int64
           description: How far the wall clock is ahead of the timestamps of new entries; only of the active master, and only beyond 10 s in either direction
+        droppedSecondaries:
+          type: array
+          description: The secondaries that this master lists, but has dropped because they have lost their seats. Absent if there are none
+          items:
+            type: object
+            required: [node, url]
+            properties:
+              node: {type: string}
+              url: {type: string}
+            additionalProperties: false
         conditions:
           type: array
           description: Why nodes that answer cannot do their work. A secondary lists its own, a master also those of all nodes that it hears. Absent on nodes of release 0.5.0 or earlier

@@ -40,6 +40,10 @@ import java.util.stream.Stream;
     cacheMode = CacheMode.PER_CLASS)
 class ArchitectureTest {
   private static final String ROOT = "io.replog";
+  private static final Pattern READS_A_CLOCK =
+      Pattern.compile(
+          "java.lang.System.(nanoTime|currentTimeMillis)|java.time.\\w+.now"
+              + "|java.time.(Clock|InstantSource).(system|tick)");
   private static final Pattern CHANGES_A_FILE =
       Pattern.compile(
           String.join(
@@ -298,15 +302,11 @@ class ArchitectureTest {
           .allowEmptyShould(true);
 
   @ArchTest
-  static final ArchRule coreReadsNoClockAndNoRandomNumbers =
+  static final ArchRule coreDrawsNoRandomNumbers =
       noClasses()
           .that()
           .resideInAPackage(ROOT + ".core..")
           .should()
-          .callMethod(System.class, "nanoTime")
-          .orShould()
-          .callMethod(System.class, "currentTimeMillis")
-          .orShould()
           .callMethod(Math.class, "random")
           .orShould()
           .callMethod(UUID.class, "randomUUID")
@@ -315,8 +315,21 @@ class ArchitectureTest {
           .orShould()
           .callMethod(RandomGenerator.class, "of", String.class)
           .allowEmptyShould(true)
-          .because(
-              "core gets times and random numbers as arguments, so that a run can be repeated");
+          .because("core gets random numbers as arguments, so that a run can be repeated");
+
+  @ArchTest
+  static final ArchRule coreAndNodeReadNoClock =
+      noClasses()
+          .that()
+          .resideInAnyPackage(ROOT + ".core..", ROOT + ".node..")
+          .and()
+          .doNotHaveFullyQualifiedName(ROOT + ".node.local.NodeThread")
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "a clock is read",
+                  access -> READS_A_CLOCK.matcher(access.getTarget().getFullName()).lookingAt()))
+          .because("times come as arguments or from the NodeLoop, which the simulator replaces");
 
   @ArchTest
   static final ArchRule micronautStaysAtTheEdge =

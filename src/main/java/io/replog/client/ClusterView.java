@@ -105,6 +105,14 @@ public record ClusterView(
     return parsed().number("clockOffsetMs");
   }
 
+  /**
+   * Returns the id and URL of each secondary that this master lists, but has dropped. Release 0.7.0
+   * and earlier report none.
+   */
+  public List<NodeView> droppedSecondaries() {
+    return parsed().objects("droppedSecondaries").stream().map(ClusterView::nodeView).toList();
+  }
+
   /** Returns the state of the archive; null if the response names none. */
   public @Nullable ArchiveStatus archive() {
     return ArchiveStatus.in(json);

@@ -28,6 +28,7 @@ import io.replog.node.master.ClockCorrection;
 import io.replog.node.master.Phase;
 import io.replog.node.master.PhaseMachine;
 import io.replog.node.master.RepairingPhase;
+import io.replog.node.master.RequestQueue;
 import io.replog.node.master.Standby;
 import io.replog.node.master.StoppingPhase;
 import io.replog.node.master.Takeover;
@@ -53,7 +54,6 @@ import io.replog.replication.PeerMessage.WrongCluster;
 import io.replog.replication.PeerRelease.Capability;
 import io.replog.replication.PeerTransport;
 import io.replog.storage.DataDirectory;
-import io.replog.storage.disk.StorageException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -62,10 +62,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,18 +78,12 @@ import org.slf4j.LoggerFactory;
 public final class MasterNode extends LocalNode implements MemberListener, PeerSession.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(MasterNode.class);
 
-  /**
-   * The queue of new appends is the one that grows under overload, since all later steps handle
-   * many appends at once. It holds 16 appends of each of 64 clients, so that none waits long.
-   */
-  private static final Refusal.Overloaded QUEUE_FULL = new Refusal.Overloaded(1024);
-
   private static final Duration IDLE_CHECK = Duration.ofMillis(5);
 
   private final MasterContext context;
   private final PhaseMachine phases;
   private final ClockCorrection correction;
-  private final Semaphore queuePlaces = new Semaphore(QUEUE_FULL.limit());
+  private final RequestQueue requests;
   private final SecondaryRegistry registry;
   private final MemberDiscovery memberDiscovery;
   private final Removals removals;
@@ -140,6 +132,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
       localLog.streams().undescribed().watch();
     }
     this.phases = new PhaseMachine(context);
+    this.requests = phases.requests();
     this.correction = new ClockCorrection(phases);
     this.registry = new SecondaryRegistry(context);
     this.removals = new Removals(context);
@@ -436,13 +429,18 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   @Override
+  public List<ClusterView.Dropped> droppedSecondaries() {
+    return removals.stillListed();
+  }
+
+  @Override
   public CompactionApi.@Nullable Status compaction() {
     return context.kept().shown();
   }
 
   @Override
   public void erase(boolean givesUpHistory, Consumer<EraseResult> onResult) {
-    request(
+    requests.execute(
         () -> {
           if (phases.phase() instanceof ActiveMaster active) {
             active.compactor().erase(givesUpHistory, onResult);
@@ -454,7 +452,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void giveUpFile(Hash name, Consumer<GiveUpResult> onResult) {
-    request(
+    requests.execute(
         () -> {
           if (phases.phase() instanceof ActiveMaster active) {
             active.compactor().giveUp(name, onResult);
@@ -473,13 +471,13 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public Refusal.@Nullable Overloaded overloaded() {
-    return queuePlaces.availablePermits() == 0 ? QUEUE_FULL : null;
+    return requests.overloaded();
   }
 
   @Override
   public Cancellable append(
       AppendRequest request, Consumer<AppendOutcome> onResult, Executor via, Runnable onTaken) {
-    return enqueue(
+    return requests.enqueue(
         phase -> phase.append(request, onResult),
         why -> onResult.accept(new AppendOutcome.Refused(why)),
         via,
@@ -497,72 +495,16 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     boolean mayWait = request.mayReadLog();
     Consumer<StreamOutcome> answer =
         mayWait ? ((Consumer<StreamOutcome>) _ -> onTaken.run()).andThen(onResult) : onResult;
-    return enqueue(
+    return requests.enqueue(
         phase -> phase.write(request, answer, readers),
         why -> answer.accept(StreamOutcome.refused(why)),
         via,
         mayWait ? () -> {} : onTaken);
   }
 
-  private Cancellable enqueue(
-      Function<Phase, Cancellable> request,
-      Consumer<Refusal> onRefused,
-      Executor via,
-      Runnable onTaken) {
-    if (!queuePlaces.tryAcquire()) {
-      onTaken.run();
-      onRefused.accept(QUEUE_FULL);
-      return () -> {};
-    }
-    DeferredCancellation handle = new DeferredCancellation();
-    Runnable append =
-        () -> {
-          queuePlaces.release();
-          Refusal tooMany = correction.refusal();
-          if (tooMany != null) {
-            onTaken.run();
-            onRefused.accept(tooMany);
-            return;
-          }
-          correction.runOrHold(
-              () -> {
-                onTaken.run();
-                start(request, onRefused, handle);
-              });
-        };
-    via.execute(() -> loop.executeWithLowPriority(() -> afterDelay(append)));
-    return handle;
-  }
-
-  private void afterDelay(Runnable append) {
-    if (faults().delay().isZero()) {
-      append.run();
-    } else {
-      faultGate.runDelayed(loop, append);
-    }
-  }
-
-  private void start(
-      Function<Phase, Cancellable> request,
-      Consumer<Refusal> onRefused,
-      DeferredCancellation handle) {
-    if (phases.isRetired() && phases.phase() instanceof ActiveMaster) {
-      onRefused.accept(new Refusal.NotActive("this master is stopping"));
-      return;
-    }
-    try {
-      handle.attach(request.apply(phases.phase()));
-    } catch (StorageException failure) {
-      // the append has no sequence yet: the failure hit the search for an earlier append with the
-      // same key
-      onRefused.accept(new Refusal.NotActive(String.valueOf(failure.getMessage())));
-      throw failure;
-    }
-  }
-
   @Override
   void renew(String name) {
-    request(
+    requests.execute(
         () -> {
           if (phases.phase() instanceof ActiveMaster active) {
             active.renew(name);
@@ -579,24 +521,24 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void readIndex(Consumer<ReadPermit> onResult) {
-    request(() -> phases.phase().readIndex(onResult));
+    requests.execute(() -> phases.phase().readIndex(onResult));
   }
 
   @Override
   public void verify(Consumer<@Nullable VerifyReport> onResult) {
-    request(() -> phases.phase().verify(onResult));
+    requests.execute(() -> phases.phase().verify(onResult));
   }
 
   @Override
   public void timeline(long sequence, Consumer<@Nullable EntryTimeline> onResult) {
-    request(() -> phases.phase().timeline(sequence, onResult));
+    requests.execute(() -> phases.phase().timeline(sequence, onResult));
   }
 
   @Override
   public Cancellable receipt(
       long sequence, String token, Duration patience, Consumer<ReceiptResult> onResult) {
     DeferredCancellation handle = new DeferredCancellation();
-    executeOrAnswer(
+    requests.executeOrAnswer(
         onResult,
         new NotMaster(null),
         () -> handle.attach(phases.phase().receipt(sequence, token, patience, onResult)));
@@ -605,38 +547,20 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void register(String id, String url, Consumer<RegistrationResult> onResult) {
-    executeOrAnswer(
+    requests.executeOrAnswer(
         onResult, new NotMaster(null), () -> phases.phase().register(id, url, onResult));
   }
 
   @Override
   public void deregister(String id, Consumer<RegistrationResult> onResult) {
-    executeOrAnswer(onResult, new NotMaster(null), () -> phases.phase().deregister(id, onResult));
+    requests.executeOrAnswer(
+        onResult, new NotMaster(null), () -> phases.phase().deregister(id, onResult));
   }
 
   @Override
   public void trim(long before, Consumer<TrimResult> onResult) {
-    executeOrAnswer(onResult, new NotMaster(null), () -> phases.phase().trim(before, onResult));
-  }
-
-  private void request(Runnable task) {
-    loop.execute(() -> correction.runOrHold(task));
-  }
-
-  /**
-   * Runs {@code request} on the node's thread, and answers {@code onFailure} if the disk fails. A
-   * disk failure can only occur before the request has been answered.
-   */
-  private <A> void executeOrAnswer(Consumer<A> onResult, A onFailure, Runnable request) {
-    request(
-        () -> {
-          try {
-            request.run();
-          } catch (StorageException failure) {
-            onResult.accept(onFailure);
-            throw failure;
-          }
-        });
+    requests.executeOrAnswer(
+        onResult, new NotMaster(null), () -> phases.phase().trim(before, onResult));
   }
 
   @Override

@@ -57,6 +57,20 @@ class StatusTest {
   }
 
   @Test
+  void statusNamesADroppedSecondaryOnceWithBothRemedies() {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"node":"m","role":"MASTER","droppedSecondaries":[{"node":"s","url":"http://s:8081"}]}
+        """);
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString())
+        .containsOnlyOnce("Dropped: s at http://s:8081 is on the list of m, but")
+        .contains("take it off the list", "restart the masters");
+  }
+
+  @Test
   void statusNamesTimestampsThatLag() {
     node.answers(200, JSON, "{\"node\":\"m\",\"role\":\"MASTER\",\"clockOffsetMs\":28800000}");
     assertThat(replog("status")).isZero();

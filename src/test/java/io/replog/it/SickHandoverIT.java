@@ -222,6 +222,8 @@ class SickHandoverIT {
     assertThat(view(standby).list("nodes"))
         .map(node -> node.text("node"))
         .containsExactly("secondary-0");
+    assertThat(processes.run("status", "--url", standby.url().toString()).out())
+        .contains("Dropped: " + secondary.id(), "on the list of " + standby.id());
   }
 
   private static void succeed(String... arguments) {

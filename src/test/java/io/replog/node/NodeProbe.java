@@ -4,7 +4,7 @@ import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.Node;
 import io.replog.node.local.StreamApplier;
 import io.replog.node.master.ActiveMaster;
-import io.replog.node.master.ClockCorrection;
+import io.replog.node.master.RequestQueue;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.Replicators;
@@ -33,11 +33,11 @@ public final class NodeProbe {
   /** Returns whether a master holds requests until it has followed a jump of its clock. */
   public static boolean holdsRequests(Node master) {
     try {
-      Field correction = MasterNode.class.getDeclaredField("correction");
-      Field held = ClockCorrection.class.getDeclaredField("held");
-      correction.setAccessible(true);
+      Field requests = MasterNode.class.getDeclaredField("requests");
+      Field held = RequestQueue.class.getDeclaredField("held");
+      requests.setAccessible(true);
       held.setAccessible(true);
-      return !((Collection<?>) held.get(correction.get(master))).isEmpty();
+      return !((Collection<?>) held.get(requests.get(master))).isEmpty();
     } catch (ReflectiveOperationException e) {
       throw new LinkageError(e.getMessage(), e);
     }

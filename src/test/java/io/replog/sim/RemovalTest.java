@@ -2,10 +2,14 @@ package io.replog.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.Records;
 import io.replog.core.Seat;
 import io.replog.node.api.ClusterView;
+import io.replog.node.local.NodeConfig;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,7 +20,17 @@ import org.junit.jupiter.api.Test;
 class RemovalTest {
   private static final Duration SOON = Duration.ofSeconds(3);
 
-  private final Scenario scenario = new Scenario(2, 3);
+  private final Set<String> withShortList = new HashSet<>();
+  private final PlantedPortBug lists =
+      new PlantedPortBug() {
+        @Override
+        public NodeConfig configured(NodeConfig config, long incarnation) {
+          return withShortList.contains(config.id())
+              ? Records.with(config, "declared", config.declared().subList(0, 2))
+              : config;
+        }
+      };
+  private final Scenario scenario = new Scenario(2, 3, 7, lists);
   private final SimNode master = scenario.node("master-0");
   private final SimNode standby = scenario.node("master-1");
   private final SimNode removed = scenario.node("secondary-2");
@@ -91,6 +105,48 @@ class RemovalTest {
     takeOver();
 
     assertThat(seatsAt(standby)).hasSize(3);
+  }
+
+  @Test
+  void aMasterNamesTheNodeThatAShortListHasCostItsSeatUntilTheMastersRestart() {
+    withShortList.add(standby.id());
+    standby.kill();
+    standby.start();
+    scenario.pass(SOON);
+    master.pause();
+    scenario.awaitMaster(standby);
+    master.resume();
+    scenario.awaitSeats(standby, 2);
+    scenario.pass(SOON);
+    withShortList.clear();
+    standby.kill();
+    scenario.awaitMaster(master);
+    standby.start();
+    scenario.pass(SOON);
+
+    assertThat(seatsAt(master)).hasSize(2);
+    assertThat(master.node().droppedSecondaries())
+        .containsExactly(new ClusterView.Dropped(removed.id(), removed.url()));
+
+    takeOver();
+    master.start();
+    scenario.pass(SOON);
+    assertThat(seatsAt(standby)).contains(removed.id());
+    assertThat(master.node().droppedSecondaries()).isEmpty();
+  }
+
+  @Test
+  void everyMasterNamesARemovedNodeUntilItIsOffTheList() {
+    remove();
+    var dropped = new ClusterView.Dropped(removed.id(), removed.url());
+    assertThat(master.node().droppedSecondaries()).containsExactly(dropped);
+    assertThat(standby.node().droppedSecondaries()).containsExactly(dropped);
+
+    withShortList.add(standby.id());
+    standby.kill();
+    standby.start();
+    scenario.pass(SOON);
+    assertThat(standby.node().droppedSecondaries()).isEmpty();
   }
 
   private void remove() {

@@ -18,7 +18,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -112,11 +114,12 @@ final class StatusTable {
     }
     table.print(out);
     sick.print(out);
+    printDropped(answers, out);
     Long clockOffset = view.clockOffsetMs();
     if (clockOffset != null) {
       out.printf(
           "New entries get timestamps %d s %s the master's clock. The master corrects that once"
-              + " enough secondaries are healthy for a takeover.%n",
+              + " enough secondaries are healthy for a takeover, and no append is stuck.%n",
           Math.abs(clockOffset) / 1000, clockOffset > 0 ? "behind" : "ahead of");
     }
     if (view.modeDetail() != null) {
@@ -159,6 +162,24 @@ final class StatusTable {
       StorageLines.print(views, best, wantsRemedy, out);
       printExpiringCertificates(views, out);
     }
+  }
+
+  private static void printDropped(List<ClusterView> views, PrintWriter out) {
+    Map<String, Set<String>> listedBy = new TreeMap<>();
+    for (ClusterView view : views) {
+      for (ClusterView.NodeView dropped : view.droppedSecondaries()) {
+        String secondary = "%s at %s".formatted(dropped.node(), or(dropped.url()));
+        listedBy.computeIfAbsent(secondary, _ -> new TreeSet<>()).add(view.node());
+      }
+    }
+    listedBy.forEach(
+        (secondary, masters) ->
+            out.printf(
+                "Dropped: %s is on the list of %s, but has lost its seat. If it should be gone,"
+                    + " take it off the list (--secondaries) before the next restart. Otherwise"
+                    + " put it on every master's list, and restart the masters.%n",
+                TerminalWriter.escapeLine(out, secondary),
+                TerminalWriter.escapeLine(out, String.join(" and ", masters))));
   }
 
   private static void printExpiringCertificates(List<ClusterView> views, PrintWriter out) {

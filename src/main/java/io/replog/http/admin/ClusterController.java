@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 /** Serves the status of the cluster as this node knows it. */
 @Controller("/cluster")
 @SerdeImport(ClusterView.Active.class)
+@SerdeImport(ClusterView.Dropped.class)
 @SerdeImport(ClusterView.Master.class)
 @SerdeImport(ClusterView.Quorum.class)
 @SerdeImport(ClusterView.Deduplication.class)

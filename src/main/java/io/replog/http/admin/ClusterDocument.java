@@ -67,6 +67,7 @@ record ClusterDocument(
     @Nullable ExpiringCertificate expiringCertificate,
     List<Condition> conditions,
     @Nullable Long clockOffsetMs,
+    @Nullable List<ClusterView.Dropped> droppedSecondaries,
     Storage storage) {
 
   /**
@@ -287,6 +288,7 @@ record ClusterDocument(
       ClusterView view, Appends defaults, Node node, CertificateExpiry expiry) {
     List<Equivocation> evidence = node.evidence();
     long clockOffset = node.clockOffsetMillis();
+    List<ClusterView.Dropped> dropped = node.droppedSecondaries();
     return new ClusterDocument(
         view.clusterId(),
         view.node(),
@@ -314,6 +316,7 @@ record ClusterDocument(
         expiry.expiring(),
         view.conditions(),
         Math.abs(clockOffset) > SlewedClock.TOLERANCE_MILLIS ? clockOffset : null,
+        dropped.isEmpty() ? null : dropped,
         Storage.of(node.storage()));
   }
 

@@ -193,6 +193,9 @@ public record ClusterView(
     DOWN
   }
 
+  /** A secondary on a master's list that the master has dropped, because it has lost its seat. */
+  public record Dropped(String node, String url) {}
+
   /** The active master. */
   public record Active(String node, String url) {}
 

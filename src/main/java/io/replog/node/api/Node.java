@@ -70,6 +70,11 @@ public interface Node
     return 0;
   }
 
+  /** The secondaries that this node lists, but no longer uses. */
+  default List<ClusterView.Dropped> droppedSecondaries() {
+    return List.of();
+  }
+
   /** Passes on the cluster as this node knows it now. */
   void cluster(Consumer<ClusterView> onResult);
 

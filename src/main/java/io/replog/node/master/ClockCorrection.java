@@ -1,12 +1,9 @@
 package io.replog.node.master;
 
-import io.replog.core.Refusal;
 import io.replog.core.SlewedClock;
 import io.replog.node.membership.MasterContext;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +32,6 @@ public final class ClockCorrection {
 
   private final PhaseMachine phases;
   private final MasterContext context;
-  private final ArrayDeque<Runnable> held = new ArrayDeque<>();
   private Step step = Step.WATCHING;
   private long stepBeganNanos;
   private Duration rest = Duration.ZERO;
@@ -65,26 +61,12 @@ public final class ClockCorrection {
         begin(Step.WATCHING);
       } else if (hasLasted(CONFIRMATION) && master.mayBeginEpoch(committedAtLastTick)) {
         begin(Step.DRAINING);
+        phases.requests().hold();
         master.saveClocks();
         drain(master);
       }
     }
     committedAtLastTick = context.localLog().committedSequence();
-  }
-
-  /** Runs a client's request, now or after the correction. Requests keep their order. */
-  public void runOrHold(Runnable request) {
-    if (isHolding() || !held.isEmpty()) {
-      held.add(request);
-    } else {
-      request.run();
-    }
-  }
-
-  /** Returns the refusal of a further append, or null. Held ones have the limit of waiting ones. */
-  public @Nullable Refusal refusal() {
-    int limit = context.config().appends().maxWaiting();
-    return held.size() >= limit ? new Refusal.Overloaded(limit) : null;
   }
 
   /** Returns whether this node is between its two epochs. It shows itself as the master then. */
@@ -135,24 +117,7 @@ public final class ClockCorrection {
   private void end(Duration untilNext) {
     rest = untilNext;
     begin(Step.RESTING);
-    release();
-  }
-
-  /** A failure of the disk ends the request that meets it, but must not strand the others. */
-  private void release() {
-    try {
-      while (!held.isEmpty()) {
-        held.removeFirst().run();
-      }
-    } finally {
-      if (!held.isEmpty()) {
-        context.loop().execute(this::release);
-      }
-    }
-  }
-
-  private boolean isHolding() {
-    return step == Step.DRAINING || step == Step.ELECTING;
+    phases.requests().release();
   }
 
   private void soon(Runnable task) {

@@ -45,6 +45,7 @@ public final class PhaseMachine {
 
   private final MasterContext context;
   private final FailedAttempts attempts;
+  private final RequestQueue requests;
   private @Nullable Phase phase;
   private long takeovers;
   private boolean isRetired;
@@ -52,6 +53,7 @@ public final class PhaseMachine {
   public PhaseMachine(MasterContext context) {
     this.context = context;
     this.attempts = new FailedAttempts(context.loop());
+    this.requests = new RequestQueue(this, context);
   }
 
   MasterContext context() {
@@ -60,6 +62,10 @@ public final class PhaseMachine {
 
   FailedAttempts attempts() {
     return attempts;
+  }
+
+  public RequestQueue requests() {
+    return requests;
   }
 
   /** Returns the current phase. */

@@ -4,9 +4,13 @@ import io.replog.core.Configuration;
 import io.replog.core.Era;
 import io.replog.core.Membership;
 import io.replog.core.Seat;
+import io.replog.node.api.ClusterView.Dropped;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.SecondarySessions;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,7 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the removal of a secondary hold on every running master. Only the active master gets the
  * request, so the others drop a secondary when they see it lose its seat. Otherwise the next master
- * would seat it again. A master that starts later follows its own list. On the node's thread only.
+ * would seat it again. A master that starts later follows its own list. On the node's thread only,
+ * except for {@link #stillListed}.
  */
 public final class Removals {
   private static final Logger LOG = LoggerFactory.getLogger(Removals.class);
@@ -27,6 +32,11 @@ public final class Removals {
 
   /** Null until this node knows a master: what it has on disk may be older than its list. */
   private @Nullable Configuration seen;
+
+  /** The node id that each URL of this master's list had last. */
+  private final Map<String, String> listedIds = new HashMap<>();
+
+  private volatile List<Dropped> stillListed = List.of();
 
   public Removals(MasterContext context) {
     this.context = context;
@@ -53,6 +63,28 @@ public final class Removals {
       }
     }
     restoreSeated(membership.newest());
+    noteListed();
+  }
+
+  /**
+   * Returns the dropped secondaries of this master's list. Another master with a shorter list takes
+   * a seat away just like a removal, so only the operator knows whether they should be gone.
+   */
+  public List<Dropped> stillListed() {
+    return stillListed;
+  }
+
+  private void noteListed() {
+    List<Dropped> found = new ArrayList<>();
+    for (String url : context.config().declared()) {
+      PeerSession session = context.secondaries().byUrl(url).orElse(null);
+      if (session == null) {
+        found.add(new Dropped(dropped.getOrDefault(url, listedIds.getOrDefault(url, url)), url));
+      } else {
+        listedIds.put(url, session.node());
+      }
+    }
+    stillListed = List.copyOf(found);
   }
 
   private void drop(Seat seat) {

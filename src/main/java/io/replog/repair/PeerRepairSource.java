@@ -38,7 +38,7 @@ final class PeerRepairSource implements RepairSource {
   @Override
   public ByteBuffer frames(long from, long upTo) throws IOException {
     URI target = url.resolve("/frames?from=" + from + "&upTo=" + upTo);
-    PeerCall call = peers.get(target, CONNECT_TIMEOUT).within(responseTimeout);
+    PeerCall call = peers.get(target, CONNECT_TIMEOUT).limitSilence(responseTimeout);
     try {
       byte[] body = call.collect(MAX_RESPONSE_BYTES, _ -> {}).get();
       int status = call.head().get().status().code();

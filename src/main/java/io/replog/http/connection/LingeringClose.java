@@ -11,8 +11,9 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.request.BodyCollector;
+import io.replog.replication.http.SendQueues;
+import io.replog.replication.http.SilenceTimer;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Closes a connection so that its last response arrives (RFC 9112, 9.6). A close with unread input
@@ -30,7 +31,7 @@ public final class LingeringClose extends ChannelDuplexHandler {
   private long discardedBytes;
 
   /**
-   * @param timeout how long the client has to read the rest of the output
+   * @param timeout how long the client may take nothing of the rest of the output
    */
   LingeringClose(Duration timeout) {
     this.timeout = timeout;
@@ -73,13 +74,16 @@ public final class LingeringClose extends ChannelDuplexHandler {
       var _ = context.close(promise);
       return;
     }
-    var deadline =
-        context.executor().schedule(() -> abort(socket), timeout.toMillis(), TimeUnit.MILLISECONDS);
+    var silence = new SilenceTimer(context.executor(), timeout, () -> abort(socket));
+    var delivery =
+        SendQueues.watch(
+            socket, timeout.dividedBy(SlowReaderWatch.CHECKS_PER_TIMEOUT), silence::onProgress);
     socket
         .closeFuture()
         .addListener(
             _ -> {
-              deadline.cancel(false);
+              silence.cancel();
+              delivery.cancel(false);
               promise.trySuccess();
             });
     var _ = socket.shutdownOutput();

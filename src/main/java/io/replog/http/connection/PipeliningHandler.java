@@ -30,8 +30,6 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the {@link Exchange}s of one connection, and sends their responses in the order of the
@@ -49,7 +47,6 @@ import org.slf4j.LoggerFactory;
  * after their own time limit.
  */
 public final class PipeliningHandler extends ChannelDuplexHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(PipeliningHandler.class);
   private static final Problem BODY_TIMEOUT =
       new Problem(Kind.TOO_SLOW, "the body did not arrive in time");
   private static final Problem BODY_CUT =
@@ -68,6 +65,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private final Exchange.Router router;
   private final ConnectionLimit.Place place;
   private final Deadlines deadlines;
+  private final SlowReaderWatch slowReader;
   private final ArrayDeque<Exchange> unanswered = new ArrayDeque<>();
 
   /** The parts of requests that have not begun. */
@@ -113,6 +111,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     this.router = router;
     this.place = place;
     this.deadlines = new Deadlines(limits);
+    this.slowReader = new SlowReaderWatch(limits.slowReaderTimeout());
   }
 
   /** Returns whether a response that may show the log is not complete. */
@@ -162,6 +161,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext from) {
+    slowReader.start(from.channel());
     from.fireChannelWritabilityChanged();
     advance();
   }
@@ -419,17 +419,13 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     if (output == null) {
       return; // the output is closed
     }
-    if (deadlines.isReaderStalled(output)) {
-      LOG.info(
-          "closing the connection of a slow reader from={} waitingBytes={}",
-          channel.remoteAddress(),
-          output.totalPendingWriteBytes());
-      LingeringClose.abort(channel);
-    } else if ((receiving == null || expectsContinue) && !unanswered.isEmpty()) {
+    slowReader.start(channel);
+    if ((receiving == null || expectsContinue) && !unanswered.isEmpty()) {
       if (!hasInputEnded && heldBytes() < MAX_HELD_BYTES) {
         context().read(); // only a read reveals that the client has disconnected
       }
     } else if ((sending == null || !RequestCheck.isReplicationStream(sending))
+        && (receiving != null || output.isEmpty()) // a client that still reads is not idle
         && deadlines.isInputLate(receiving != null)) {
       rejectBody(BODY_TIMEOUT);
     }

@@ -123,7 +123,7 @@ public final class NodeProxy {
     PeerCall call =
         peers
             .send(HttpMethod.valueOf(method), target, headers, json, timeouts.connect())
-            .within(timeouts.answer().plusMillis(waitMillis));
+            .limitSilence(timeouts.answer().plusMillis(waitMillis));
     call.onEnd(permits::release);
     call.onEnd(openResponses.add(call::cancel)::close);
     var memory = bufferedResponses.memory().newShare();

@@ -138,7 +138,7 @@ public final class Forwarder {
     call.onEnd(connection.onClose(call::cancel)::close);
     watch(call, active);
     if (request.timeout() != null) {
-      call.headWithin(request.timeout().plus(timeouts.answer()));
+      call.limitSilenceBeforeHead(request.timeout().plus(timeouts.answer()));
     }
     return call.head()
         .thenCompose(head -> relay(call, head))
@@ -173,7 +173,7 @@ public final class Forwarder {
     }
     PeerCall call =
         peers.send(method, URI.create(active + target), headers, body, timeouts.connect());
-    watch(call.within(timeouts.answer()), active);
+    watch(call.limitSilence(timeouts.answer()), active);
     return call.head()
         .thenCompose(head -> collect(call, head, MAX_ANSWER_BYTES))
         .exceptionally(
@@ -200,7 +200,7 @@ public final class Forwarder {
                 }
               });
     } else if (!now.url().equals(master)) {
-      call.within(call.head().isDone() ? timeAfterTakeover : TIME_TO_REFUSE);
+      call.limitSilence(timeAfterTakeover).headWithin(TIME_TO_REFUSE);
     }
   }
 

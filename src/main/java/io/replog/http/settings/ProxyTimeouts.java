@@ -9,9 +9,9 @@ import java.time.Duration;
  * rest.
  *
  * @param connect timeout for the TCP connection
- * @param answer timeout for the complete response to a request of the second kind, in addition to
- *     the wait that the client requested from the other node. A forwarded append gets it in
- *     addition to its {@code timeoutMs}, and has no timeout without that
+ * @param answer limit on silence during a request of the second kind, in addition to the wait that
+ *     the client requested from the other node. A forwarded append gets it in addition to its
+ *     {@code timeoutMs}, and has no timeout without that
  * @param hold how long appends wait for a master to lead; zero refuses them at once
  */
 public record ProxyTimeouts(Duration connect, Duration answer, Duration hold) {

@@ -7,7 +7,7 @@ import java.time.Duration;
  * Timeouts of the HTTP server that cannot be configured. Tests pass shorter ones.
  *
  * @param halfClosed how long the requests of a client that has closed its output go on waiting
- * @param afterTakeover how long a deposed master may go on with a forwarded response that it has
+ * @param afterTakeover how long a deposed master may be silent in a forwarded response that it has
  *     begun
  * @param confirmation how long a read waits for the {@link ReadIndex}
  */

@@ -18,7 +18,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -36,6 +35,11 @@ import reactor.core.publisher.Sinks;
 public final class PeerCall {
   private static final String HANDLER = "call";
   private static final int PART_BYTES = 32 << 10;
+
+  /** So much of a response counts as progress. A node that only trickles must not hold a call. */
+  private static final int PROGRESS_BYTES = 8 << 10;
+
+  private static final Duration UPLOAD_CHECK = Duration.ofMillis(500);
 
   /**
    * BoringSSL's names for the alerts that only a handshake sends. In TLS 1.3 the client ends its
@@ -55,6 +59,9 @@ public final class PeerCall {
   private @Nullable ByteBuf unsent;
   private @Nullable Channel channel;
   private int queuedBytes;
+  private int bytesSinceProgress;
+  private @Nullable SilenceTimer silence;
+  private @Nullable SilenceTimer silenceBeforeHead;
 
   PeerCall(HttpRequest request, byte[] body, Consumer<Channel> pool) {
     this.request = request;
@@ -96,26 +103,63 @@ public final class PeerCall {
         .toFuture();
   }
 
-  /** Fails the call with a {@link TimeoutException} unless the whole response arrives in time. */
-  public PeerCall within(Duration time) {
-    abortUnless(ended, time);
+  /**
+   * Fails the call with a {@link TimeoutException} once neither the request nor the response has
+   * advanced for this time, unless the call waits for its own subscriber. The first limit stays.
+   */
+  public PeerCall limitSilence(Duration time) {
+    onLoop(
+        () -> {
+          if (silence == null) {
+            silence = newTimer(time, () -> onSilence(time));
+          }
+        });
     return this;
   }
 
-  /** Like {@link #within}, but the body may take any time. */
-  public void headWithin(Duration time) {
-    abortUnless(head, time);
+  /** Like {@link #limitSilence}, but the response's body may take any time. */
+  public void limitSilenceBeforeHead(Duration time) {
+    onLoop(() -> silenceBeforeHead = newTimer(time, this::requireHead));
   }
 
-  private void abortUnless(CompletableFuture<?> awaited, Duration time) {
-    Runnable check =
-        () -> {
-          if (!awaited.isDone()) {
-            abort(new TimeoutException("no complete response in time"));
-          }
-        };
-    var timer = PeerHttp.LOOP.schedule(check, time.toMillis(), TimeUnit.MILLISECONDS);
-    onEnd(() -> timer.cancel(false));
+  /** Fails the call unless the response begins within this time, even if the request advances. */
+  public void headWithin(Duration time) {
+    onLoop(() -> newTimer(time, this::requireHead));
+  }
+
+  private SilenceTimer newTimer(Duration time, Runnable task) {
+    SilenceTimer timer = new SilenceTimer(PeerHttp.LOOP, time, task);
+    onEnd(timer::cancel);
+    return timer;
+  }
+
+  private void onSilence(Duration time) {
+    if (queuedBytes < PART_BYTES) {
+      timeOut();
+    } else {
+      silence = null;
+      limitSilence(time);
+    }
+  }
+
+  private void requireHead() {
+    if (!head.isDone()) {
+      timeOut();
+    }
+  }
+
+  private void timeOut() {
+    abort(new TimeoutException("no complete response in time"));
+  }
+
+  private void onProgress() {
+    bytesSinceProgress = 0;
+    if (silence != null) {
+      silence.onProgress();
+    }
+    if (silenceBeforeHead != null) {
+      silenceBeforeHead.onProgress();
+    }
   }
 
   /** Runs a task when the whole response has arrived or the call has failed. */
@@ -162,6 +206,10 @@ public final class PeerCall {
   void send() {
     if (channel != null && !ended.isDone()) {
       var _ = channel.write(request);
+      if (unsent != null && unsent.readableBytes() > PROGRESS_BYTES) {
+        var upload = SendQueues.watch(channel, UPLOAD_CHECK, this::onProgress);
+        onEnd(() -> upload.cancel(false));
+      }
       sendPart(channel);
     }
   }
@@ -189,12 +237,17 @@ public final class PeerCall {
                 }
                 abort(written.cause());
               } else if (!isLast) {
+                onProgress();
                 PeerHttp.LOOP.execute(() -> sendPart(connection));
               }
             });
   }
 
   private void countQueued(int bytes) {
+    bytesSinceProgress += Math.max(0, bytes);
+    if (bytesSinceProgress >= PROGRESS_BYTES || queuedBytes >= PART_BYTES) {
+      onProgress(); // the other node could send nothing while the queue was full
+    }
     queuedBytes += bytes;
     if (channel != null && !ended.isDone()) {
       channel.config().setAutoRead(queuedBytes < PART_BYTES);

@@ -59,7 +59,12 @@ public final class PeerHttp {
   private static final int RECEIVE_BUFFER_BYTES = 128 << 10;
 
   /** A connection of an earlier identity could lead to a node whose secret was removed. */
-  private record Route(boolean isSecure, String host, int port, @Nullable NodeIdentity identity) {}
+  private record Route(
+      boolean isSecure,
+      String host,
+      int port,
+      @Nullable NodeIdentity identity,
+      boolean hasFixedBuffer) {}
 
   private record Idle(Route route, Channel channel, ScheduledFuture<?> expiry) {}
 
@@ -75,9 +80,9 @@ public final class PeerHttp {
     this.tls = tls;
   }
 
-  /** Sends a GET request for this node itself. */
+  /** Sends a GET request for this node itself. The kernel fits its buffer to the line. */
   public PeerCall get(URI url, Duration connectTimeout) {
-    return send(HttpMethod.GET, url, new DefaultHttpHeaders(), new byte[0], connectTimeout);
+    return send(HttpMethod.GET, url, new DefaultHttpHeaders(), new byte[0], connectTimeout, false);
   }
 
   /**
@@ -88,6 +93,16 @@ public final class PeerHttp {
    */
   public PeerCall send(
       HttpMethod method, URI url, HttpHeaders headers, byte[] body, Duration connectTimeout) {
+    return send(method, url, headers, body, connectTimeout, true);
+  }
+
+  private PeerCall send(
+      HttpMethod method,
+      URI url,
+      HttpHeaders headers,
+      byte[] body,
+      Duration connectTimeout,
+      boolean hasFixedBuffer) {
     headers
         .set(HttpHeaderNames.HOST, url.getRawAuthority())
         .setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);
@@ -97,7 +112,12 @@ public final class PeerHttp {
     boolean isHttps = url.getScheme().equals("https");
     int port = url.getPort() >= 0 ? url.getPort() : isHttps ? 443 : 80;
     Route route =
-        new Route(isHttps || tls != null, url.getHost(), port, tls == null ? null : tls.identity());
+        new Route(
+            isHttps || tls != null,
+            url.getHost(),
+            port,
+            tls == null ? null : tls.identity(),
+            hasFixedBuffer);
     String target = url.getRawPath() + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
     PeerCall call =
         new PeerCall(
@@ -134,7 +154,7 @@ public final class PeerHttp {
         new Bootstrap()
             .group(LOOP)
             .channel(NioSocketChannel.class)
-            .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
+            .option(ChannelOption.SO_RCVBUF, route.hasFixedBuffer() ? RECEIVE_BUFFER_BYTES : null)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeout.toMillis())
             .handler(new HttpClientCodec())
             .connect(host, route.port());

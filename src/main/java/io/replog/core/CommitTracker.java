@@ -152,6 +152,16 @@ public final class CommitTracker<T> {
     }
   }
 
+  /** The waiting appends, in no particular order. */
+  public Stream<T> subjects() {
+    return waiting.values().stream().flatMap(Set::stream).map(Waiter::subject);
+  }
+
+  /** The write concerns for which appends wait. */
+  public Stream<WriteConcern> awaitedConcerns() {
+    return waiting.keySet().stream().map(Condition::concern);
+  }
+
   /** Number of waiting appends. */
   public int waiting() {
     return size;

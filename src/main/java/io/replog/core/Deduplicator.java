@@ -152,8 +152,18 @@ public final class Deduplicator {
    * the window.
    */
   public void advance(long sequence, long epoch, long timestamp) {
-    newestSequence = sequence;
     newestMillis = elapsed.upTo(epoch, timestamp);
+    advanceTo(sequence);
+  }
+
+  /** Like {@link #advance}, but the time up to this entry counts only with the next other entry. */
+  public void advanceWithoutAging(long sequence, long epoch, long timestamp) {
+    elapsed.upTo(epoch, timestamp);
+    advanceTo(sequence);
+  }
+
+  private void advanceTo(long sequence) {
+    newestSequence = sequence;
     while (!order.isEmpty() && outside(order.getFirst())) {
       Remembered oldest = order.removeFirst();
       appends.remove(oldest.identity(), oldest.append());

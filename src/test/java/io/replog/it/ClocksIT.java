@@ -35,7 +35,7 @@ class ClocksIT {
     TestCluster cluster =
         TestCluster.with(processes)
             .masters(2)
-            .secondaries(2)
+            .delaysMs(0, 2000)
             .setting("REPLOG_ARCHIVE_URL", url)
             .setting("REPLOG_ARCHIVE_INTERVAL", "100ms")
             .setting("LD_PRELOAD", libfaketime().toString())
@@ -127,7 +127,7 @@ class ClocksIT {
     return CompletableFuture.runAsync(
         () -> {
           while (!isOver.get()) {
-            node.api().append("through " + node.id()).expect(201);
+            node.api().append(Append.of("through " + node.id()).w(1)).expect(201);
           }
         },
         task -> Thread.ofPlatform().daemon(true).start(task));

@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendRequest;
@@ -13,7 +17,9 @@ import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
+import io.replog.node.api.Faults;
 import io.replog.node.api.MasterApi.ReadPermit;
+import io.replog.node.master.ClockCorrection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** A master whose wall clock jumps begins a new epoch, with the product's own timeouts. */
 @Tag("slow")
@@ -149,6 +156,41 @@ class ClockCorrectionTest {
     assertThat(((Appended) held.get()).satisfied()).isTrue();
     assertThat(stuck.get()).isNull();
     assertThat(master.activeEpoch()).isEqualTo(epoch);
+  }
+
+  @Test
+  void aDrainThatGivesUpIsLoggedAndEndsNoStreamMeanwhile() {
+    scenario.start();
+    scenario.node("secondary-1").switchFaults(Faults.delayed(Duration.ofMinutes(1)));
+    scenario.pass(Duration.ofSeconds(1));
+    master.jumpClock(NIGHT);
+    long inDrain = master.wallMillis() + 5500;
+    write(
+        "s",
+        new StreamRequest.Create("text/plain", StreamBody.EMPTY, false, null, inDrain, null),
+        _ -> {});
+    scenario.pass(Duration.ofMillis(4500));
+    scenario.appendLater(master, List.of("all"), null, new WriteConcern.All(), true);
+    Logger logger = (Logger) LoggerFactory.getLogger(ClockCorrection.class);
+    var logged = new ListAppender<ILoggingEvent>();
+    logged.start();
+    logger.addAppender(logged);
+    logger.setLevel(Level.WARN);
+    try {
+      scenario.pass(Duration.ofMillis(1700));
+      assertThat(master.node().streams().row("s")).isNotNull();
+      scenario.pass(Duration.ofSeconds(20));
+    } finally {
+      logger.setLevel(null);
+      logger.detachAppender(logged);
+    }
+
+    assertThat(master.node().streams().row("s")).isNull();
+    assertThat(logged.list)
+        .map(ILoggingEvent::getFormattedMessage)
+        .containsExactly(
+            "cannot begin a new epoch for the wall clock node=master-0"
+                + " why=an append still waits retryInMs=5000");
   }
 
   private static StreamRequest.Create creation(Long ttlSeconds) {

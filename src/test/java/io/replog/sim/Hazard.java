@@ -56,6 +56,10 @@ enum Hazard {
   /** As many lying nodes as the ring of keys tolerates, in a {@link ByzantineRun}. */
   LYING_NODES,
 
+  /** A wall clock jumps beside busy clients and slow secondaries, in a {@link JumpRun}. */
+  JUMPS,
+  /** Nobody writes for days, in an {@link IdleRun}. */
+  IDLE,
   /** Daily restarts, sleeps and wrong clocks in a {@link WeeksRun}. */
   WEEKS
 }

@@ -99,11 +99,20 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .flatMap(plain -> Stream.of(plain, plain.withCompaction()))
           .toList();
 
-  /** Ages of hours and days must end in time ({@link WeeksRun}). */
-  static final List<Profile> WEEKS =
-      Stream.of(new Profile("weeks", 2, 2, Set.of(Hazard.WEEKS), Duration.ofDays(14)))
-          .flatMap(plain -> Stream.of(plain, plain.withStreams(), plain.withCompaction()))
-          .toList();
+  private static final Profile WEEKS =
+      new Profile("weeks", 2, 2, Set.of(Hazard.WEEKS), Duration.ofDays(14));
+  private static final Profile IDLE =
+      new Profile("idle", 2, 2, Set.of(Hazard.IDLE), Duration.ofHours(60));
+
+  /** Ages must end in time and never early, and timestamps must follow the wall clock. */
+  static final List<Profile> TIME =
+      List.of(
+          WEEKS,
+          WEEKS.withStreams(),
+          WEEKS.withCompaction(),
+          IDLE.withStreams(),
+          IDLE.withCompaction(),
+          new Profile("jumps", 2, 3, Set.of(Hazard.JUMPS), LENGTH));
 
   static final List<Profile> ALL =
       Stream.concat(
@@ -112,7 +121,7 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .toList();
 
   static Profile named(String name) {
-    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES, LIVENESS, OPERATORS, WEEKS)
+    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES, LIVENESS, OPERATORS, TIME)
         .flatMap(List::stream)
         .filter(profile -> profile.name().equals(name))
         .findFirst()

@@ -10,6 +10,7 @@ import io.replog.node.NodeProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
@@ -55,6 +56,34 @@ final class Scenario {
         new SimCluster(shape, clock, trace, new SplittableRandom(seed), invariants, ports);
     invariants.watch(cluster);
     invariants.log().streams().leaveToTest();
+  }
+
+  /** Runs the script of a profile on this cluster. */
+  Simulation.Outcome outcomeOf(
+      Runnable run, long seed, Profile profile, Trace trace, Map<String, Long> counts) {
+    Violation violation = null;
+    try {
+      run.run();
+    } catch (Violation found) {
+      violation = found;
+    } catch (RuntimeException | Error broken) {
+      violation = new Violation("invariant", String.valueOf(broken), broken);
+    }
+    CommittedLog log = committedLog();
+    return new Simulation.Outcome(
+        seed,
+        profile.name(),
+        clock.historyHash(),
+        clock.events(),
+        log.last(),
+        0,
+        log.activations(),
+        0,
+        0,
+        Simulation.Lies.NONE,
+        counts,
+        violation,
+        trace.lines());
   }
 
   // ---- the cluster

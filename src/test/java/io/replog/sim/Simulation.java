@@ -211,6 +211,12 @@ final class Simulation {
     if (profile.has(Hazard.WEEKS)) {
       return WeeksRun.run(seed, profile, trace);
     }
+    if (profile.has(Hazard.IDLE)) {
+      return IdleRun.run(seed, profile, trace);
+    }
+    if (profile.has(Hazard.JUMPS)) {
+      return JumpRun.run(seed, profile, trace);
+    }
     if (profile.has(Hazard.OPERATOR)) {
       return OperatorRun.run(seed, profile, portBug, trace);
     }

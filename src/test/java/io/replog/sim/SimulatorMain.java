@@ -34,7 +34,7 @@ final class SimulatorMain {
           case "compaction" -> Profile.WITH_COMPACTION;
           case "absences" -> Profile.WITH_ABSENCES;
           case "liveness" -> Profile.LIVENESS;
-          case "time" -> Profile.WEEKS;
+          case "time" -> Profile.TIME;
           default -> List.of(Profile.named(name));
         };
     boolean failed = false;

@@ -34,15 +34,15 @@ import java.util.function.Consumer;
  */
 final class WeeksRun {
   /** Long heartbeats make a day cheap. */
-  private static final Duration HEARTBEAT = Duration.ofMinutes(12);
+  static final Duration HEARTBEAT = Duration.ofMinutes(12);
 
   /** Enough for a takeover, or for a new epoch. */
-  private static final Duration TO_SETTLE = HEARTBEAT.multipliedBy(8);
+  static final Duration TO_SETTLE = HEARTBEAT.multipliedBy(8);
 
   /** The master applies retention at every 40th heartbeat. */
   private static final Duration ROUND = HEARTBEAT.multipliedBy(42);
 
-  private static final PlantedPortBug LONG_TIMEOUTS =
+  static final PlantedPortBug LONG_TIMEOUTS =
       new PlantedPortBug() {
         @Override
         public NodeConfig configured(NodeConfig config, long incarnation) {
@@ -109,30 +109,7 @@ final class WeeksRun {
 
   static Simulation.Outcome run(long seed, Profile profile, Trace trace) {
     WeeksRun run = new WeeksRun(seed, profile, trace);
-    Violation violation = null;
-    try {
-      run.live();
-    } catch (Violation found) {
-      violation = found;
-    } catch (RuntimeException | Error broken) {
-      violation = new Violation("invariant", String.valueOf(broken), broken);
-    }
-    SimClock clock = run.scenario.clock();
-    CommittedLog log = run.scenario.committedLog();
-    return new Simulation.Outcome(
-        seed,
-        profile.name(),
-        clock.historyHash(),
-        clock.events(),
-        log.last(),
-        0,
-        log.activations(),
-        0,
-        0,
-        Simulation.Lies.NONE,
-        run.counts,
-        violation,
-        trace.lines());
+    return run.scenario.outcomeOf(run::live, seed, profile, trace, run.counts);
   }
 
   private void live() {

@@ -13,6 +13,7 @@ import io.replog.core.stream.StreamRow.Reader;
 import io.replog.core.stream.StreamSettings.Fork;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.StringJoiner;
@@ -27,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 final class EntryCodec {
   private static final ByteBuffer NO_BODY = ByteBuffer.allocate(0);
   private static final HexFormat HEX = HexFormat.of();
+  private static final byte[] CLOCK_RECORD =
+      EntryHeader.of("state", StreamRow.CLOCK, NO_BODY).toPayload();
 
   private EntryCodec() {}
 
@@ -71,6 +74,11 @@ final class EntryCodec {
     } catch (IllegalArgumentException malformed) {
       return null;
     }
+  }
+
+  static boolean isClockRecord(byte[] payload) {
+    int length = CLOCK_RECORD.length;
+    return Arrays.mismatch(payload, CLOCK_RECORD) == length && payload[length] == ' ';
   }
 
   static int frameLength(byte[] firstPayload) {

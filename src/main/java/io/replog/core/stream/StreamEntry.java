@@ -75,6 +75,13 @@ public sealed interface StreamEntry {
     return KEY.equals(frame.first().key());
   }
 
+  /** Returns whether a frame only writes the {@link StreamRow#clock} row. It decodes nothing. */
+  static boolean isClockRecord(Frame frame) {
+    return isStreamFrame(frame)
+        && frame.entries().size() == 1
+        && EntryCodec.isClockRecord(frame.first().payload());
+  }
+
   /**
    * Decodes the payload of an entry of a stream frame.
    *

@@ -385,7 +385,8 @@ public final class Compactor {
         && isOlderThan(
             context.config().appends().deduplicationAge().dividedBy(50).plusSeconds(1))) {
       search.recheckWindow();
-      append(inForce, null, lost, _ -> {}); // only new entries let the window age
+      // only new entries let the window age
+      append(inForce, null, lost, _ -> retention.ageWithoutWrite());
     } else {
       search.run(
           inForce == null ? null : own.catalog(inForce),

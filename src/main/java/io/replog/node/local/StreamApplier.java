@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -76,10 +75,6 @@ public final class StreamApplier {
 
   private boolean hasClockRow;
 
-  /** The newest entry that only records the clock, and the last other entry before it. */
-  private long clockRecord = -1;
-
-  private long beforeClockRecords;
   private long seenBytes;
   private @Nullable LogCursor cursor;
   private boolean isPartScheduled;
@@ -110,16 +105,6 @@ public final class StreamApplier {
 
   public boolean isEmpty() {
     return table.size() == 0;
-  }
-
-  /**
-   * Returns the newest applied entry that is more than a record of the stream clock, or 0 if a
-   * saved table hides it. Returns nothing while the clock has no row.
-   */
-  public OptionalLong lastBeforeClockRecords() {
-    return hasClockRow
-        ? OptionalLong.of(applied == clockRecord ? beforeClockRecords : applied)
-        : OptionalLong.empty();
   }
 
   public long memoryBytes() {
@@ -250,10 +235,7 @@ public final class StreamApplier {
     snapshot.clear();
     applied = sequence;
     cursor = null;
-    StreamRow clock = table.get(StreamRow.CLOCK);
-    hasClockRow = clock != null;
-    clockRecord = clock == null ? -1 : clock.anchor();
-    beforeClockRecords = 0;
+    hasClockRow = table.get(StreamRow.CLOCK) != null;
     size = table.size() - (hasClockRow ? 1 : 0);
     memoryBytes = table.memoryBytes();
   }
@@ -308,11 +290,6 @@ public final class StreamApplier {
     snapshot.clear();
     for (StreamTable.Applied change : changes) {
       hasClockRow = change.name().equals(StreamRow.CLOCK) ? change.after() != null : hasClockRow;
-    }
-    if (changes.size() == 1 && changes.getFirst().name().equals(StreamRow.CLOCK)) {
-      long previous = frame.first().sequence() - 1;
-      beforeClockRecords = previous == clockRecord ? beforeClockRecords : previous;
-      clockRecord = frame.last().sequence();
     }
     size = table.size() - (hasClockRow ? 1 : 0);
     memoryBytes = table.memoryBytes();

@@ -11,7 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The {@link MasterLog} of an {@link ActiveMaster}. */
 record ActiveLog(
-    Availability availability, Appends appends, AppendFaults faults, LinearizableReads reads)
+    Availability availability,
+    Appends appends,
+    AppendFaults faults,
+    LinearizableReads reads,
+    RequestQueue requests)
     implements MasterLog {
   @Override
   public @Nullable Refusal refusalOfAll() {
@@ -21,6 +25,11 @@ record ActiveLog(
   @Override
   public @Nullable Refusal refusalOfDeletion() {
     return availability.refusalOfDeletion();
+  }
+
+  @Override
+  public boolean isHoldingRequests() {
+    return requests.isHolding();
   }
 
   @Override

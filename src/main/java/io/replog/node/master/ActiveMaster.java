@@ -170,7 +170,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     this.admission =
         new Admission(context, availability, appends, () -> compactor().admitForgetting());
     this.appendFaults = new AppendFaults(context.faults(), appends);
-    MasterLog log = new ActiveLog(availability, appends, appendFaults, reads);
+    MasterLog log = new ActiveLog(availability, appends, appendFaults, reads, phases.requests());
     this.streamWrites =
         new StreamWrites(context, log, headroom, overlay, () -> compactor().admitForgetting());
     this.certification =
@@ -282,20 +282,25 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   /**
    * Returns whether an election would be quick. One that cannot finish would leave no master.
    *
-   * @param needed the sequence that a voter must have stored
+   * @param needed the sequence that a write quorum must have stored; any takeover then finds it
    */
   boolean mayBeginEpoch(long needed) {
     Predicate<SecondaryReplicator> canVote =
-        one ->
-            replicators.isHealthy(one)
-                && replicators.hasStored(one, needed)
-                && replicators.isQuick(one, 0);
+        one -> replicators.isHealthy(one) && replicators.isQuick(one, 0);
     boolean needsNoVote = replicators.isWriteQuorum(_ -> false);
     return isServing()
         && window.waitsFor() == null
         && !handover.hasSuccessor()
         && context.health().conditionsOf(context.config().id()).isEmpty()
+        && replicators.isWriteQuorum(canVote.and(one -> replicators.hasStored(one, needed)))
         && (needsNoVote || replicators.isTakeoverQuorum(canVote));
+  }
+
+  /** Returns whether a waiting append is unlikely to end within a drain of this length. */
+  boolean hasStuckAppend(Duration drain) {
+    return tracker.awaitedConcerns().anyMatch(availability::needsUnhealthySecondary)
+        || appends.hasWaitedOver(drain)
+        || streamWrites.hasWaitedOver(drain);
   }
 
   /** Saves the time that the end of this epoch would lose. */

@@ -62,6 +62,7 @@ final class Appends {
     private final long lastSequence;
     private final long epoch;
     private final boolean duplicate;
+    private long sinceNanos;
     private NodeLoop.@Nullable Timer timeout;
     private CommitTracker.@Nullable Waiter<Pending> waiter;
     private AppendSteps.@Nullable Followed followed;
@@ -209,6 +210,11 @@ final class Appends {
   /** Returns a live view of the entries that this master has confirmed to clients. */
   ConfirmedEntries confirmed() {
     return confirmed;
+  }
+
+  boolean hasWaitedOver(Duration time) {
+    long now = loop.nanoTime();
+    return tracker.subjects().anyMatch(pending -> now - pending.sinceNanos > time.toNanos());
   }
 
   int waiting() {
@@ -368,6 +374,7 @@ final class Appends {
   }
 
   private void awaitWriteConcern(Pending pending, @Nullable Duration timeout) {
+    pending.sinceNanos = loop.nanoTime();
     pending.waiter =
         tracker.register(
             pending.lastSequence, pending.concern, pending.journal, pending.token, pending);

@@ -8,6 +8,8 @@ import io.replog.core.NodeStatus;
 import io.replog.core.Refusal;
 import io.replog.core.ReplicationState;
 import io.replog.core.Seat;
+import io.replog.core.WriteConcern;
+import io.replog.evidence.KeyRing;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.LossForecast;
@@ -88,6 +90,24 @@ final class Availability {
   @Nullable Refusal refusalOfDeletion() {
     ReadOnlyReason reason = reason();
     return refusalFor(reason == ReadOnlyReason.DISK_FULL ? reasonOfCluster() : reason);
+  }
+
+  /** Returns whether this master and the healthy secondaries are too few for a write concern. */
+  boolean needsUnhealthySecondary(WriteConcern concern) {
+    long healthy = 1 + replicators.stream().filter(replicators::isHealthy).count();
+    KeyRing ring = context.keys().ring();
+    return switch (concern) {
+      case WriteConcern.Copies(int count) -> count > healthy;
+      case WriteConcern.Majority() -> !replicators.isWriteQuorum(replicators::isHealthy);
+      case WriteConcern.Certified() -> ring != null && ring.quorum() > healthy;
+      case WriteConcern.All() ->
+          context.state().membership().inForce().stream()
+              .flatMap(configuration -> configuration.seats().stream())
+              .anyMatch(
+                  seat ->
+                      seat.store() == null
+                          || !replicators.meets(seat.store(), replicators::isHealthy));
+    };
   }
 
   private @Nullable Refusal refusalFor(@Nullable ReadOnlyReason reason) {

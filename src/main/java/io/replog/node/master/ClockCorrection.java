@@ -32,6 +32,7 @@ public final class ClockCorrection {
 
   private final PhaseMachine phases;
   private final MasterContext context;
+  private final Duration drainLimit;
   private Step step = Step.WATCHING;
   private long stepBeganNanos;
   private Duration rest = Duration.ZERO;
@@ -41,6 +42,7 @@ public final class ClockCorrection {
   public ClockCorrection(PhaseMachine phases) {
     this.phases = phases;
     this.context = phases.context();
+    this.drainLimit = context.config().detection().electionTimeout().multipliedBy(2);
     this.stepBeganNanos = context.loop().nanoTime();
   }
 
@@ -59,7 +61,9 @@ public final class ClockCorrection {
       if (master == null || Math.abs(offsetMillis) <= SlewedClock.TOLERANCE_MILLIS) {
         rest = Duration.ZERO;
         begin(Step.WATCHING);
-      } else if (hasLasted(CONFIRMATION) && master.mayBeginEpoch(committedAtLastTick)) {
+      } else if (hasLasted(CONFIRMATION)
+          && master.mayBeginEpoch(committedAtLastTick)
+          && !master.hasStuckAppend(drainLimit)) {
         begin(Step.DRAINING);
         phases.requests().hold();
         master.saveClocks();
@@ -78,16 +82,29 @@ public final class ClockCorrection {
   }
 
   private void drain(ActiveMaster master) {
-    Duration limit = context.config().detection().electionTimeout().multipliedBy(2);
-    if (phases.phase() != master || phases.isRetired() || hasLasted(limit)) {
-      end(
-          Duration.ofMillis(
-              Math.clamp(2 * rest.toMillis(), FIRST_RETRY.toMillis(), BETWEEN_EPOCHS.toMillis())));
+    if (phases.phase() != master || phases.isRetired()) {
+      giveUp("this master steps down");
+    } else if (hasLasted(drainLimit)) {
+      giveUp(
+          master.appendsWaiting() > 0
+              ? "an append still waits"
+              : "the nodes are not ready in time, or lack room");
     } else if (master.isDrained()) {
       elect(master);
     } else {
       soon(() -> drain(master));
     }
+  }
+
+  private void giveUp(String why) {
+    long millis =
+        Math.clamp(2 * rest.toMillis(), FIRST_RETRY.toMillis(), BETWEEN_EPOCHS.toMillis());
+    LOG.warn(
+        "cannot begin a new epoch for the wall clock node={} why={} retryInMs={}",
+        context.config().id(),
+        why,
+        millis);
+    end(Duration.ofMillis(millis));
   }
 
   private void elect(ActiveMaster master) {

@@ -12,6 +12,7 @@ import io.replog.core.LogStart;
 import io.replog.core.SlewedClock;
 import io.replog.core.TokenKeys;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.core.stream.StreamEntry;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.membership.MasterContext;
@@ -138,7 +139,11 @@ final class DeduplicationWindow {
         deduplicator.remember(identity, keys.append(), first.timestamp());
       }
     }
-    deduplicator.advance(frame.last().sequence(), first.epoch(), first.timestamp());
+    if (StreamEntry.isClockRecord(frame)) {
+      deduplicator.advanceWithoutAging(frame.last().sequence(), first.epoch(), first.timestamp());
+    } else {
+      deduplicator.advance(frame.last().sequence(), first.epoch(), first.timestamp());
+    }
     deduplicator.committed(localLog.committedSequence());
     return keys == null ? null : keys.append();
   }

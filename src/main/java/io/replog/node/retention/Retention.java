@@ -26,6 +26,7 @@ public final class Retention {
   private final Absences absences;
   private final LongSupplier oldestKey;
   private final Imports imports;
+  private final LastWrite lastWrite;
   private final RetentionWindow window;
   private final Planner planner;
   private final SegmentTrimmer segments;
@@ -48,7 +49,8 @@ public final class Retention {
     this.absences = absences;
     this.oldestKey = oldestKey;
     this.imports = new Imports(context);
-    this.window = new RetentionWindow(context);
+    this.lastWrite = new LastWrite(context.localLog());
+    this.window = new RetentionWindow(context, lastWrite);
     this.planner = new Planner(context, replicators, oldestKey, tracker, imports, absences);
     this.segments = new SegmentTrimmer(context, planner, imports);
     this.steps = new StepTrimmer(context, planner);
@@ -141,6 +143,11 @@ public final class Retention {
   /** Returns the oldest sequence in the deduplication window. */
   public long oldestKey() {
     return oldestKey.getAsLong();
+  }
+
+  /** Counts ages back from the log's end, because a full disk may let no client write. */
+  public void ageWithoutWrite() {
+    lastWrite.atLeast(context.localLog().lastSequence());
   }
 
   /** Lets steps move the keys before an erasure's seal to kept files; 0 for none. */

@@ -14,6 +14,7 @@ import java.util.List;
 final class RetentionWindow {
   private final MasterContext context;
   private final LocalLog localLog;
+  private final LastWrite lastWrite;
 
   /** The end of the log when this master began. */
   private final long adopted;
@@ -21,7 +22,8 @@ final class RetentionWindow {
   private long startByAge;
   private long nextSearchNanos;
 
-  RetentionWindow(MasterContext context) {
+  RetentionWindow(MasterContext context, LastWrite lastWrite) {
+    this.lastWrite = lastWrite;
     this.context = context;
     this.localLog = context.localLog();
     this.adopted = localLog.lastSequence();
@@ -83,12 +85,13 @@ final class RetentionWindow {
 
   /** The search reads the log once for each epoch within the age, so it runs only now and then. */
   private long startByAge(Duration age) {
+    if (localLog.streams().appliedSequence() < adopted) {
+      return startByAge;
+    }
     long now = context.loop().nanoTime();
-    // records of the stream clock must not make an idle log lose its entries
-    long newest = localLog.streams().lastBeforeClockRecords().orElse(localLog.lastSequence());
-    boolean isKnown =
-        localLog.streams().appliedSequence() >= adopted && newest >= localLog.log().firstSequence();
-    if (now - nextSearchNanos >= 0 && isKnown) {
+    long newest = lastWrite.find();
+    boolean leavesLog = newest < boundary();
+    if ((now - nextSearchNanos >= 0 || leavesLog) && newest >= localLog.log().firstSequence()) {
       nextSearchNanos = now + age.dividedBy(100).toNanos();
       long idleMillis = localLog.log().elapsedAfter(newest, localLog.epochClocks());
       startByAge = startWithoutOlderThan(SlewedClock.maxMillisIn(age) + idleMillis);

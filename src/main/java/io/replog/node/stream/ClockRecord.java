@@ -11,6 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClockRecord {
   private static final long MIN_INTERVAL_MILLIS = 10_000;
+
+  /** An hour, less the time until the next scan. */
+  private static final long MAX_INTERVAL_MILLIS = 59 * 60_000;
+
   private static final int RECORDS_PER_LIMIT = 100;
   private static final long NONE = Long.MAX_VALUE;
 
@@ -40,7 +44,8 @@ final class ClockRecord {
    */
   @Nullable StreamFrame frame(long sequence, StreamRow row, boolean hasRow, boolean isUrgent) {
     StreamFrame frame = new StreamFrame(sequence);
-    long interval = Math.max(MIN_INTERVAL_MILLIS, shortestMillis / RECORDS_PER_LIMIT);
+    long interval =
+        Math.clamp(shortestMillis / RECORDS_PER_LIMIT, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS);
     if (isNeeded() && (isUrgent || row.usedMillis() - recordedMillis > interval)) {
       frame.state(row);
     } else if (!isNeeded() && hasRow) {

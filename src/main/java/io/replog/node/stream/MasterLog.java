@@ -21,6 +21,9 @@ public interface MasterLog {
    */
   @Nullable Refusal refusalOfDeletion();
 
+  /** Returns whether the master holds the requests of clients, so that none can use a stream. */
+  boolean isHoldingRequests();
+
   /** Returns the sequence that the next append will get. */
   long nextSequence();
 

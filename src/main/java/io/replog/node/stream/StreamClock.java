@@ -7,8 +7,8 @@ import java.util.UUID;
 
 /**
  * The clock on which TTLs count. It follows the master's monotonic time, but only while clients can
- * use streams: it stops without a quorum, and skips a pause of the process. On the node's thread
- * only.
+ * use streams: it stops without a quorum or while the master holds requests, and skips a pause of
+ * the process. On the node's thread only.
  */
 final class StreamClock {
   /** A shorter silence is no outage, however short the heartbeats are. */

@@ -122,7 +122,7 @@ final class StreamUpkeep {
     if (!isReady) {
       return;
     }
-    clock.tick(log.refusalOfDeletion() == null);
+    tickClock();
     boolean isDue = uptimeMillis() >= nextScanMillis || (hasOverflowed && watched.isEmpty());
     if (isDue && !isScanning && mayHaveExpiries && !applier.isEmpty()) {
       nextScanMillis = uptimeMillis() + SCAN_INTERVAL_MILLIS;
@@ -135,6 +135,13 @@ final class StreamUpkeep {
     run();
     correctCounts();
     aging.tick();
+  }
+
+  /** Stops the clock, and so each expiry, while clients cannot use streams. */
+  void tickClock() {
+    if (isReady) {
+      clock.tick(log.refusalOfDeletion() == null && !log.isHoldingRequests());
+    }
   }
 
   /**

@@ -53,6 +53,7 @@ public final class StreamWrites {
     private final Consumer<StreamOutcome> onResult;
     private final DeferredCancellation handle = new DeferredCancellation();
     private final NodeLoop.@Nullable Timer timer;
+    private final long sinceNanos = context.loop().nanoTime();
     private Cancellable forCommit = () -> {};
     private OffsetChecks.@Nullable Check check;
 
@@ -161,14 +162,21 @@ public final class StreamWrites {
     return upkeep.hasUnrecordedUses();
   }
 
-  /** Called before the master ends its epoch by choice. */
+  /** Called when the master begins to hold requests, in order to end its epoch. */
   public void recordClock() {
+    upkeep.tickClock();
     upkeep.recordClock(true);
   }
 
   /** Returns the number of requests that wait here, and not in the {@link MasterLog}. */
   public int waiting() {
     return waits.size();
+  }
+
+  /** Returns whether one of these requests has waited for longer than a time. */
+  public boolean hasWaitedOver(Duration time) {
+    long now = context.loop().nanoTime();
+    return waits.stream().anyMatch(wait -> now - wait.sinceNanos > time.toNanos());
   }
 
   /** Restarts the TTL of a stream that a client has read. */

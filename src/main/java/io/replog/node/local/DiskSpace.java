@@ -3,6 +3,7 @@ package io.replog.node.local;
 import io.replog.node.api.StorageApi;
 import io.replog.node.api.StreamApi.Disk;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.SystemError;
 import io.replog.storage.log.LogView;
 import io.replog.storage.log.SealedSegment;
 import java.util.List;
@@ -118,9 +119,9 @@ public final class DiskSpace {
   /** Java cannot count inodes, and the system has one error for a lack of bytes and of inodes. */
   @Nullable String explain(@Nullable String lackOfRoom) {
     return lackOfRoom != null
-            && lackOfRoom.contains("No space left on device")
             && measured != null
             && measured.freeBytes() >= measured.reserveBytes()
+            && lackOfRoom.contains(SystemError.ENOSPC.text())
         ? "the disk has %d MiB free, but probably no free inodes: %s"
             .formatted(measured.freeBytes() >> 20, lackOfRoom)
         : lackOfRoom;

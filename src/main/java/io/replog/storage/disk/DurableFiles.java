@@ -190,7 +190,8 @@ public final class DurableFiles {
     try (FileChannel channel = FileChannel.open(directory)) {
       channel.force(true);
     } catch (IOException e) {
-      if (!(e instanceof AccessDeniedException || "Invalid argument".equals(e.getMessage()))) {
+      if (!(e instanceof AccessDeniedException
+          || SystemError.EINVAL.text().equals(e.getMessage()))) {
         throw e;
       }
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * on the node thread to {@code DiskGuard}, after which the node leaves its role; in a command to
  * the code that prints the message.
  *
- * <p>The program never recognizes an error by the text of the operating system, which depends on
- * the locale. It distinguishes errors by the operation that failed.
+ * <p>The program never recognizes an error by a fixed text, because the system translates its
+ * texts. It distinguishes errors by the operation that failed, or with {@link SystemError}.
  */
 public class StorageException extends RuntimeException {
   private final String file;

@@ -118,6 +118,36 @@ class BackupCommandsTest {
   }
 
   @Test
+  void anExportRefusesAPipeAndNamesTheStandardOutput() throws Exception {
+    assertThat(new ProcessBuilder("mkfifo", file.toString()).start().waitFor()).isZero();
+    Path likeStdout = Files.createSymbolicLink(directory.resolve("stdout"), file);
+
+    for (Path special : List.of(file, likeStdout, Path.of("/dev/zero"))) {
+      assertThat(replog("export", "--file", special.toString())).isEqualTo(1);
+    }
+    assertThat(err.toString().lines())
+        .hasSize(3)
+        .allMatch(line -> line.endsWith("standard output"));
+  }
+
+  @Test
+  void anExportToTheNullDeviceChecksTheLog() throws IOException {
+    exported("a", null);
+    allIsCommitted();
+    node.answers(200, JSON, "{\"hash\":\"" + BEFORE_ALL + "\"}");
+    node.answers(200, NDJSON, lines());
+
+    assertThat(replog("export", "--file", "/dev/null")).as("%s", err).isZero();
+    assertThat(err.toString()).contains("up to entry 1");
+  }
+
+  @Test
+  void anExportSaysWhyItCannotCreateItsFile() {
+    assertThat(replog("export", "--file", file.resolve("below").toString())).isEqualTo(1);
+    assertThat(err.toString()).contains("does not exist");
+  }
+
+  @Test
   void anExportFollowsNoPlantedLinkAndContinuesNoReplaceableFile(@TempDir Path shared)
       throws IOException {
     Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));

@@ -23,6 +23,7 @@ import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.storage.disk.DurableFiles;
+import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.EntryJsonLine;
 import io.replog.trust.FileAccess;
 import java.io.ByteArrayOutputStream;
@@ -32,9 +33,11 @@ import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
@@ -95,6 +98,9 @@ public final class ExportCommand extends ReplogCommand {
       } else {
         exportTo(client, Path.of(output), err);
       }
+    } catch (FileSystemException e) { // its message may be only a path
+      throw new CommandFailedException(
+          "cannot write to " + output + ": " + StorageException.of(output, e).getMessage());
     } catch (IOException | UncheckedIOException e) {
       throw new CommandFailedException("cannot write to " + output + ": " + e.getMessage());
     }
@@ -106,7 +112,8 @@ public final class ExportCommand extends ReplogCommand {
     boolean isNew = !Files.exists(file, LinkOption.NOFOLLOW_LINKS);
     if (isNew) {
       KeyFiles.refuseRedirection(file);
-    } else {
+    } else if (!file.equals(Path.of("/dev/null"))) {
+      refuseSpecialFile(file);
       checkExisting(file);
     }
     StringBuilder result = new StringBuilder();
@@ -183,6 +190,16 @@ public final class ExportCommand extends ReplogCommand {
       }
     } catch (IOException notDeleted) {
       failure.addSuppressed(notDeleted);
+    }
+  }
+
+  /** An export first reads its file, and would wait for ever at a pipe or a terminal. */
+  private void refuseSpecialFile(Path file) throws IOException {
+    if (Files.readAttributes(file, BasicFileAttributes.class).isOther()) {
+      throw new CommandFailedException(
+          output
+              + " is a pipe or a device, but --file needs a file that it can read again. Leave out"
+              + " --file to export to the standard output");
     }
   }
 

@@ -17,6 +17,13 @@ public sealed class ArchiveException extends RuntimeException {
     return null;
   }
 
+  /** The store is overloaded or away, so the same request may succeed later. */
+  static final class Unavailable extends ArchiveException {
+    Unavailable(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
   /** The store answers, but an object is missing or not valid. */
   static sealed class Damaged extends ArchiveException permits InGap, EntriesLostException {
     Damaged(String message) {

@@ -14,6 +14,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -24,9 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
@@ -49,21 +48,26 @@ import software.amazon.awssdk.utils.AttributeMap;
 public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Builder<JdkHttpService> {
   private static final Pattern SET_BY_THE_JDK =
       Pattern.compile("(?i)host|content-length|expect|connection");
-  private static final Pattern RANGE = Pattern.compile("bytes=([0-9]+)-([0-9]+)");
   private static final int MAX_RESPONSE_BYTES = 32 << 20;
-  private static final int TIMEOUT_SECONDS = 20;
+  private static final Duration SILENCE = Duration.ofSeconds(20);
 
-  /** An upload or download gets one more second for each of these bytes. */
+  /** Buffers hide the end of an upload, so it may be silent one second longer for each of these. */
   private static final int SLOWEST_BYTES_PER_SECOND = 128 << 10;
 
   private final Map<String, String> variables;
+  private final Duration silence;
 
   public JdkHttpService() {
     this(System.getenv());
   }
 
   JdkHttpService(Map<String, String> variables) {
+    this(variables, SILENCE);
+  }
+
+  JdkHttpService(Map<String, String> variables, Duration silence) {
     this.variables = variables;
+    this.silence = silence;
   }
 
   @Override
@@ -86,7 +90,8 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
             .proxy(proxies)
             .build(),
         proxies,
-        authorities);
+        authorities,
+        silence);
   }
 
   /** Keeps the JDK's authorities, since a private store's users may get credentials from Amazon. */
@@ -106,14 +111,6 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
     } catch (IOException | GeneralSecurityException e) {
       throw new ArchiveException("AWS_CA_BUNDLE " + bundle + " is not readable: " + e, e);
     }
-  }
-
-  /** Returns how long a request with this body and this {@code Range} header may take. */
-  static long timeoutSeconds(long bodyBytes, String range) {
-    Matcher ends = RANGE.matcher(range);
-    long wanted =
-        ends.matches() ? Long.parseLong(ends.group(2)) - Long.parseLong(ends.group(1)) + 1 : 0;
-    return TIMEOUT_SECONDS + (bodyBytes + wanted) / SLOWEST_BYTES_PER_SECOND;
   }
 
   /** The authorities of {@code AWS_CA_BUNDLE}, which are read again after a failed handshake. */
@@ -137,7 +134,8 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
     }
   }
 
-  private record Client(HttpClient http, ProxyVariables proxies, Authorities authorities)
+  private record Client(
+      HttpClient http, ProxyVariables proxies, Authorities authorities, Duration silence)
       implements SdkHttpClient {
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
@@ -147,6 +145,7 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
       URI target =
           (head.encodedPath().isEmpty() ? head.toBuilder().encodedPath("/").build() : head)
               .getUri();
+      Transfer transfer = new Transfer();
       HttpRequest.Builder out =
           HttpRequest.newBuilder(target)
               .method(
@@ -157,7 +156,9 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
                       .map(
                           body ->
                               BodyPublishers.fromPublisher(
-                                  BodyPublishers.ofInputStream(body::newStream), length))
+                                  BodyPublishers.ofInputStream(
+                                      () -> transfer.sending(body.newStream())),
+                                  length))
                       .orElseGet(BodyPublishers::noBody));
       head.forEachHeader(
           (name, values) -> {
@@ -170,9 +171,12 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
       return new Call(
           proxies.describe(target),
           authorities,
-          timeoutSeconds(length, head.firstMatchingHeader("Range").orElse("")),
+          transfer,
+          silence.plusSeconds(length / SLOWEST_BYTES_PER_SECOND),
           http.sendAsync(
-              out.build(), BodyHandlers.limiting(BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES)));
+              out.build(),
+              BodyHandlers.limiting(
+                  _ -> transfer.receiving(BodySubscribers.ofByteArray()), MAX_RESPONSE_BYTES)));
     }
 
     @Override
@@ -182,12 +186,16 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
   }
 
   private record Call(
-      String server, Authorities authorities, long seconds, Future<HttpResponse<byte[]>> pending)
+      String server,
+      Authorities authorities,
+      Transfer transfer,
+      Duration silence,
+      Future<HttpResponse<byte[]>> pending)
       implements ExecutableHttpRequest {
     @Override
     public HttpExecuteResponse call() throws IOException {
       try {
-        HttpResponse<byte[]> response = pending.get(seconds, TimeUnit.SECONDS);
+        HttpResponse<byte[]> response = transfer.await(pending, silence);
         return HttpExecuteResponse.builder()
             .response(
                 SdkHttpResponse.builder()
@@ -202,7 +210,8 @@ public final class JdkHttpService implements SdkHttpService, SdkHttpClient.Build
         throw new IOException("no answer from " + server + ": " + e.getCause() + hint, e);
       } catch (TimeoutException e) {
         abort();
-        throw new IOException("no answer from " + server + " within " + seconds + " s", e);
+        throw new IOException(
+            "no answer from " + server + " within " + silence.toSeconds() + " s", e);
       } catch (InterruptedException e) {
         abort();
         Thread.currentThread().interrupt();

@@ -1,8 +1,10 @@
 package io.replog.archive;
 
+import java.io.PrintWriter;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
@@ -16,6 +18,11 @@ public interface ObjectStore {
   /** Returns the store of an {@code s3:} or {@code file:} URL, without contacting it. */
   static ObjectStore of(URI url) {
     return url.getScheme().equals("file") ? new DirectoryStore(Path.of(url)) : S3Store.of(url);
+  }
+
+  /** Like {@link #of}, for a command: the store waits out an outage, and prints that it does. */
+  static ObjectStore ofCommand(URI url, PrintWriter err) {
+    return new PatientStore(of(url), Duration.ofMinutes(2), text -> err.println("replog: " + text));
   }
 
   /** Returns a view of this store that refuses every write and deletion. */

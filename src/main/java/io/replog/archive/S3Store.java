@@ -310,7 +310,20 @@ final class S3Store implements ObjectStore {
           case ArchiveException setting -> setting.getMessage();
           default -> cause.toString();
         };
-    return new ArchiveException(
-        "cannot %s s3://%s/%s%s: %s".formatted(verb, bucket, prefix, key, why), cause);
+    String message = "cannot %s s3://%s/%s%s: %s".formatted(verb, bucket, prefix, key, why);
+    return mayPass(cause)
+        ? new ArchiveException.Unavailable(message, cause)
+        : new ArchiveException(message, cause);
+  }
+
+  private static boolean mayPass(@Nullable Throwable failure) {
+    return switch (failure) {
+      case null -> false;
+      case AwsServiceException answer ->
+          answer.isThrottlingException()
+              || (answer.statusCode() >= 500 && !isNotImplemented(answer));
+      case IOException _ -> true;
+      default -> mayPass(failure.getCause());
+    };
   }
 }

@@ -7,30 +7,44 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
 
 /** Stores that differ from Amazon's, played by a server on loopback. */
 class S3StoreTest {
+  private static final int LOST = -1;
+
   private final Map<String, String> objects = new ConcurrentHashMap<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private volatile String conditions = "honours";
   private volatile boolean namesVersions;
   private volatile boolean leavesMarkers;
+  private volatile int outage;
   private HttpServer server;
 
   @BeforeEach
@@ -121,9 +135,84 @@ class S3StoreTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, '', 20", "0, bytes=0-4095, 20", "0, bytes=1-4194304, 52", "4194304, '', 52"})
-  void aLongDownloadGetsAsMuchTimeAsAnUpload(long bodyBytes, String range, long seconds) {
-    assertThat(JdkHttpService.timeoutSeconds(bodyBytes, range)).isEqualTo(seconds);
+  @ValueSource(ints = {429, 500, 503, LOST})
+  void aCommandWaitsOutAnOutageAfterItsFirstSuccess(int status) {
+    objects.put("/bucket/old", "old");
+    List<String> warnings = new ArrayList<>();
+    ObjectStore store =
+        new PatientStore(
+            connect("bucket", Map.of()),
+            Duration.ofMinutes(2),
+            warning -> {
+              warnings.add(warning);
+              outage = 0;
+            });
+    assertThat(store.list("", "", 1)).containsExactly("old");
+    outage = status;
+
+    assertThat(store.read("old", 0, 3)).asString(UTF_8).isEqualTo("old");
+    assertThat(warnings).singleElement().asString().contains("bucket/old", "again for 120 s");
+  }
+
+  @Test
+  void aCommandGivesUpBeforeItsFirstSuccessAtARefusalAndAfterItsPatience() {
+    List<String> warnings = new ArrayList<>();
+    ObjectStore store = new PatientStore(connect("bucket", Map.of()), Duration.ZERO, warnings::add);
+    outage = 500;
+    assertThatThrownBy(() -> store.list("", "", 1)).hasMessageContaining("500");
+    outage = 0;
+    assertThat(store.list("", "", 1)).isEmpty();
+    outage = 403;
+    assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("403");
+    assertThat(warnings).isEmpty();
+
+    outage = 500;
+    assertThatThrownBy(() -> store.create("a", bytes("a"))).hasMessageContaining("500");
+    assertThat(warnings).hasSize(1);
+  }
+
+  @Test
+  void aDownloadMayTakeLongerThanTheTimeoutButMayNotFallSilent() throws IOException {
+    server.createContext(
+        "/slow",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 40);
+          for (int i = Integer.parseInt(exchange.getRequestURI().getQuery()); i > 0; i--) {
+            exchange.getResponseBody().write('x');
+            exchange.getResponseBody().flush();
+            LockSupport.parkNanos(100_000_000);
+          }
+        });
+
+    assertThat(download("/slow?40", Duration.ofSeconds(3))).hasSize(40);
+    assertThatThrownBy(() -> download("/slow?1", Duration.ofSeconds(1)))
+        .hasMessageEndingWith("within 1 s");
+  }
+
+  @Test
+  void anUploadMayTakeLongerThanTheTimeout() throws Exception {
+    Transfer transfer = new Transfer();
+    InputStream body = transfer.sending(new ByteArrayInputStream(new byte[30]));
+    FutureTask<String> response =
+        new FutureTask<>(
+            () -> {
+              while (body.read(new byte[1]) > 0) {
+                Thread.sleep(100);
+              }
+              return "stored";
+            });
+    Thread.startVirtualThread(response);
+
+    assertThat(transfer.await(response, Duration.ofSeconds(2))).isEqualTo("stored");
+  }
+
+  private byte[] download(String path, Duration silence) throws IOException {
+    URI url = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + path);
+    var get = SdkHttpRequest.builder().method(SdkHttpMethod.GET).uri(url).build();
+    try (var http = new JdkHttpService(Map.of(), silence).build()) {
+      var response = http.prepareRequest(HttpExecuteRequest.builder().request(get).build()).call();
+      return response.responseBody().orElseThrow().readAllBytes();
+    }
   }
 
   private ObjectStore connect(String place, Map<String, String> variables) {
@@ -141,7 +230,11 @@ class S3StoreTest {
     boolean isConditional = exchange.getRequestHeaders().containsKey("If-None-Match");
     requests.add(exchange.getRequestMethod() + (isConditional ? "-IF" : ""));
     exchange.getResponseHeaders().add("x-amz-version-id", namesVersions ? "v1" : "null");
-    if (key.startsWith("/gone/")) {
+    if (outage == LOST) {
+      exchange.close();
+    } else if (outage != 0) {
+      answer(exchange, outage, error(outage == 503 ? "SlowDown" : "Other"));
+    } else if (key.startsWith("/gone/")) {
       answer(exchange, 404, error("NoSuchBucket"));
     } else if (exchange.getRequestMethod().equals("DELETE")) {
       exchange.getResponseHeaders().add("x-amz-delete-marker", Boolean.toString(leavesMarkers));

@@ -1,5 +1,7 @@
 package io.replog.cli.archive;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.archive.ArchivedCluster;
 import io.replog.archive.ObjectStore;
 import io.replog.cli.terminal.CommandFailedException;
@@ -8,6 +10,7 @@ import io.replog.config.NodeKind;
 import io.replog.config.Property;
 import io.replog.config.SettingType;
 import io.replog.config.Settings;
+import java.io.PrintWriter;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,8 +19,10 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** The parameter and option that name a cluster in an archive. */
 final class SourceOptions {
@@ -36,6 +41,9 @@ final class SourceOptions {
       description = "The cluster, if the archive has several.")
   private @Nullable UUID cluster;
 
+  @Spec(Spec.Target.MIXEE)
+  private @Nullable CommandSpec command;
+
   URI url() {
     return SettingType.archiveUrl().require("URL", url);
   }
@@ -48,7 +56,8 @@ final class SourceOptions {
    * A command that runs with the settings of a drill must not change the real cluster's archive.
    */
   ObjectStore store() {
-    ObjectStore store = ObjectStore.of(url());
+    PrintWriter err = requireNonNull(command).commandLine().getErr();
+    ObjectStore store = ObjectStore.ofCommand(url(), TerminalWriter.escaping(err));
     Object isReadOnly =
         Settings.of(NodeKind.MASTER, Map.of()).get(Property.named("archive.read-only"));
     return isReadOnly.equals(true) ? store.readOnly() : store;

@@ -25,6 +25,7 @@ import java.net.URI;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 record ArchivedCopy(String finding, Verdict verdict, long epoch) {
   /** Returns null if neither the operator nor the directory knows of an archive. */
-  static @Nullable ArchivedCopy compare(@Nullable URI url, Disk disk, OfflineLog chosen) {
+  static @Nullable ArchivedCopy compare(
+      @Nullable URI url, Function<URI, ObjectStore> stores, Disk disk, OfflineLog chosen) {
     try {
       if (url == null) {
         return disk.exists(ArchiveNote.FILE)
@@ -47,7 +49,7 @@ record ArchivedCopy(String finding, Verdict verdict, long epoch) {
       if (url.equals(NodeSettings.Archive.NONE)) {
         return null;
       }
-      ObjectStore store = ObjectStore.of(url);
+      ObjectStore store = stores.apply(url);
       UUID cluster = requireNonNull(chosen.state().clusterId());
       return ArchivedCluster.exists(store, cluster)
           ? compare(url, new ArchivedCluster(store, cluster), disk, chosen)

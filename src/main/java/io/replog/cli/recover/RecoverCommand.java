@@ -104,6 +104,8 @@ public final class RecoverCommand extends ReplogCommand {
       description = "text (default); json: one JSON document.")
   private OutputFormat output = OutputFormat.text;
 
+  private @Nullable ObjectStore store;
+
   @Override
   public Integer call() {
     Path data = Objects.requireNonNull(directory);
@@ -171,7 +173,8 @@ public final class RecoverCommand extends ReplogCommand {
   private RecoverReport report(
       Path data, OfflineLog offlineLog, Set<URI> urlsFromOption, @Nullable URI archiveUrl) {
     List<OtherNode> others = others(offlineLog, urlsFromOption);
-    ArchivedCopy archived = ArchivedCopy.compare(archiveUrl, new FileDisk(data), offlineLog);
+    ArchivedCopy archived =
+        ArchivedCopy.compare(archiveUrl, this::store, new FileDisk(data), offlineLog);
     List<KeptSource> sources = new ArrayList<>();
     others.stream()
         .filter(other -> other.node() != null && other.verdict() != OtherNode.Verdict.FOREIGN)
@@ -185,7 +188,7 @@ public final class RecoverCommand extends ReplogCommand {
         && archiveUrl != null
         && archived != null
         && archived.verdict() != OtherNode.Verdict.UNKNOWN) {
-      var cluster = new ArchivedCluster(ObjectStore.of(archiveUrl), offlineLog.state().clusterId());
+      var cluster = new ArchivedCluster(store(archiveUrl), offlineLog.state().clusterId());
       sources.add(new KeptSource.OfArchive(cluster.keptFiles()));
     }
     return new RecoverReport(
@@ -196,6 +199,14 @@ public final class RecoverCommand extends ReplogCommand {
         keptCopy(data, offlineLog, sources),
         urlsFromOption,
         evenIfBehind);
+  }
+
+  /** Returns the same store each time, because its patience begins with its first success. */
+  private ObjectStore store(URI archiveUrl) {
+    if (store == null) {
+      store = ObjectStore.ofCommand(archiveUrl, escapingErr());
+    }
+    return store;
   }
 
   private static KeptCopy keptCopy(Path data, OfflineLog log, List<KeptSource> sources) {

@@ -66,7 +66,8 @@ class Blocking(Test):
         if script[0] == "refused":
             relay.close()
         urls = [f"{relay.url}/{number}" for number in range(case.get("urls", 1))]
-        client = self.client(urls, None, patience=0.3 if case["requests"] == "until-patience" else 60)
+        short = 3 if case["error"] == "unknown" else 0.3  # that of a write in doubt includes its first attempt
+        client = self.client(urls, None, patience=short if case["requests"] == "until-patience" else 60)
         try:
             getattr(client, case["call"])(*(("a", 1) if case["call"] == "append" else ("a",)))
             return None, len(seen)

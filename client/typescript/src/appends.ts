@@ -50,7 +50,7 @@ export class Appends {
     this.#queues.set(name, queue);
     const outage = await queue.enter(signal);
     try {
-      return await write({ stream: name, lane: "writes", turn: { queue, outage }, isWrite: true, signal });
+      return await write({ stream: name, lane: "writes", turn: { queue, outage }, isWrite: true, doubt: {}, signal });
     } finally {
       queue.leave();
       if (queue.isIdle) this.#queues.delete(name);

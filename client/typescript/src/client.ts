@@ -6,6 +6,7 @@ import type { CallOptions, ClientOptions } from "./options.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
 import { BEGINNING, JSON_TYPE, NOW, type Page, offsetOf, pathOf, randomId } from "./pages.js";
 import { type Message, read, readMessages } from "./reads.js";
+import { Repetitions } from "./repetitions.js";
 import { encode, encodeAll, kindOf } from "./values.js";
 import { type Job, type WorkOptions, work } from "./work.js";
 
@@ -34,7 +35,7 @@ export interface MessageOptions extends CallOptions {
   w?: number | "majority" | "all" | "certified";
   /** If these copies do not exist after this time, the call throws an OutcomeUnknownError; 30 s by default. */
   timeoutMs?: number;
-  /** With the same key, a call is safe to repeat. */
+  /** With the same key, a call is safe to repeat while the master remembers the key. */
   key?: string;
 }
 
@@ -152,10 +153,8 @@ export class Client {
   /** Appends a message to the log once, and returns its sequence when `w` copies exist. */
   async appendMessage(text: string, { w = "all", timeoutMs = 30_000, key, signal }: MessageOptions = {}): Promise<number> {
     if (Number.isNaN(key)) throw new TypeError("a key must be a string, not NaN"); // JSON would make it null, and a repetition a new message
-    const body = JSON.stringify({ message: text, w, timeoutMs, key: key ?? randomId() });
-    const call: Call = { headers: { "Content-Type": JSON_TYPE }, body, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000, signal };
-    const parse = (answer: Answer) => ({ status: answer.status, sequence: documentOf<{ sequence: number }>(answer, "sequence").sequence });
-    const { status, sequence } = await this.#cluster.send("POST", "/messages", call, parse);
+    const call: Call = { headers: { "Content-Type": JSON_TYPE }, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000, signal };
+    const { status, sequence } = await new Repetitions(this.#cluster, { message: text, w, timeoutMs, key: key ?? randomId() }).send(call);
     if (status === 202) throw new OutcomeUnknownError(`the master has message ${sequence}, but w=${w} was not met within ${timeoutMs} ms`);
     return sequence;
   }

@@ -5,9 +5,10 @@ import { Outages } from "./outages.js";
 import { type Answer, type Failure, absence, malformed, refusal } from "./outcomes.js";
 import { type Outage, Queue } from "./queue.js";
 import { Resends } from "./resends.js";
+import { Silence } from "./silence.js";
 import { Tokens } from "./tokens.js";
 import type { Bytes } from "./values.js";
-import { onAbort, sleep } from "./waits.js";
+import { onAbort, sleep, stopwatch } from "./waits.js";
 
 /** A request, and the rules for repeating it. */
 export interface Call {
@@ -25,6 +26,11 @@ export interface Call {
   isRepeatable?: boolean;
   /** An earlier request of the same call may have succeeded. */
   isInDoubt?: boolean;
+  /** The requests of a write share the time since the first such attempt began. A node remembers the write only for a while. */
+  doubt?: { elapsedMs?: () => number };
+  /** Returns the body for the attempt after a failure. */
+  bodyAfter?: (error: ReplogError) => string;
+  /** The longest silence. */
   timeoutMs?: number;
   /** Infinity also repeats the request after 500. */
   patienceMs?: number;
@@ -116,6 +122,7 @@ export class Cluster {
       if (hasRenewed) continue;
       const now = performance.now();
       const began = (request.began = Math.min(request.began, now));
+      request.body = request.bodyAfter?.(result.error) ?? request.body;
       this.#hasReachedNode ||= result.wasSent;
       if (result.wasSent || result.isUntrusted || !cause?.status) cause = result.error; // a refusal says more than another node's absence
       // A runtime reads its authorities once, so only a restart helps. Even a follower or a worker ends.
@@ -126,7 +133,7 @@ export class Cluster {
       const resume = Math.max(ready[node] ?? 0, now + Math.min(10 * 2 ** failures++, 500));
       const isTransient = this.#isTransient(result, request, failures);
       if (!isTransient && this.#isMishap(result) && (await outlast(request, result.error))) continue;
-      if (!isTransient || resume - began >= request.patienceMs) {
+      if (!isTransient || Math.max(now - began, request.doubt?.elapsedMs?.() ?? 0) + resume - now >= request.patienceMs) {
         if (result.error instanceof UnavailableError) this.#putLast(url); // a call without patience would never get past this node
         throw cause;
       }
@@ -176,14 +183,17 @@ export class Cluster {
     const outage = await lane?.enter(request.signal);
     try {
       inherit(request, outage);
-      const start = performance.now();
+      // a token or a lane may have taken the time
+      if ((request.doubt?.elapsedMs?.() ?? -Infinity) >= request.patienceMs) throw new UnavailableError(named(request.stream, "the patience has ended"), undefined, request.stream);
+      const elapsedMs = stopwatch();
       const result = await this.#attempt(url, request, token);
       if ("error" in result) {
         request.isInDoubt ||= request.isWrite && result.isUnknown;
+        if (request.isInDoubt && request.doubt) request.doubt.elapsedMs ??= elapsedMs;
         request.signal?.throwIfAborted();
       }
       for (const queue of [lane, request.turn?.queue]) {
-        if ("error" in result && result.error instanceof UnavailableError) queue?.noteFailure(result.error.message, performance.now() - start >= SLOW_MS);
+        if ("error" in result && result.error instanceof UnavailableError) queue?.noteFailure(result.error.message, elapsedMs() >= SLOW_MS);
         else queue?.noteAnswer();
       }
       return result;
@@ -209,16 +219,16 @@ export class Cluster {
     signal?.throwIfAborted();
     const attempt = new AbortController();
     const forget = onAbort(signal, () => attempt.abort());
-    const timer = setTimeout(() => attempt.abort(new Error("timeout")), request.timeoutMs ?? TIMEOUT_MS);
+    const silence = new Silence(request.timeoutMs ?? TIMEOUT_MS, request.body?.length ?? 0, () => attempt.abort(new Error("timeout")));
     let answer: Answer;
     try {
       const response = await this.#fetch(url + path + (query && `?${query}`), { ...init, signal: attempt.signal });
-      answer = { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) };
+      answer = { status: response.status, headers: response.headers, body: await silence.bodyOf(response) };
     } catch (error) {
       if (request.lane || !signal?.aborted) this.#putLast(url); // a healthy node lets followers and workers wait too
       return absence(url, error, stream);
     } finally {
-      clearTimeout(timer);
+      silence.end();
       forget();
     }
     if (answer.status < 200 || answer.status >= 300) return refusal(url, answer, stream);

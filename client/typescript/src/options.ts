@@ -8,7 +8,10 @@ export interface ClientOptions {
   url?: string | readonly string[];
   /** A token, or a function that returns a new one or throws a LoggedOutError. By default REPLOG_TOKEN or REPLOG_TOKEN_FILE. */
   token?: string | (() => string | Promise<string>);
-  /** How long a call is repeated after its first failure, or after that of a call for which it waits; two minutes by default. */
+  /**
+   * How long a call is repeated after its first failure, or after that of a call for which it waits; two minutes by default.
+   * For a write that may be stored, the time counts from the start of that attempt.
+   */
   patienceMs?: number;
   /** Replaces the global fetch, for example to trust a private authority. */
   fetch?: (url: string, init: RequestInit) => Promise<Response>;

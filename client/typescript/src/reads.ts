@@ -3,6 +3,7 @@ import type { Call, Cluster } from "./cluster.js";
 import { ReplogError, UnavailableError, errorOf, named } from "./errors.js";
 import { type Answer, documentOf, fromJson, mayBeCut } from "./outcomes.js";
 import { BEGINNING, NOW, type Page, isJson, offsetOf, pageOf, pathOf, poll } from "./pages.js";
+import { joined } from "./values.js";
 
 export interface Message {
   sequence: number;
@@ -27,7 +28,7 @@ export async function read<T>(cluster: Cluster, stream: string, offset: string, 
     parts.push(part);
     offset = part.offset;
     if (part.isLast) {
-      const data = new Uint8Array(await new Blob(parts.map((one) => one.data as BlobPart)).arrayBuffer());
+      const data = joined(parts.map((one) => one.data));
       const skipped = parts.reduce((sum, one) => sum + one.skipped, 0);
       return { stream, values: parts.flatMap((one) => one.values), data, offset, closed: part.closed, skipped };
     }

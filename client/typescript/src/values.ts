@@ -59,6 +59,16 @@ export function idOfKey(stream: string, key: unknown): string | undefined {
   return encodeURIComponent(text);
 }
 
+export function joined(parts: Uint8Array[]): Uint8Array {
+  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
+}
+
 /** Unlike instanceof, this also knows the values of another realm, such as a frame or a test in Jest. */
 export function kindOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice(8, -1);

@@ -33,6 +33,12 @@ export async function until<T>(promise: Promise<T>, signal?: AbortSignal): Promi
   return promise;
 }
 
+/** Returns a function that tells the time since this call. Unlike performance.now(), it also counts the sleep of the machine. */
+export function stopwatch(): () => number {
+  const [monotonic, wall] = [performance.now(), Date.now()];
+  return () => Math.max(performance.now() - monotonic, Date.now() - wall);
+}
+
 export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {

@@ -47,7 +47,7 @@ class _Client:
         urls: the master and its standbys, or one address that reaches them. By default REPLOG_URL, or localhost:8080.
         token: a token, or a function that returns a new one. By default REPLOG_TOKEN or REPLOG_TOKEN_FILE.
         ca_file: the only authority to trust, as PEM. By default REPLOG_TLS_CA_FILE, or the public authorities.
-        patience: how long a call is repeated after its first failure.
+        patience: how long a call is repeated after its first failure, or after a write that may be stored has left.
         encoder: converts a value that JSON lacks, such as a datetime, like `default` of json.dumps.
 
         Each call takes a `deadline`: the seconds that it may take in all.

@@ -18,6 +18,7 @@ from ._errors import (
     ReplogError,
     TokenError,
     UnavailableError,
+    clear_frames,
     describe,
     is_from_node,
     named,
@@ -37,6 +38,16 @@ _TIME_AFTER_CLOSE = 2
 _LEAST_PATIENCE_IN_QUEUE = 1  # so that one lost response does not fail the calls behind it
 
 
+class Stopwatch:
+    """Also counts the sleep of the machine, during which the monotonic clock stands still."""
+
+    def __init__(self) -> None:
+        self._monotonic, self._wall = time.monotonic(), time.time()
+
+    def seconds(self) -> float:
+        return max(time.monotonic() - self._monotonic, time.time() - self._wall)
+
+
 @dataclass
 class Request:
     """A request, and the rules for repeating it."""
@@ -50,6 +61,8 @@ class Request:
     is_write: bool = False
     is_repeatable: bool = True  # also after an attempt that may have succeeded
     is_in_doubt: bool = False  # an attempt of the call may have succeeded
+    doubt: Stopwatch | None = None  # since the first such attempt began; a node remembers it only for a while
+    body_after: Callable[[ReplogError], bytes] | None = None  # returns the body for the attempt after a failure
     timeout: float = 50  # longer than a node waits for a majority or its archive
     until: float = math.inf  # the deadline
     patience: float | None = None  # in place of the client's
@@ -138,6 +151,8 @@ class Cluster:
         try:
             return await self._repeat(request, parse)
         except Exception as error:  # also that of the user's token function
+            if isinstance(error, ReplogError) and not isinstance(error, LoggedOutError):  # that has the user's frames
+                clear_frames(error)
             if not request.is_in_doubt:
                 raise
             if isinstance(error, ReplogError):
@@ -167,7 +182,8 @@ class Cluster:
             began = request.failing_since = min(request.failing_since, now)
             failures += 1
             self._has_reached_node |= result.was_sent
-            request.is_in_doubt |= request.is_write and result.is_unknown
+            if request.body_after:
+                request.body = request.body_after(result.error)
             # a refusal says more than a node's absence
             if result.was_sent or result.is_untrusted or cause is None or not cause.status:
                 cause = result.error
@@ -176,9 +192,8 @@ class Cluster:
             ready[node] = now + result.retry_after
             node = _next_node(node, ready, now)
             resume = max(ready[node], now + min(0.01 * 2 ** min(failures - 1, 10), 0.5))
-            if not (
-                self._is_transient(result, request, failures) and (request.is_endless or resume - began < patience)
-            ):
+            spent = max(now - began, request.doubt.seconds() if request.doubt else 0) + resume - now
+            if not (self._is_transient(result, request, failures) and (request.is_endless or spent < patience)):
                 if isinstance(result.error, UnavailableError):  # a call without patience would never get past this node
                     self._put_last(url)
                 raise cause
@@ -236,8 +251,19 @@ class Cluster:
         headers = {name: value for name, value in request.headers.items() if value is not None}
         if token := self._token or await self._new_token(request):
             headers["Authorization"] = f"Bearer {token}"
-        query = {name: value for name, value in request.query.items() if value is not None}
         self._check_time(request)
+        if request.doubt and request.doubt.seconds() >= self._patience:  # a token or a lane has taken the time
+            raise named(UnavailableError, "the patience has ended", request.stream)
+        stopwatch = Stopwatch()
+        result = await self._exchange(url, request, headers, parse)
+        if isinstance(result, Failure) and result.is_unknown and request.is_write:
+            request.is_in_doubt, request.doubt = True, request.doubt or stopwatch
+        return result
+
+    async def _exchange(
+        self, url: str, request: Request, headers: Mapping[str, str], parse: Callable[[httpx.Response], T]
+    ) -> T | Failure:
+        query = {name: value for name, value in request.query.items() if value is not None}
         limits = request.timeout, self._until(request), request.outlives_close
         try:
             response = await self.transport.exchange(
@@ -251,6 +277,7 @@ class Cluster:
                 self._put_last(url)
             if not isinstance(error, NoResponse):
                 raise
+            clear_frames(error)
             text = f"no response from {self.transport.describe(url)}: {error}"
             absence = named(UnavailableError, text, request.stream)
             return Failure(absence, error.was_sent, error.was_sent, is_untrusted=error.is_untrusted)

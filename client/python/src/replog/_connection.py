@@ -51,15 +51,23 @@ class Connection:
     async def exchange(self, method: str, path: str, timeout: float, until: float, **parts: Any) -> httpx.Response:
         self.socket.begin_call(until)
         self.socket.timeout = self._network.timeout = timeout
+        response = None
         try:
             if isinstance(self._http, httpx.AsyncClient):
-                return await self._http.request(method, self.url + path, **parts)
-            return self._http.request(method, self.url + path, **parts)
+                async with self._http.stream(method, self.url + path, **parts) as response:
+                    await response.aread()
+            else:
+                with self._http.stream(method, self.url + path, **parts) as response:
+                    response.read()
+            return response
         except httpx.LocalProtocolError as error:
             raise ValueError(f"the request is not valid: {error}") from error
         except (httpx.RequestError, socksio.SOCKSError) as error:
             was_sent = not self._network.is_opening and not isinstance(error, _NOT_SENT)
             raise NoResponse(repr(error), was_sent, self._network.is_untrusted) from error
+        finally:
+            if response is not None:  # with its stream it forms a cycle, which keeps both bodies in memory
+                response.stream = httpx.ByteStream(b"")
 
     def __del__(self) -> None:
         self.socket.disown()

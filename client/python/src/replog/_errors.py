@@ -1,3 +1,4 @@
+import traceback
 from collections.abc import Mapping
 from typing import Any
 
@@ -77,6 +78,11 @@ def named(
 
 def is_from_node(problem: Mapping[str, Any]) -> bool:
     return str(problem.get("type")).startswith("urn:replog:problem:")
+
+
+def clear_frames(error: BaseException) -> None:
+    """A frame that has its error in a variable forms a cycle, which keeps the bodies until a garbage collection."""
+    traceback.clear_frames(error.__traceback__)
 
 
 def describe(error: BaseException) -> str:

@@ -10,10 +10,10 @@ import httpx
 
 from ._cluster import Cluster, Request, until
 from ._errors import OutcomeUnknownError
-from ._json import to_json
 from ._outcomes import is_framed
 from ._pages import JSON
 from ._producers import Key, text_of_key
+from ._repetitions import Repetitions
 
 
 @dataclass(frozen=True)
@@ -33,13 +33,14 @@ async def append_message(
 ) -> int:
     """Appends a message to the log once, and returns its sequence when `w` copies exist.
 
-    Raises OutcomeUnknownError if they do not exist after `timeout`. With the same `key`, a call is safe to repeat.
+    Raises OutcomeUnknownError if they do not exist after `timeout`. With the same `key`, a call is safe to repeat
+    while the master remembers the key.
     """
     key = str(uuid.uuid4()) if key is None or key is False or key == "" else text_of_key(key)
-    body = to_json({"message": text, "w": w, "timeoutMs": round(timeout * 1000), "key": key})
-    request = Request("POST", "/messages", {}, {"Content-Type": JSON}, body, is_write=True, timeout=timeout + 20)
+    repetitions = Repetitions(cluster, {"message": text, "w": w, "timeoutMs": round(timeout * 1000), "key": key})
+    request = Request("POST", "/messages", {}, {"Content-Type": JSON}, is_write=True, timeout=timeout + 20)
     request.until, request.lane = until(deadline), "messages"  # one slow secondary must not hold up the streams
-    status, sequence = await cluster.send(request, lambda one: (one.status_code, int(one.json()["sequence"])))
+    status, sequence = await repetitions.send(request)
     if status == 202:
         raise OutcomeUnknownError(f"the master has message {sequence}, but w={w} was not met within {timeout} s")
     return sequence

@@ -54,7 +54,8 @@ describe("each case of the table has its outcome", { concurrency: 8 }, () => {
       sent++;
       return fetch(target, init);
     };
-    const patienceMs = requests === "until-patience" ? 300 : 60_000;
+    // the patience of a write in doubt includes its first attempt
+    const patienceMs = requests === "until-patience" ? (error === "unknown" ? 1000 : 300) : 60_000;
     const options = { urls: ["one", "two"].slice(0, urls).map((path) => `${url}/${path}`), patienceMs, fetch: counted };
     const client = browser ? connectAsPage(options) : connect(options);
 

@@ -89,9 +89,20 @@ class PythonClientIT {
   @ParameterizedTest
   @MethodSource("modules")
   void itPassesThemWithTheLowestHttpx(String module) {
-    Path lowest = PrintedPrograms.LIBRARIES.resolve("lowest");
-    assertThat(lowest.resolve("httpx")).isDirectory();
-    passes(module, Map.of("PYTHONPATH", "" + lowest));
+    passesWithHttpx("lowest", module);
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @MethodSource("modules")
+  void itPassesThemWithTheHighestHttpx(String module) {
+    passesWithHttpx("highest", module);
+  }
+
+  private static void passesWithHttpx(String version, String module) {
+    Path libraries = PrintedPrograms.LIBRARIES.resolve(version);
+    assertThat(libraries.resolve("httpx")).isDirectory();
+    passes(module, Map.of("PYTHONPATH", "" + libraries));
   }
 
   private static void passes(String module, Map<String, String> variant) {

@@ -1,0 +1,83 @@
+// Keeps the repetitions of a message from storing it twice, also if the master has forgotten its key.
+import type { Call, Cluster } from "./cluster.js";
+import { OutcomeUnknownError, type ReplogError, isRefusal, textOf } from "./errors.js";
+import { type Answer, documentOf, fromJson } from "./outcomes.js";
+import { sleep } from "./waits.js";
+
+interface Entry {
+  sequence: number;
+  epoch: number;
+  key?: string;
+}
+
+interface Members {
+  message: string;
+  w: number | string;
+  timeoutMs: number;
+  key: string;
+}
+
+const PAUSE_MS = 100;
+
+/**
+ * A master that loses its role names the message's entry in its 504. From then on, `expectedSequence` lets only a log
+ * without that entry take the message, until another entry is committed in its place.
+ */
+export class Repetitions {
+  readonly #cluster: Cluster;
+  readonly #members: Members;
+  /** Those that may be in the log. */
+  readonly #entries = new Set<Entry>();
+  /** The next sequence, as of the last 412. */
+  #next = Infinity;
+
+  constructor(cluster: Cluster, members: Members) {
+    this.#cluster = cluster;
+    this.#members = members;
+  }
+
+  /** The client's patience ends the loop. */
+  async send(call: Call): Promise<{ status: number; sequence: number }> {
+    const parse = (answer: Answer) => ({ status: answer.status, sequence: documentOf<Entry>(answer, "sequence").sequence });
+    const rules: Call = { ...call, doubt: {}, bodyAfter: (error) => this.#bodyAfter(error) };
+    for (let isInDoubt = false; ; isInDoubt = true) {
+      try {
+        return await this.#cluster.send("POST", "/messages", { ...rules, body: this.#body(), isInDoubt }, parse);
+      } catch (error) {
+        if (!isRefusal(error, 412) || typeof error.problem.nextSequence !== "number" || this.#entries.size === 0) throw error;
+        this.#next = error.problem.nextSequence;
+      }
+      for (const entry of this.#entries) {
+        if (entry.sequence >= this.#next) continue;
+        if (await this.#isReplaced(entry, call.signal)) this.#entries.delete(entry);
+        else await sleep(PAUSE_MS);
+      }
+    }
+  }
+
+  #body(): string {
+    const sequences = Array.from(this.#entries, ({ sequence }) => sequence);
+    return JSON.stringify({ ...this.#members, expectedSequence: sequences.length > 0 ? Math.min(this.#next, ...sequences) : undefined });
+  }
+
+  #bodyAfter(error: ReplogError): string {
+    if (isRefusal(error, 504)) {
+      const { sequence, epoch } = error.problem;
+      if (typeof sequence === "number" && typeof epoch === "number") this.#entries.add({ sequence, epoch });
+    }
+    return this.#body();
+  }
+
+  /** Returns false while the sequence is not committed. Throws if its entry may be the message. */
+  async #isReplaced({ sequence, epoch }: Entry, signal?: AbortSignal): Promise<boolean> {
+    const call: Call = { query: { from: sequence, limit: 1, concern: "linearizable" }, headers: { Accept: "application/x-ndjson" }, lane: "reads", signal };
+    const text = `the outcome is unknown: the master has forgotten the key, and entry ${sequence} may be the message`;
+    const parse = ({ body }: Answer) => (body.length > 0 ? fromJson<Entry>(body) : undefined);
+    const entry = await this.#cluster.send("GET", "/messages", call, parse).catch((cause: unknown) => {
+      throw new OutcomeUnknownError(`${text}: ${textOf(cause)}`, undefined, undefined, { cause });
+    });
+    if (entry?.sequence !== sequence) return false;
+    if (entry.epoch === epoch || entry.key === `${this.#members.key}`) throw new OutcomeUnknownError(text);
+    return true;
+  }
+}

@@ -1,0 +1,39 @@
+// The timeout of an attempt, which may take any time while its response arrives.
+import { joined } from "./values.js";
+
+/** fetch does not show the progress of an upload, so a body gets the time of a slow line, up to what a node allows. */
+const SLOWEST_BYTES_PER_MS = 16;
+const LONGEST_UPLOAD_MS = 60_000;
+
+export class Silence {
+  readonly #limitMs: number;
+  readonly #onTimeout: () => void;
+  #timer: ReturnType<typeof setTimeout>;
+
+  constructor(limitMs: number, uploadLength: number, onTimeout: () => void) {
+    this.#limitMs = limitMs;
+    this.#onTimeout = onTimeout;
+    this.#timer = setTimeout(onTimeout, limitMs + Math.min(Math.floor(uploadLength / SLOWEST_BYTES_PER_MS), LONGEST_UPLOAD_MS));
+  }
+
+  async bodyOf(response: Response): Promise<Uint8Array> {
+    this.#restart();
+    // the user's own fetch may have no stream
+    if (typeof response.body?.getReader !== "function") return new Uint8Array(await response.arrayBuffer());
+    const [reader, parts] = [response.body.getReader(), [] as Uint8Array[]];
+    for (let part = await reader.read(); !part.done; part = await reader.read()) {
+      this.#restart();
+      parts.push(part.value);
+    }
+    return joined(parts);
+  }
+
+  end(): void {
+    clearTimeout(this.#timer);
+  }
+
+  #restart(): void {
+    this.end();
+    this.#timer = setTimeout(this.#onTimeout, this.#limitMs);
+  }
+}

@@ -41,12 +41,10 @@ record Json(Map<?, ?> members) {
     List<String> parts = new ArrayList<>();
     int start = 0;
     int depth = 0;
-    boolean isInString = false;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
-      if (isInString || c == '"') {
-        i += c == '\\' ? 1 : 0;
-        isInString ^= c == '"';
+      if (c == '"') {
+        i = closingQuote(text, i);
       } else if (depth == 1 && (c == ',' || c == ']' || c == '}')) {
         parts.add(text.substring(start, i).strip());
         start = i + 1;
@@ -57,6 +55,20 @@ record Json(Map<?, ?> members) {
       }
     }
     return parts;
+  }
+
+  /** Returns the length of the text if the string has no end. */
+  private static int closingQuote(String text, int opening) {
+    for (int at = text.indexOf('"', opening + 1); at >= 0; at = text.indexOf('"', at + 1)) {
+      int backslashes = 0;
+      while (text.charAt(at - 1 - backslashes) == '\\') {
+        backslashes++;
+      }
+      if (backslashes % 2 == 0) {
+        return at;
+      }
+    }
+    return text.length();
   }
 
   /** Returns a text, unless UTF-8 would turn half a surrogate pair in it into a question mark. */

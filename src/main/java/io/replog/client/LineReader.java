@@ -1,7 +1,6 @@
 package io.replog.client;
 
-import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
+import io.replog.json.ByteLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -14,13 +13,12 @@ import org.jspecify.annotations.Nullable;
  * byte-order mark at the start of the input.
  */
 public final class LineReader {
-  private final InputStream in;
+  private final ByteLines lines;
   private final int maxBytes;
-  private final ByteArrayOutputStream line = new ByteArrayOutputStream();
   private boolean isAtStart = true;
 
   public LineReader(InputStream in, int maxBytes) {
-    this.in = new BufferedInputStream(in);
+    this.lines = new ByteLines(in, maxBytes);
     this.maxBytes = maxBytes;
   }
 
@@ -41,33 +39,23 @@ public final class LineReader {
   public @Nullable String next() throws IOException {
     if (isAtStart) {
       isAtStart = false;
-      in.mark(3);
-      if (in.read() != 0xef || in.read() != 0xbb || in.read() != 0xbf) {
-        in.reset();
-      }
+      lines.skipMark();
     }
-    line.reset();
-    int b = in.read();
-    if (b < 0) {
+    byte[] bytes = lines.next();
+    if (bytes == null) {
       return null;
     }
-    while (b >= 0 && b != '\n') {
-      line.write(b);
-      // allow one byte more if it is a CR, which may belong to the terminator; otherwise fail
-      // without waiting for more input
-      if (line.size() > maxBytes + 1 || (line.size() > maxBytes && b != '\r')) {
-        throw new TooLongException(maxBytes);
-      }
-      b = in.read();
-    }
-    byte[] bytes = line.toByteArray();
     int length = bytes.length;
-    if (b == '\n' && length > 0 && bytes[length - 1] == '\r') {
+    if (lines.isTerminated() && length > 0 && bytes[length - 1] == '\r') {
       length--;
     }
     if (length > maxBytes) {
       throw new TooLongException(maxBytes);
     }
-    return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, 0, length)).toString();
+    // this is faster than a decoder, but replaces what is not UTF-8
+    String line = new String(bytes, 0, length, StandardCharsets.UTF_8);
+    return line.indexOf('\ufffd') < 0
+        ? line
+        : StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, 0, length)).toString();
   }
 }

@@ -18,7 +18,7 @@ public final class LineSeparators {
   /** Escapes UTF-8. Returns the same array if it has no separator. */
   public static byte[] escape(byte[] json) {
     for (int i = 0; i < json.length; i++) {
-      if (at(json, i, json.length) != 0) {
+      if (json[i] < 0 && at(json, i, json.length) != 0) {
         return escape(new String(json, UTF_8)).getBytes(UTF_8);
       }
     }

@@ -7,9 +7,9 @@ import io.replog.cli.terminal.TerminalWriter;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
+import io.replog.json.ByteLines;
 import io.replog.storage.log.EntryJsonLine;
 import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ final class ExportedLines {
           "504b0304", "a zip archive; unpack it first",
           "(fffe|feff|7b00|007b).*", "UTF-16; convert it with iconv -f UTF-16 -t UTF-8");
 
-  private final InputStream in;
+  private final ByteLines in;
   private final String name;
   private final HashChain chain = new HashChain();
   private @Nullable Entry last;
@@ -49,11 +49,12 @@ final class ExportedLines {
    * @param name name of the file for error messages
    */
   ExportedLines(InputStream in, String name) throws IOException {
-    this.in = new BufferedInputStream(in, 1 << 16);
+    InputStream file = new BufferedInputStream(in);
+    this.in = new ByteLines(file, EntryJsonLine.MAX_BYTES);
     this.name = name;
-    this.in.mark(4);
-    String start = HexFormat.of().formatHex(this.in.readNBytes(4));
-    this.in.reset();
+    file.mark(4);
+    String start = HexFormat.of().formatHex(file.readNBytes(4));
+    file.reset();
     OTHER_FORMS.forEach(
         (pattern, form) -> {
           if (start.matches(pattern)) {
@@ -131,20 +132,15 @@ final class ExportedLines {
   }
 
   private byte @Nullable [] line() throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream(256);
-    for (int b = in.read(); b >= 0; b = in.read()) {
-      if (b == '\n') {
-        return line.toByteArray();
-      }
-      if (line.size() == EntryJsonLine.MAX_BYTES) {
-        lines++;
-        throw invalid("the line is too long for an entry");
-      }
-      line.write(b);
+    byte[] line = in.next();
+    if (line != null && line.length > EntryJsonLine.MAX_BYTES) {
+      lines++;
+      throw invalid("the line is too long for an entry");
     }
-    if (line.size() > 0) {
-      incompleteLine = line.toByteArray();
+    if (line == null || in.isTerminated()) {
+      return line;
     }
+    incompleteLine = line;
     return null;
   }
 

@@ -40,7 +40,11 @@ public final class TerminalWriter extends PrintWriter {
   }
 
   private static String escaped(String text, boolean keepLines) {
-    if (text.chars().noneMatch(c -> isObeyed((char) c))) {
+    int plain = 0;
+    while (plain < text.length() && !isObeyed(text.charAt(plain))) {
+      plain++;
+    }
+    if (plain == text.length()) {
       return text;
     }
     StringBuilder shown = new StringBuilder(text.length() + 16);

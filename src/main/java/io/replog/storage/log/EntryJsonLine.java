@@ -31,7 +31,7 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
 
   /** Writes the line and its newline. */
   public void write(ByteArrayOutputStream out) throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream(256);
+    ByteArrayOutputStream line = new ByteArrayOutputStream(entry.payload().length + 256);
     try (JsonGenerator json = JsonFactories.LOCAL.createGenerator(line)) {
       json.writeStartObject();
       json.writeNumberField("sequence", entry.sequence());
@@ -110,6 +110,9 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
     }
 
     private static long number(String name, JsonParser json) throws IOException {
+      if (json.hasToken(JsonToken.VALUE_NUMBER_INT) && json.getTextLength() <= 18) {
+        return json.getLongValue();
+      }
       return Spelling.wholeNumber(json.getText())
           .orElseThrow(() -> new IOException(name + " is not an integer"));
     }

@@ -23,14 +23,25 @@ export class Replog {
   }
 
   /**
-   * Appends a message. After an error other than Refused, repeat with the same key.
+   * Appends a message. After an error other than Refused, the log may have it.
    * @param {string} message
    * @param {string} key
    * @returns {Promise<number>} the sequence of the committed message
    */
   async append(message, key) {
     const body = JSON.stringify({ message, key, w: 'majority', j: true, timeoutMs: 10_000 });
-    return JSON.parse(await this.#send('/messages', 'application/json', body)).sequence;
+    const deadline = performance.now() + this.patienceMs;
+    const { sequence, epoch, satisfied } = JSON.parse(await this.#send('/messages', 'application/json', body));
+    if (satisfied) return sequence;
+    // the master may forget the key while the message waits for a majority, so only read from now on
+    const path = `/messages?concern=majority&from=${sequence}&atLeast=${sequence}&limit=1&wait=10000`;
+    try {
+      const committed = JSON.parse(await this.#send(path, 'application/x-ndjson', undefined, deadline));
+      // an entry of another epoch shows that a new master has removed the message
+      return committed.epoch === epoch ? sequence : await this.append(message, key);
+    } catch (failure) {
+      throw new Error(`the message had got the sequence ${sequence}, and may be stored: ${failure}`);
+    }
   }
 
   /**
@@ -56,10 +67,10 @@ export class Replog {
    * @param {string} path
    * @param {string} accept
    * @param {string} [body]
+   * @param {number} [deadline]
    * @returns {Promise<string>}
    */
-  async #send(path, accept, body) {
-    const deadline = performance.now() + this.patienceMs;
+  async #send(path, accept, body, deadline = performance.now() + this.patienceMs) {
     for (let isInDoubt = false; ; isInDoubt = Boolean(body)) {
       const url = this.urls[0];
       try {
@@ -71,16 +82,16 @@ export class Replog {
         });
         const { status } = response;
         const text = await response.text();
-        if (status === 200 || status === 201) return text;
-        const mayPass = status >= 500 || [202, 408, 421, 429, 499].includes(status); // 202: not on a majority yet
+        if ([200, 201, 202].includes(status)) return text;
+        const mayPass = status >= 500 || [408, 421, 429, 499].includes(status);
         throw mayPass ? new Error(`${status} ${text}`) : new Refused(`${status} ${text}`);
       } catch (failure) {
         if (failure instanceof Refused && isInDoubt) throw new Error(`an earlier attempt may be stored: ${failure.message}`);
         if (failure instanceof Refused) throw failure;
         if (url === this.urls[0]) this.#nextNode(); // unless a parallel call has moved on
+        await new Promise((resume) => setTimeout(resume, 500));
         if (performance.now() > deadline) throw failure;
       }
-      await new Promise((resume) => setTimeout(resume, 500));
     }
   }
 

@@ -40,10 +40,21 @@ class Replog:
             self.headers["Authorization"] = f"Bearer {token}"
 
     def append(self, message: str, key: str) -> int:
-        """Returns the sequence of the committed message. After TimeoutError or Unknown, repeat with the same key."""
+        """Returns the sequence of the committed message. After TimeoutError or Unknown, the log may have it."""
         body = {"message": message, "key": key, "w": "majority", "j": True, "timeoutMs": 10_000}
-        answer = self._send("/messages", "application/json", json.dumps(body).encode())
-        return int(json.loads(answer)["sequence"])
+        deadline = time.monotonic() + self.patience
+        entry = json.loads(self._send("/messages", "application/json", json.dumps(body).encode()))
+        sequence = int(entry["sequence"])
+        if entry["satisfied"]:
+            return sequence
+        # the master may forget the key while the message waits for a majority, so only read from now on
+        path = f"/messages?concern=majority&from={sequence}&atLeast={sequence}&limit=1&wait=10000"
+        try:
+            committed = json.loads(self._send(path, "application/x-ndjson", deadline=deadline))
+            # an entry of another epoch shows that a new master has removed the message
+            return sequence if committed["epoch"] == entry["epoch"] else self.append(message, key)
+        except Refused as refusal:
+            raise Unknown(f"the message had got the sequence {sequence}: {refusal}") from None
 
     def follow(self, cursor: str | None = None) -> Iterator[dict[str, Any]]:
         """Yields each committed record after the cursor, once and in order, and waits for new ones."""
@@ -57,8 +68,8 @@ class Replog:
                 cursor = record["cursor"]
                 yield record
 
-    def _send(self, path: str, accept: str, body: bytes | None = None) -> bytes:
-        deadline = time.monotonic() + self.patience
+    def _send(self, path: str, accept: str, body: bytes | None = None, deadline: float = 0) -> bytes:
+        deadline = deadline or time.monotonic() + self.patience
         refusal = Refused
         while True:
             request = urllib.request.Request(self.urls[0] + path, body, {**self.headers, "Accept": accept})
@@ -66,9 +77,7 @@ class Replog:
             opener = urllib.request.build_opener(urllib.request.ProxyHandler({} if is_direct else None))
             try:
                 with opener.open(request, timeout=15) as response:
-                    if response.status != 202:
-                        return bytes(response.read())
-                    failure = "the message is not on a majority yet"
+                    return bytes(response.read())
             except urllib.error.HTTPError as error:
                 with error:
                     if error.code < 500 and error.code not in (408, 421, 429, 499):
@@ -78,9 +87,9 @@ class Replog:
                 failure = str(error)
             refusal = Unknown if body else Refused
             self._next_node()
+            time.sleep(0.5)
             if time.monotonic() > deadline:
                 raise TimeoutError(f"{self.urls[-1]}: {failure}")
-            time.sleep(0.5)
 
     def _next_node(self) -> None:
         self.urls = self.urls[1:] + self.urls[:1]

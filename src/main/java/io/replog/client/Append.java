@@ -1,5 +1,7 @@
 package io.replog.client;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -90,11 +92,7 @@ public record Append(
             }
             out.writeEndArray();
           }
-          if (w != null && w.matches("\\d{1,9}")) {
-            out.writeNumberField("w", Integer.parseInt(w));
-          } else if (w != null) {
-            out.writeStringField("w", w);
-          }
+          writeW(out, w);
           if (key != null && !keyFitsHeader()) {
             out.writeStringField("key", key);
           }
@@ -108,5 +106,13 @@ public record Append(
             out.writeNumberField("timeoutMs", timeout.toMillis());
           }
         });
+  }
+
+  static void writeW(JsonGenerator out, @Nullable String w) throws IOException {
+    if (w != null && w.matches("\\d{1,9}")) {
+      out.writeNumberField("w", Integer.parseInt(w));
+    } else if (w != null) {
+      out.writeStringField("w", w);
+    }
   }
 }

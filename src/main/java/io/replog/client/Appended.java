@@ -52,8 +52,47 @@ public record Appended(
         satisfied,
         Boolean.TRUE.equals(answer.bool("committed")),
         replayed,
-        answer.objects("copies").stream().map(Appended::copy).toList(),
+        copiesIn(answer),
         json);
+  }
+
+  Appended withReplayed(boolean other) {
+    return new Appended(
+        firstSequence, lastSequence, epoch, journal, satisfied, committed, other, copies, json);
+  }
+
+  /** Returns this result with the JSON that a node would have sent for it. */
+  Appended withJson(String w) {
+    String text =
+        Json.write(
+            out -> {
+              if (firstSequence == lastSequence) {
+                out.writeNumberField("sequence", firstSequence);
+              } else {
+                out.writeNumberField("firstSequence", firstSequence);
+                out.writeNumberField("lastSequence", lastSequence);
+              }
+              out.writeNumberField("epoch", epoch);
+              Append.writeW(out, w);
+              out.writeBooleanField("j", journal);
+              out.writeBooleanField("satisfied", satisfied);
+              out.writeBooleanField("committed", committed);
+              out.writeArrayFieldStart("copies");
+              for (Copy copy : copies) {
+                out.writeStartObject();
+                out.writeStringField("node", copy.node);
+                out.writeBooleanField("stored", copy.stored);
+                out.writeBooleanField("durable", copy.durable);
+                out.writeEndObject();
+              }
+              out.writeEndArray();
+            });
+    return new Appended(
+        firstSequence, lastSequence, epoch, journal, satisfied, committed, replayed, copies, text);
+  }
+
+  static List<Copy> copiesIn(Json answer) {
+    return answer.objects("copies").stream().map(Appended::copy).toList();
   }
 
   private static Copy copy(Json copy) {

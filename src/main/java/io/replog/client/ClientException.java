@@ -8,6 +8,8 @@ public abstract sealed class ClientException extends Exception
     permits ProblemException, UnreachableException, LostAnswerException, BadAnswerException {
   private @Nullable Duration retryAfter;
   private boolean isOutcomeUnknown;
+  private boolean isKeyUnreliable;
+  private boolean isFinal;
 
   ClientException(String message) {
     super(message);
@@ -26,6 +28,30 @@ public abstract sealed class ClientException extends Exception
   }
 
   final void setOutcomeUnknown(boolean isUnknown) {
+    isOutcomeUnknown = isUnknown;
+  }
+
+  /**
+   * Returns whether a new call with the same key risks a duplicate even if it comes at once: the
+   * append has waited, so the master may have forgotten the key. Look for the entry instead.
+   */
+  public final boolean isKeyUnreliable() {
+    return isKeyUnreliable;
+  }
+
+  final void setKeyUnreliable() {
+    isKeyUnreliable = true;
+  }
+
+  /**
+   * Returns whether this is the client's verdict on a whole call, not the failure of an attempt.
+   */
+  final boolean isFinal() {
+    return isFinal;
+  }
+
+  final void setFinal(boolean isUnknown) {
+    isFinal = true;
     isOutcomeUnknown = isUnknown;
   }
 

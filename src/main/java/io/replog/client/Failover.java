@@ -8,7 +8,9 @@ import java.util.List;
  * How a {@link ReplogClient}, a {@link Producer} or a {@link NamedStream} goes on while the cluster
  * changes its master.
  *
- * @param patience how long a request is repeated after its first failure
+ * @param patience how long a request is repeated after its first failure. For an append that only
+ *     its key protects from a duplicate, the time counts from the start of the first unanswered
+ *     attempt
  * @param otherNodes nodes to try in turn with the client's own, such as a standby. None are needed
  *     if the client's URL is that of a load balancer
  */

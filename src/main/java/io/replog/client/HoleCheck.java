@@ -29,11 +29,10 @@ public final class HoleCheck {
    */
   public void check(Appended next) throws LostAnswerException {
     if (committed != null && isLost(committed, next)) {
-      throw failure(
-          ("the log has lost confirmed messages, up to the one that had the sequence %d, as after a"
-                  + " restore; the entries %d to %d were appended after this hole")
-              .formatted(committed.lastSequence(), next.firstSequence(), next.lastSequence()),
-          new Hole(),
+      throw hole(
+          committed.lastSequence(),
+          "the entries %s to %s were appended after this hole"
+              .formatted(next.firstSequence(), next.lastSequence()),
           true);
     }
     if (next.committed()) {
@@ -58,7 +57,7 @@ public final class HoleCheck {
         return null;
       }
       String path =
-          "/messages?from=%d&limit=1&concern=linearizable".formatted(earlier.lastSequence());
+          "/messages?from=%s&limit=1&concern=linearizable".formatted(earlier.lastSequence());
       try (RecordStream records = RecordStream.lines(node, path)) {
         LogRecord entry = records.nextLine();
         if (entry != null && entry.epoch() <= earlier.epoch()) {
@@ -68,16 +67,21 @@ public final class HoleCheck {
     } catch (ProblemException | BadAnswerException | LostAnswerException unknown) {
       return null;
     }
-    return failure(
-        ("the log has lost confirmed messages, up to the one that had the sequence %d, as after a"
-                + " restore; %s")
-            .formatted(
-                earlier.lastSequence(),
-                isInDoubt
-                    ? "the next batch got no answer, and was not repeated"
-                    : "the next batch was not appended"),
-        new Hole(),
+    return hole(
+        earlier.lastSequence(),
+        isInDoubt
+            ? "the next batch got no answer, and was not repeated"
+            : "the next batch was not appended",
         isInDoubt);
+  }
+
+  static LostAnswerException hole(long lostSequence, String consequence, boolean mayBeStored) {
+    return failure(
+        ("the log has lost confirmed messages, up to the one that had the sequence %s, as after a"
+                + " restore; %s")
+            .formatted(lostSequence, consequence),
+        new Hole(),
+        mayBeStored);
   }
 
   /** Returns whether a failure, also a producer's, reports a hole. No repetition can fill it. */
@@ -118,7 +122,7 @@ public final class HoleCheck {
 
   private static LostAnswerException failure(String text, Exception cause, boolean mayBeStored) {
     LostAnswerException failure = new LostAnswerException(text, cause);
-    failure.setOutcomeUnknown(mayBeStored);
+    failure.setFinal(mayBeStored);
     return failure;
   }
 }

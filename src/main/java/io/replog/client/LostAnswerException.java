@@ -15,4 +15,11 @@ public final class LostAnswerException extends ClientException {
   LostAnswerException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }
+
+  /** Returns the failure of a write whose outcome no further attempt could find out. */
+  static LostAnswerException unknown(String why) {
+    var failure = new LostAnswerException("the outcome is unknown: " + why, null);
+    failure.setFinal(true);
+    return failure;
+  }
 }

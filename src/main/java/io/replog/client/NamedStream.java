@@ -291,9 +291,11 @@ public final class NamedStream {
     boolean[] isForgotten = {false};
     try {
       return retries.send(
-          Kind.REPEATABLE_WRITE,
+          // a stream that has forgotten the producer refuses every number but 0
+          seq == 0 ? Kind.KEYED_WRITE : Kind.REPEATABLE_WRITE,
           node -> {
-            HttpResponse<InputStream> head = request(node, "POST", path, data, headers);
+            HttpResponse<InputStream> head =
+                retries.watch(node, false).send(at -> request(at, "POST", path, data, headers));
             isForgotten[0] = seq > 0 && !header(head, "Producer-Expected-Seq").isEmpty();
             return answer(node, head).page.nextOffset();
           });

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -44,6 +45,7 @@ public final class ReplogClient implements AutoCloseable {
   private final Map<URI, ReplogClient> others = new HashMap<>();
   private final CountDownLatch closed = new CountDownLatch(1);
   private final NodeOrder nodeOrder = new NodeOrder();
+  private final AtomicLong epoch = new AtomicLong();
   private final Failover failover;
   private final Retries retries;
 
@@ -166,12 +168,25 @@ public final class ReplogClient implements AutoCloseable {
   /** Like {@link #append(Append)}, and reports each failed attempt on the calling thread. */
   public Appended append(Append append, Consumer<ClientException> onFailedAttempt)
       throws ClientException {
-    Kind kind = append.key() == null ? Kind.SINGLE_WRITE : Kind.REPEATABLE_WRITE;
+    return append(append, onFailedAttempt, waiting -> {});
+  }
+
+  /**
+   * Like {@link #append(Append, Consumer)}, and reports the entry of an append that goes on waiting
+   * for its copies. That needs a key, and no timeout or one above 5 s.
+   */
+  public Appended append(
+      Append append, Consumer<ClientException> onFailedAttempt, Consumer<Appended> onWaiting)
+      throws ClientException {
+    if (append.key() != null) {
+      return new KeyedAppend(this, retries, append, onFailedAttempt, onWaiting)
+          .run((node, isInDoubt) -> {});
+    }
     return retries.send(
-        kind,
+        Kind.SINGLE_WRITE,
         node -> {
           try {
-            return appendOnce(node, "/messages", append);
+            return appendOnce(node, append, append.timeout());
           } catch (ClientException e) {
             onFailedAttempt.accept(e);
             throw e;
@@ -187,9 +202,13 @@ public final class ReplogClient implements AutoCloseable {
     return retries.send(
         Kind.SINGLE_WRITE,
         node ->
-            LongImport.isNeededFor(entries)
-                ? appendOnce(node, LongImport.request(node, entries), entries)
-                : appendOnce(node, "/messages?import=true", entries));
+            appendOnce(
+                node,
+                LongImport.isNeededFor(entries)
+                    ? LongImport.request(node, entries)
+                    : request(node, "POST", "/messages?import=true", entries.json()),
+                entries,
+                entries.timeout()));
   }
 
   /** Starts a producer of messages with {@link Producer.Options#DEFAULT}. */
@@ -299,16 +318,20 @@ public final class ReplogClient implements AutoCloseable {
     return log().startOfLast(count, concern);
   }
 
-  Appended appendOnce(Transport node, String path, Append append) throws ClientException {
-    return appendOnce(node, request(node, "POST", path, append.json()), append);
+  /**
+   * @param timeout after which the response is due; null to wait for it without limit
+   */
+  Appended appendOnce(Transport node, Append append, @Nullable Duration timeout)
+      throws ClientException {
+    return appendOnce(node, request(node, "POST", "/messages", append.json()), append, timeout);
   }
 
-  private Appended appendOnce(Transport node, HttpRequest.Builder request, Append append)
+  private Appended appendOnce(
+      Transport node, HttpRequest.Builder request, Append append, @Nullable Duration timeout)
       throws ClientException {
     if (append.keyFitsHeader()) {
       request.header("Idempotency-Key", append.key());
     }
-    Duration timeout = append.timeout();
     HttpResponse<InputStream> response =
         node.send(request, timeout == null ? null : timeout.plus(limits.beyondTimeout()));
     int status = response.statusCode();
@@ -594,6 +617,15 @@ public final class ReplogClient implements AutoCloseable {
     return node.equals(url()) || closed.getCount() == 0
         ? transport
         : others.computeIfAbsent(node, this::at).transport;
+  }
+
+  /** Returns the highest epoch that this client's appends have met; 0 for none. */
+  long epoch() {
+    return epoch.get();
+  }
+
+  void onEpoch(long seen) {
+    epoch.accumulateAndGet(seen, Math::max);
   }
 
   NodeOrder nodeOrder() {

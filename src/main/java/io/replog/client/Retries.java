@@ -45,6 +45,11 @@ final class Retries {
     ENDLESS_READ,
     /** A write that the node recognizes when it arrives again. */
     REPEATABLE_WRITE,
+    /**
+     * A write that the node recognizes only while it remembers a key. Its patience counts from the
+     * start of the first attempt that may have succeeded, also if other calls wait without limit.
+     */
+    KEYED_WRITE,
     /** Any other write. It is repeated only if no node has executed it. */
     SINGLE_WRITE
   }
@@ -96,6 +101,14 @@ final class Retries {
     return order.sort(urls).getFirst();
   }
 
+  void putLast(URI silent) {
+    order.putLast(silent);
+  }
+
+  MasterWatch watch(Transport node, boolean mayRenew) {
+    return new MasterWatch(client, urls, node, mayRenew);
+  }
+
   Call call(Kind kind) {
     return new Call(kind, failover == null || outages != null ? null : failover.patience());
   }
@@ -112,6 +125,9 @@ final class Retries {
     private int failures;
     private long firstFailureNanos;
     private boolean isInDoubt;
+
+    /** The start of the first attempt that may have stored the key of a keyed write. */
+    private @Nullable Long keyNanos;
 
     /** The node of the present attempt, until it has answered. */
     private @Nullable URI awaited;
@@ -136,6 +152,7 @@ final class Retries {
       List<URI> nodes = order.sort(urls);
       for (int index = 0; ; ) {
         URI node = nodes.get(index);
+        long beganNanos = System.nanoTime();
         try {
           awaited = node;
           T result = request.sendTo(client.transport(node));
@@ -143,6 +160,12 @@ final class Retries {
           isInDoubt = isWrite(); // for a caller that sends the same write again
           return result;
         } catch (ClientException e) {
+          if (e.isFinal()) {
+            throw e;
+          }
+          if (kind == Kind.KEYED_WRITE && keyNanos == null && mayHaveSucceeded(e)) {
+            keyNanos = beganNanos;
+          }
           // a node's refusal says more than the absence of another node
           if (!(cause instanceof ProblemException) || index == causeIndex || !wasNotSent(e)) {
             cause = e;
@@ -153,7 +176,7 @@ final class Retries {
             order.putLast(node);
           }
           index = pauseAfter(e, index);
-          if (index < 0) {
+          if (index < 0 || isKeyOlderThan(keyPatience())) {
             rankAfterLastAttempt(node, e);
             ClientException failure =
                 wasInDoubt && !isLost(cause)
@@ -163,6 +186,9 @@ final class Retries {
                         cause)
                     : cause;
             failure.setOutcomeUnknown(isInDoubt);
+            if (isKeyOlderThan(Failover.DEFAULT.patience())) {
+              failure.setKeyUnreliable();
+            }
             throw failure;
           }
         }
@@ -183,9 +209,23 @@ final class Retries {
       }
     }
 
+    /** Changes what protects the further attempts of a write from a duplicate. */
+    void continueAs(Kind other) {
+      kind = other;
+      keyNanos = null;
+    }
+
     /** Returns whether an earlier attempt of this write may have succeeded. */
     boolean isInDoubt() {
       return isInDoubt;
+    }
+
+    private Duration keyPatience() {
+      return (failover == null ? Failover.DEFAULT : failover).patience();
+    }
+
+    private boolean isKeyOlderThan(Duration age) {
+      return keyNanos != null && Duration.ofNanos(System.nanoTime() - keyNanos).compareTo(age) >= 0;
     }
 
     private boolean isSilence(ClientException failure) {
@@ -289,7 +329,7 @@ final class Retries {
     }
 
     private boolean isWrite() {
-      return kind == Kind.REPEATABLE_WRITE || kind == Kind.SINGLE_WRITE;
+      return kind == Kind.REPEATABLE_WRITE || kind == Kind.KEYED_WRITE || kind == Kind.SINGLE_WRITE;
     }
   }
 

@@ -191,6 +191,21 @@ final class Transport implements AutoCloseable {
     return parse(response, body(response), reader);
   }
 
+  /**
+   * Gets a JSON object, which may have a message of 1 MiB with its escapes.
+   *
+   * @param timeout null for {@link Limits#answer}
+   */
+  Json json(String path, @Nullable Duration timeout) throws ClientException {
+    HttpResponse<InputStream> response =
+        send(request(path, "application/json"), timeout == null ? bodyTimeout : timeout);
+    if (response.statusCode() != 200) {
+      throw errorFrom(response);
+    }
+    String body = new String(bytes(response, 2 * MAX_BODY), StandardCharsets.UTF_8);
+    return parse(response, body, (json, text) -> json);
+  }
+
   /** Sends a request that a node answers at once, and fails unless it gets this status. */
   HttpResponse<InputStream> expect(int status, HttpRequest.Builder request) throws ClientException {
     HttpResponse<InputStream> response = send(request, bodyTimeout);
@@ -235,14 +250,7 @@ final class Transport implements AutoCloseable {
   /** Closes the body if a read takes too long. The JDK's timeout covers only the head. */
   private static <T> T within(long millis, HttpResponse<InputStream> response, BlockingRead<T> read)
       throws IOException {
-    var timer = new CompletableFuture<Boolean>().orTimeout(millis, TimeUnit.MILLISECONDS);
-    @SuppressWarnings("UnnamedVariable") // the client also compiles for Java 21
-    var unused =
-        timer.exceptionally(
-            timeout -> {
-              close(response);
-              return false;
-            });
+    CompletableFuture<Boolean> timer = after(millis, () -> close(response));
     try {
       T result = read.run();
       if (timer.complete(true)) {
@@ -254,6 +262,19 @@ final class Transport implements AutoCloseable {
       }
     }
     throw new HttpTimeoutException("no complete response before the timeout");
+  }
+
+  /** Runs a short task after a time, unless the caller completes the result before. */
+  static CompletableFuture<Boolean> after(long millis, Runnable task) {
+    var timer = new CompletableFuture<Boolean>().orTimeout(millis, TimeUnit.MILLISECONDS);
+    @SuppressWarnings("UnnamedVariable") // the client also compiles for Java 21
+    var unused =
+        timer.exceptionally(
+            timeout -> {
+              task.run();
+              return false;
+            });
+    return timer;
   }
 
   /**

@@ -149,7 +149,9 @@ class ClientTest {
             "master-0 has 2 messages");
     assertThat(err.toString()).isEmpty();
     assertThat(appended())
-        .containsExactly("{\"message\":\"Msg1\"}", "{\"message\":\"ž 2\",\"w\":2}");
+        .containsExactly(
+            "{\"message\":\"Msg1\",\"timeoutMs\":2000}",
+            "{\"message\":\"ž 2\",\"w\":2,\"timeoutMs\":2000}");
   }
 
   @Test
@@ -172,7 +174,7 @@ class ClientTest {
   void writeConcernAboveClusterSizeMeansAll() {
     node.answers(200, JSON, clusterOf(3)).answers(201, JSON, "{\"sequence\":1}");
     assertThat(client("w=7 x\n")).isZero();
-    assertThat(appended()).containsExactly("{\"message\":\"x\",\"w\":\"all\"}");
+    assertThat(appended()).containsExactly("{\"message\":\"x\",\"w\":\"all\",\"timeoutMs\":2000}");
   }
 
   @Test
@@ -185,7 +187,9 @@ class ClientTest {
         .answers(201, JSON, "{\"sequence\":1}");
     assertThat(client("w=7 x\n")).isZero();
     assertThat(appended())
-        .containsExactly("{\"message\":\"x\",\"w\":7}", "{\"message\":\"x\",\"w\":\"all\"}");
+        .containsExactly(
+            "{\"message\":\"x\",\"w\":7,\"timeoutMs\":2000}",
+            "{\"message\":\"x\",\"w\":\"all\",\"timeoutMs\":2000}");
   }
 
   @Test

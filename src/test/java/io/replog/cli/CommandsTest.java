@@ -289,7 +289,10 @@ public class CommandsTest {
         (failure, command, parsed) -> Failure.report(failure, command.getErr()));
     assertThat(run(line, "append", "-", "--key", "k", "--url", node.url().toString())).isEqualTo(1);
     assertThat(node.requests().stream().map(StubNode.Request::body))
-        .containsExactly("{\"message\":\"žluť\"}", "{\"message\":\"\"}", "{\"message\":\"third\"}");
+        .containsExactly(
+            "{\"message\":\"žluť\",\"timeoutMs\":2000}",
+            "{\"message\":\"\",\"timeoutMs\":2000}",
+            "{\"message\":\"third\",\"timeoutMs\":2000}");
     assertThat(node.requests().stream().map(request -> request.header("Idempotency-key")))
         .as("the same keys in every run, none of which reveals the next")
         .containsExactly(
@@ -481,7 +484,9 @@ public class CommandsTest {
         new AppendCommand(new ByteArrayInputStream("\ufeffa\r\n\ufeffb\rc".getBytes(UTF_8))));
     assertThat(run(line, "append", "-", "--url", node.url().toString())).isZero();
     assertThat(node.requests().stream().map(StubNode.Request::body))
-        .containsExactly("{\"message\":\"a\"}", "{\"message\":\"\ufeffb\\rc\"}");
+        .containsExactly(
+            "{\"message\":\"a\",\"timeoutMs\":2000}",
+            "{\"message\":\"\ufeffb\\rc\",\"timeoutMs\":2000}");
   }
 
   @Test

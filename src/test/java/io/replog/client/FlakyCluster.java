@@ -101,7 +101,9 @@ final class FlakyCluster implements AutoCloseable {
     }
     Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
     seen.add(fault);
-    Reply unconfirmed = key == null ? new Reply(504, "{}") : new Reply(202, "{\"sequence\":9}");
+    int first = keys.getOrDefault(key, log.size() + 1);
+    Reply unconfirmed =
+        key == null ? new Reply(504, "{}") : new Reply(202, "{\"sequence\":" + first + "}");
     return switch (fault) {
       case LOST_REQUEST -> null;
       case OVERLOAD -> new Reply(503, "{}");

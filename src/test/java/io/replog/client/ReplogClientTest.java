@@ -76,7 +76,7 @@ class ReplogClientTest {
     client.append(Append.of("a").withKey("für № 7"));
     assertThat(node.requests().getFirst().header("Idempotency-key")).isEmpty();
     assertThat(node.requests().getFirst().body())
-        .isEqualTo("{\"message\":\"a\",\"key\":\"für № 7\"}");
+        .isEqualTo("{\"message\":\"a\",\"key\":\"für № 7\",\"timeoutMs\":2000}");
   }
 
   /** A program that listens at the address of a node that has stopped could read the token. */

@@ -3,6 +3,7 @@ package io.replog.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.replog.client.StubNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,9 +35,7 @@ class RecipeProgramsIT {
 
   @Test
   void eachMessageIsAppendedAndFollowedOnceOverAFailover() throws IOException {
-    assumeTrue(
-        processes.shell(Map.of(), "python3 --version && node -e fetch").exitCode() == 0,
-        "the recipes are not tested: they need python3, and node 18 or later");
+    assumeRuntimes();
     TestCluster cluster = TestCluster.with(processes).masters(2).faults().make().start();
     TestNode master = cluster.active();
     TestNode standby = cluster.otherMaster(master);
@@ -87,6 +86,34 @@ class RecipeProgramsIT {
           PATIENCE,
           () -> assertThat(output(program, "follow")).isEqualTo(followed));
     }
+  }
+
+  @Test
+  void aMessageThatGot202IsSentAgainOnlyAfterARollback() throws Exception {
+    assumeRuntimes();
+    String entry = "{\"sequence\":%d,\"epoch\":%d,\"satisfied\":false}";
+    for (String program : RECIPES.keySet()) {
+      try (StubNode node = new StubNode()) {
+        node.answers(202, "application/json", entry.formatted(7, 1));
+        node.answers(200, "application/x-ndjson", entry.formatted(7, 2));
+        node.answers(202, "application/json", entry.formatted(9, 2));
+        node.answers(503, "application/problem+json", "{}");
+        node.answers(200, "application/x-ndjson", entry.formatted(9, 2));
+        start("" + node.url(), program, "append", "m");
+        programs.getLast().waitFor();
+
+        assertThat(output(program, "append")).isEqualTo("9\n");
+        assertThat(node.requests())
+            .map(request -> request.line().split(" ", 2)[0])
+            .containsExactly("POST", "GET", "POST", "GET", "GET");
+      }
+    }
+  }
+
+  private void assumeRuntimes() {
+    assumeTrue(
+        processes.shell(Map.of(), "python3 --version && node -e fetch").exitCode() == 0,
+        "the recipes are not tested: they need python3, and node 18 or later");
   }
 
   private void start(String urls, String program, String... arguments) throws IOException {

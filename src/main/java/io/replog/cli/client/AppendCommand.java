@@ -110,13 +110,28 @@ public final class AppendCommand extends ReplogCommand {
       }
       return exitCode;
     } catch (ClientException e) {
-      if (text.equals("-") || e.isOutcomeUnknown()) {
-        err().println("replog: to repeat the command without a duplicate, add --key " + repeatKey);
-      }
+      advise(e);
       throw e;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CommandFailedException("interrupted; some lines may be in the log");
+    }
+  }
+
+  private void advise(ClientException failure) {
+    if (failure.isKeyUnreliable()) {
+      err()
+          .println(
+              "replog: look for the message with 'replog read' before you repeat it: the master may"
+                  + " have forgotten its key");
+    } else if (text.equals("-") || failure.isOutcomeUnknown()) {
+      err().println("replog: to repeat the command without a duplicate, add --key " + repeatKey);
+      if (failure.isOutcomeUnknown()) {
+        err()
+            .println(
+                "  that holds while the key is in the deduplication window, by default for 100,000"
+                    + " entries, 256 MiB or 24 h");
+      }
     }
   }
 
@@ -135,8 +150,15 @@ public final class AppendCommand extends ReplogCommand {
         repeatBatch(client, lines, batch);
       }
       HoleCheck holes = new HoleCheck(client, node.failover());
+      String base = repeatKey;
+      boolean isPastEarlierRuns = false;
       for (String line = lines.next(); line != null; line = lines.next()) {
-        Appended appended = append(client, List.of(line), keyOfLine(repeatKey, lines.number()));
+        String lineKey = keyOfLine(base, lines.number());
+        if (isPastEarlierRuns) { // a repetition skips the confirmed lines, whose keys may be gone
+          repeatKey = lineKey + "@" + lines.number() + "-" + lines.number();
+        }
+        Appended appended = append(client, List.of(line), lineKey);
+        isPastEarlierRuns |= !appended.replayed();
         print(appended, 1);
         holes.check(appended);
         if (key == null && lines.number() == SINGLE_LINES && mayBatch(client, line)) {
@@ -196,6 +218,7 @@ public final class AppendCommand extends ReplogCommand {
       throw e;
     }
     if (first != null) {
+      repeatKey = UUID.randomUUID() + "@" + (confirmed + 1) + "-" + (confirmed + 1);
       holes.check(first.join()); // the producer has checked only its own batches
     }
   }

@@ -11,6 +11,9 @@ import io.replog.client.ReplogClient;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Sends an append for {@code replog append} or {@code replog client}. After 2 seconds without a
@@ -18,12 +21,13 @@ import java.time.Instant;
  */
 final class AppendProgress {
   private static final Duration SILENCE = Duration.ofSeconds(2);
+  private static final Duration TO_NAME_ENTRY = Duration.ofSeconds(10);
 
   private final PrintWriter err;
   private final Progress counter;
   private final long beganNanos = System.nanoTime();
+  private final BlockingQueue<Appended> waiting = new ArrayBlockingQueue<>(1);
   private boolean answered;
-  private boolean hasAsked;
 
   private AppendProgress(PrintWriter err) {
     this.err = err;
@@ -58,16 +62,10 @@ final class AppendProgress {
       throws ClientException {
     AppendProgress progress = new AppendProgress(err);
     Thread reporter =
-        Thread.ofVirtual()
-            .name("append-progress")
-            .start(() -> progress.report(client, append, silence));
+        Thread.ofVirtual().name("append-progress").start(() -> progress.report(client, silence));
     Thread ticker = Thread.ofVirtual().name("append-seconds").start(() -> progress.count(silence));
     try {
-      // after a refusal, the reporter's request could append a message that counts as refused
-      return client.append(append, _ -> reporter.interrupt());
-    } catch (ClientException e) {
-      progress.endAfter(e, append);
-      throw e;
+      return client.append(append, _ -> {}, progress.waiting::offer);
     } finally {
       progress.end();
       reporter.interrupt();
@@ -75,27 +73,29 @@ final class AppendProgress {
     }
   }
 
-  private void report(ReplogClient client, Append append, Duration silence) {
+  private void report(ReplogClient client, Duration silence) {
     try {
       Thread.sleep(silence);
-      if (!beginAsking()) {
-        return;
+      Appended entry = waiting.poll(TO_NAME_ENTRY.toMillis(), TimeUnit.MILLISECONDS);
+      if (entry == null) {
+        printWithoutEntry("no node has named the entry");
+        entry = waiting.take();
       }
-      // the same key: the node appends nothing, and answers at once where the entry is
-      Appended entry = client.append(append.withTimeout(Duration.ZERO));
-      if (!entry.satisfied()) {
-        print(AppendedText.describeWait(entry, client.cluster()));
-      }
+      print(AppendedText.describeWait(entry, client.cluster()));
     } catch (InterruptedException e) {
       // the append was answered
     } catch (ClientException e) {
       if (Thread.currentThread().isInterrupted()) {
         return;
       }
-      print(
-          "Still waiting for the answer (%s).%nCtrl-C stops waiting; the message may be in the log."
-              .formatted(Failure.message(e)));
+      printWithoutEntry(Failure.message(e));
     }
+  }
+
+  private void printWithoutEntry(String why) {
+    print(
+        "Still waiting for the answer (%s).%nCtrl-C stops waiting; the message may be in the log."
+            .formatted(why));
   }
 
   /**
@@ -127,22 +127,6 @@ final class AppendProgress {
       counter.clear();
       TerminalWriter.escaping(err).println(text);
     }
-  }
-
-  private synchronized boolean beginAsking() {
-    hasAsked = !answered;
-    return hasAsked;
-  }
-
-  /** The report's request is an attempt too, and may have succeeded where the first one has not. */
-  private synchronized void endAfter(ClientException failure, Append append) {
-    if (hasAsked && !failure.isOutcomeUnknown()) {
-      print(
-          "replog: a second request has asked for the progress, so the message may be in the log,"
-              + " with the key "
-              + append.key());
-    }
-    end();
   }
 
   private synchronized void end() {

@@ -2,6 +2,7 @@ package io.replog.cli.scenario;
 
 import io.replog.client.Append;
 import io.replog.client.ClientException;
+import io.replog.client.Failover;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,7 +11,8 @@ import java.util.UUID;
 /**
  * The background client that the step {@code write} of a scenario starts. The client appends one
  * message after the other. It retries each message with the same idempotency key at the next master
- * until the write concern is met, and records the acknowledged messages. Thread-safe.
+ * until the write concern is met or two minutes have passed, and records the acknowledged messages.
+ * Thread-safe.
  */
 final class BackgroundWriter {
   private static final Duration WRITE_CONCERN_TIMEOUT = Duration.ofSeconds(2);
@@ -42,7 +44,10 @@ final class BackgroundWriter {
     int master = 0;
     for (int number = 1; !hasEnded(); number++) {
       String message = plan.name() + "-" + number;
-      while (!hasEnded() && !append(masters.get(master % masters.size()), message)) {
+      long deadline = System.nanoTime() + Failover.DEFAULT.patience().toNanos();
+      while (!hasEnded()
+          && System.nanoTime() - deadline < 0
+          && !append(masters.get(master % masters.size()), message)) {
         master++;
         pause(RETRY_DELAY);
       }

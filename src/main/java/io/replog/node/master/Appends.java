@@ -57,12 +57,14 @@ final class Appends {
     private final boolean journal;
 
     private final String token;
+    private final @Nullable String key;
     private final Consumer<AppendOutcome> onResult;
     private final long firstSequence;
     private final long lastSequence;
     private final long epoch;
     private final boolean duplicate;
     private long sinceNanos;
+    private @Nullable Earlier identified;
     private NodeLoop.@Nullable Timer timeout;
     private CommitTracker.@Nullable Waiter<Pending> waiter;
     private AppendSteps.@Nullable Followed followed;
@@ -80,6 +82,7 @@ final class Appends {
       this.concern = request.concern();
       this.journal = request.journal();
       this.token = Objects.requireNonNullElse(request.token(), "");
+      this.key = request.key();
       this.onResult = onResult;
       this.firstSequence = firstSequence;
       this.lastSequence = lastSequence;
@@ -232,7 +235,7 @@ final class Appends {
    */
   @Nullable Decision findDuplicate(AppendRequest request, long keepFrom) {
     String key = request.key();
-    Earlier byKey = key == null ? null : findByKey(key, request.token());
+    Earlier byKey = key == null ? null : findByKey(key, request);
     Earlier earlier =
         byKey == null && config.deduplicateByContent()
             ? deduplicator
@@ -266,16 +269,27 @@ final class Appends {
     return new Decision.Duplicate(earlier);
   }
 
-  private @Nullable Earlier findByKey(String key, @Nullable String token) {
+  private @Nullable Earlier findByKey(String key, AppendRequest request) {
+    String token = request.token();
     String identity = Deduplicator.identityOf(key);
     Earlier own = token == null ? null : tokenKeys.find(token, identity, loop.nanoTime());
-    return own != null ? own : deduplicator.find(identity).orElse(null);
+    Earlier known = own != null ? own : deduplicator.find(identity).orElse(null);
+    if (known != null) {
+      return known;
+    }
+    Earlier unsatisfied =
+        window
+            .unsatisfiedKeys()
+            .find(Objects.requireNonNullElse(token, ""), identity, loop.nanoTime());
+    // outside the window, the key is free for other messages
+    return unsatisfied != null && unsatisfied.hasMessages(request.payloads()) ? unsatisfied : null;
   }
 
   /** Answers a duplicate once the earlier append meets the write concern of this request. */
   Node.Cancellable awaitEarlier(
       AppendRequest request, Earlier earlier, Consumer<AppendOutcome> onResult) {
     Pending pending = duplicate(request, earlier, onResult);
+    pending.identified = earlier;
     pending.followed = steps.onReceived(request, earlier.firstSequence(), true);
     awaitWriteConcern(pending, request.timeout());
     scheduleEvaluation.run();
@@ -295,12 +309,14 @@ final class Appends {
   Node.Cancellable assignSequence(AppendRequest request, Consumer<AppendOutcome> onResult) {
     long timestamp = timestamp();
     long first = lastSequence + 1;
+    Earlier identified = null;
     if (StreamImport.isImport(request)) {
       StreamImport.frames(request).forEach(payloads -> addFrame(request, payloads, timestamp));
     } else {
-      addFrame(request, request.payloads(), timestamp);
+      identified = addFrame(request, request.payloads(), timestamp);
     }
     Pending pending = new Pending(request, onResult, first, lastSequence, epoch, false);
+    pending.identified = identified;
     pending.followed = steps.onReceived(request, first, false);
     turnAppends.add(pending);
     awaitWriteConcern(pending, request.timeout());
@@ -312,7 +328,8 @@ final class Appends {
     return () -> cancel(pending);
   }
 
-  private void addFrame(AppendRequest request, List<byte[]> payloads, long timestamp) {
+  /** Returns the frame's append if it has an identity, otherwise null. */
+  private @Nullable Earlier addFrame(AppendRequest request, List<byte[]> payloads, long timestamp) {
     Frame frame =
         FrameCodec.encode(
             chain, lastHash, lastSequence + 1, epoch, timestamp, request.key(), payloads);
@@ -325,6 +342,7 @@ final class Appends {
       turnKeys.add(
           new TokenKey(request.token(), Deduplicator.identityOf(request.key()), identified));
     }
+    return identified;
   }
 
   /**
@@ -461,9 +479,21 @@ final class Appends {
         () -> {
           if (!pending.completed) {
             stopWaiting(pending);
+            rememberUnsatisfied(pending);
             answer(pending, false);
           }
         });
+  }
+
+  private void rememberUnsatisfied(Pending pending) {
+    if (pending.key != null
+        && pending.identified != null
+        && pending.lastSequence <= localLog.lastSequence()) {
+      String identity = Deduplicator.identityOf(pending.key);
+      window
+          .unsatisfiedKeys()
+          .remember(pending.token, identity, pending.identified, loop.nanoTime());
+    }
   }
 
   /**

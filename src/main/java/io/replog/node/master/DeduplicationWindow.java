@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class DeduplicationWindow {
   private static final int PART_BYTES = 1 << 20;
 
-  /** Capacity of {@link TokenKeys}: an estimated 6 MB of heap. */
+  /** Capacity of each {@link TokenKeys}: an estimated 6 MB of heap. */
   private static final int MAX_TOKEN_KEYS = 20_000;
 
   private final LocalLog localLog;
@@ -45,6 +45,7 @@ final class DeduplicationWindow {
 
   private final ElapsedTime fromFirstEntry;
   private final TokenKeys tokenKeys;
+  private final TokenKeys unsatisfiedKeys;
   private @Nullable Hash lastHashAtEnd;
   private long newestSeal;
   private @Nullable KeptKeys keptKeys;
@@ -61,6 +62,7 @@ final class DeduplicationWindow {
             localLog.epochClocks());
     this.fromFirstEntry = new ElapsedTime(localLog.epochClocks());
     this.tokenKeys = new TokenKeys(MAX_TOKEN_KEYS, config.appends().deduplicationAge());
+    this.unsatisfiedKeys = new TokenKeys(MAX_TOKEN_KEYS, config.appends().deduplicationAge());
     deduplicator.committed(lastSequence);
     // the window counts only frames, and each entry may have a segment with a header of its own
     long fileBytes =
@@ -79,6 +81,14 @@ final class DeduplicationWindow {
 
   TokenKeys tokenKeys() {
     return tokenKeys;
+  }
+
+  /**
+   * Returns the keys of appends whose wait has ended before their write concern was met. Their
+   * clients are likely to repeat them, however much others append meanwhile.
+   */
+  TokenKeys unsatisfiedKeys() {
+    return unsatisfiedKeys;
   }
 
   /** Returns whether the log is still as this window's master has left it. */

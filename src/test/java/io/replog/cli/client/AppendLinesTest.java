@@ -48,6 +48,25 @@ class AppendLinesTest {
   }
 
   @Test
+  void theAdviceDoesNotRelyOnTheKeysOfConfirmedLines() {
+    confirm(2);
+    node.answers(500, PROBLEM, "{}");
+    assertThat(append("a\nb\nc\nd\n".getBytes(UTF_8), "--key", "k")).isEqualTo(1);
+    String inDoubt = node.requests().getLast().header("Idempotency-key");
+    assertThat(err.toString()).contains("--key " + inDoubt + "@3-3", "deduplication window");
+  }
+
+  @Test
+  void aLineThatHasWaitedGetsItsSequenceInPlaceOfAKey() {
+    node.answers(202, JSON, "{\"sequence\":7,\"epoch\":1}");
+    node.answers(412, PROBLEM, "{}").answers(403, PROBLEM, "{}");
+    assertThat(append("a\n".getBytes(UTF_8))).isEqualTo(1);
+    assertThat(err.toString())
+        .contains("sequence 7 in epoch 1", "replog read")
+        .doesNotContain("--key");
+  }
+
+  @Test
   void aMasterThatDeduplicatesContentGetsEachLineAlone() {
     confirm(10 + 1 + 20);
     assertThat(append("a\n".repeat(30).getBytes(UTF_8))).isZero();
@@ -64,7 +83,10 @@ class AppendLinesTest {
       assertThat(append(input)).isZero();
       assertThat(node.requests())
           .map(StubNode.Request::body)
-          .containsExactly("{\"message\":\"ž😀\"}", "{\"message\":\"\"}", "{\"message\":\"end\"}");
+          .containsExactly(
+              "{\"message\":\"ž😀\",\"timeoutMs\":2000}",
+              "{\"message\":\"\",\"timeoutMs\":2000}",
+              "{\"message\":\"end\",\"timeoutMs\":2000}");
     }
     confirm(1);
     assertThat(append(new byte[] {-1, -2, 'a', 0, '\n', 0, 'b', 0, 'c', 0, 'd'})).isEqualTo(1);

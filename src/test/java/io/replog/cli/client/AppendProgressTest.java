@@ -30,8 +30,7 @@ class AppendProgressTest {
   @Test
   void aLongAppendPrintsWhatItWaitsFor() throws Exception {
     CompletableFuture<Void> copied = new CompletableFuture<>();
-    node.answersOnce(copied, 201, JSON, "{\"sequence\":8}")
-        .answers(
+    node.answers(
             202,
             JSON,
             """
@@ -40,7 +39,9 @@ class AppendProgressTest {
              {"node":"secondary-0","stored":true,"durable":false},
              {"node":"secondary-1","stored":false,"durable":false}]}\
             """)
-        .answers(
+        .answersOnce(copied, 201, JSON, "{\"sequence\":8}")
+        .answersTo(
+            "/cluster",
             200,
             JSON,
             """
@@ -73,29 +74,23 @@ class AppendProgressTest {
                 + " to its disk yet), secondary-1 (does not answer).",
             "Ctrl-C stops waiting; the message stays in the log. An append with w=majority would"
                 + " not wait.");
-    assertThat(node.requests().get(1).body()).contains("\"timeoutMs\":0");
+    assertThat(node.requests().get(1).body()).contains("\"expectedSequence\":8");
     assertThat(node.requests().get(1).header("Idempotency-key")).isEqualTo("k");
   }
 
-  @Tag("slow")
   @Test
-  void aRefusalAfterTheReportsRequestLeavesTheOutcomeUnknown() {
-    CompletableFuture<Void> asked = new CompletableFuture<>();
-    node.answersOnce(asked, 507, "application/problem+json", "{}")
+  void aRefusalAfterAWaitLeavesTheOutcomeUnknown() {
+    node.answersTo("/cluster", 403, "application/problem+json", "{}")
+        .answers(202, JSON, "{\"sequence\":8}")
+        .answers(507, "application/problem+json", "{}")
         .answers(507, "application/problem+json", "{}");
-    Thread.startVirtualThread(
-        () -> {
-          Awaitility.await().forever().until(() -> node.requests().size() == 2);
-          asked.complete(null);
-        });
     try (ReplogClient client = new ReplogClient(node.url())) {
       assertThatThrownBy(
               () ->
                   AppendProgress.append(
                       client, Append.of("m").withKey("k"), new PrintWriter(err), Duration.ZERO))
-          .isInstanceOf(ClientException.class);
+          .hasMessageContainingAll("outcome is unknown", "sequence 8");
     }
-    assertThat(err.toString()).contains("may be in the log, with the key k");
   }
 
   @Test
@@ -106,6 +101,8 @@ class AppendProgressTest {
       AppendProgress.append(
           client, Append.of("m").withKey("k"), new PrintWriter(err), Duration.ofSeconds(3));
     }
-    assertThat(node.requests()).hasSize(2).noneMatch(sent -> sent.body().contains("timeoutMs"));
+    assertThat(node.requests())
+        .hasSize(2)
+        .noneMatch(sent -> sent.body().contains("\"timeoutMs\":0"));
   }
 }

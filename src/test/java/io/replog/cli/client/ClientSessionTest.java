@@ -45,7 +45,7 @@ class ClientSessionTest {
       assertThat(node.requests())
           .singleElement()
           .extracting("body")
-          .isEqualTo("{\"message\":\"ls\"}");
+          .isEqualTo("{\"message\":\"ls\",\"timeoutMs\":2000}");
     }
   }
 

@@ -29,16 +29,25 @@ export class Replog {
    * @returns {Promise<number>} the sequence of the committed message
    */
   async append(message, key) {
-    const body = JSON.stringify({ message, key, w: 'majority', j: true, timeoutMs: 10_000 });
+    const body = { message, key, w: 'majority', j: true, timeoutMs: 10_000 };
     const deadline = performance.now() + this.patienceMs;
-    const { sequence, epoch, satisfied } = JSON.parse(await this.#send('/messages', 'application/json', body));
-    if (satisfied) return sequence;
-    // the master may forget the key while the message waits for a majority, so only read from now on
+    let entry = JSON.parse(await this.#send('/messages', 'application/json', JSON.stringify(body)));
+    const { sequence } = entry;
+    // a master that has forgotten the key refuses this repetition
+    const guarded = JSON.stringify({ ...body, expectedSequence: sequence });
+    while (!entry.satisfied && performance.now() < deadline) {
+      this.#nextNode();
+      const again = await this.#send('/messages', 'application/json', guarded, deadline).then(JSON.parse, () => null);
+      if (again?.sequence !== sequence) break; // the read below decides
+      entry = again;
+    }
+    if (entry.satisfied) return sequence;
     const path = `/messages?concern=majority&from=${sequence}&atLeast=${sequence}&limit=1&wait=10000`;
     try {
       const committed = JSON.parse(await this.#send(path, 'application/x-ndjson', undefined, deadline));
-      // an entry of another epoch shows that a new master has removed the message
-      return committed.epoch === epoch ? sequence : await this.append(message, key);
+      if (committed.epoch === entry.epoch) return sequence;
+      if (committed.key === key) throw new Error('an entry with its key has replaced it');
+      return await this.append(message, key); // a new master has removed the message
     } catch (failure) {
       throw new Error(`the message had got the sequence ${sequence}, and may be stored: ${failure}`);
     }

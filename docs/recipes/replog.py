@@ -45,16 +45,28 @@ class Replog:
         deadline = time.monotonic() + self.patience
         entry = json.loads(self._send("/messages", "application/json", json.dumps(body).encode()))
         sequence = int(entry["sequence"])
+        # a master that has forgotten the key refuses this repetition
+        guarded = json.dumps({**body, "expectedSequence": sequence}).encode()
+        with contextlib.suppress(Refused):
+            while not entry["satisfied"] and time.monotonic() < deadline:
+                self._next_node()
+                again = json.loads(self._send("/messages", "application/json", guarded, deadline))
+                if again["sequence"] != sequence:
+                    break
+                entry = again
         if entry["satisfied"]:
             return sequence
-        # the master may forget the key while the message waits for a majority, so only read from now on
         path = f"/messages?concern=majority&from={sequence}&atLeast={sequence}&limit=1&wait=10000"
+        unknown = Unknown(f"the message had got the sequence {sequence}, and may be stored")
         try:
-            committed = json.loads(self._send(path, "application/x-ndjson", deadline=deadline))
-            # an entry of another epoch shows that a new master has removed the message
-            return sequence if committed["epoch"] == entry["epoch"] else self.append(message, key)
+            committed = json.loads(self._send(path, "application/x-ndjson", None, deadline))
+            if committed["epoch"] == entry["epoch"]:
+                return sequence
+            if committed.get("key") != key:  # a new master has removed the message
+                return self.append(message, key)
         except Refused as refusal:
-            raise Unknown(f"the message had got the sequence {sequence}: {refusal}") from None
+            raise unknown from refusal
+        raise unknown
 
     def follow(self, cursor: str | None = None) -> Iterator[dict[str, Any]]:
         """Yields each committed record after the cursor, once and in order, and waits for new ones."""

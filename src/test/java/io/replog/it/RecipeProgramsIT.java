@@ -89,14 +89,16 @@ class RecipeProgramsIT {
   }
 
   @Test
-  void aMessageThatGot202IsSentAgainOnlyAfterARollback() throws Exception {
+  void aMessageThatGot202IsAppendedAnewOnlyAfterARollback() throws Exception {
     assumeRuntimes();
     String entry = "{\"sequence\":%d,\"epoch\":%d,\"satisfied\":false}";
     for (String program : RECIPES.keySet()) {
       try (StubNode node = new StubNode()) {
         node.answers(202, "application/json", entry.formatted(7, 1));
+        node.answers(412, "application/problem+json", "{}");
         node.answers(200, "application/x-ndjson", entry.formatted(7, 2));
         node.answers(202, "application/json", entry.formatted(9, 2));
+        node.answers(412, "application/problem+json", "{}");
         node.answers(503, "application/problem+json", "{}");
         node.answers(200, "application/x-ndjson", entry.formatted(9, 2));
         start("" + node.url(), program, "append", "m");
@@ -105,7 +107,8 @@ class RecipeProgramsIT {
         assertThat(output(program, "append")).isEqualTo("9\n");
         assertThat(node.requests())
             .map(request -> request.line().split(" ", 2)[0])
-            .containsExactly("POST", "GET", "POST", "GET", "GET");
+            .containsExactly("POST", "POST", "GET", "POST", "POST", "GET", "GET");
+        assertThat(node.requests().get(1).body()).containsPattern("\"expectedSequence\": ?7");
       }
     }
   }

@@ -11,8 +11,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +29,9 @@ class RecipeProgramsIT {
   @RegisterExtension final Processes processes = Processes.ofOneTest();
   @TempDir Path outputs;
   private final List<Process> programs = new ArrayList<>();
+
+  /** Holds a writer's second attempt, so that the writer is still in doubt when the master dies. */
+  @AutoClose private final StubNode gate = new StubNode();
 
   @AfterEach
   void endPrograms() {
@@ -50,8 +55,15 @@ class RecipeProgramsIT {
           PATIENCE,
           () -> assertThat(output(program, "follow")).contains(FIRST));
     }
+    CompletableFuture<Void> killed = new CompletableFuture<>();
     for (String program : RECIPES.keySet()) {
-      start(urls, program, "append", program + "-1", program + "-2");
+      gate.answersOnce(killed, 503, "application/problem+json", "{}");
+      start(
+          urls.replace(",", "," + gate.url() + ","),
+          program,
+          "append",
+          program + "-1",
+          program + "-2");
     }
     for (String program : RECIPES.keySet()) {
       Wait.untilAsserted(
@@ -62,6 +74,7 @@ class RecipeProgramsIT {
     }
 
     master.process().kill();
+    killed.complete(null);
 
     for (String program : RECIPES.keySet()) {
       Wait.untilAsserted(

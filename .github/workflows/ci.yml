@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # by release.yml
   schedule:
     - cron: "17 5 * * 1" # weekly: finds vulnerabilities published since the last commit
 
@@ -15,14 +16,35 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  verify:
+  parts:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
           persist-credentials: false
-          fetch-depth: 0 # UpgradeIT needs the previous release
+      - id: list
+        shell: bash # with pipefail
+        run: | # the job `deployments` runs the other two
+          names=$(.ci/run --list | jq -Rnc '[inputs | split(" ")[0]] - ["compose", "skaffold"]')
+          echo "names=$names" >>"$GITHUB_OUTPUT"
+
+  verify:
+    needs: parts
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
+        with:
+          persist-credentials: false
+          fetch-depth: 0 # the upgrade tests build the releases
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
@@ -32,7 +54,10 @@ jobs:
         run: |
           "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
           sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
-      - run: .ci/run --all-steps # on kind
+      - run: .ci/run "$PART" # on kind
+        env:
+          PART: ${{ matrix.part }}
+          REPLOG_SEED: ${{ github.run_number }}
 
   macos:
     runs-on: macos-15
@@ -91,5 +116,5 @@ jobs:
           chmod +x bin/skaffold
           echo "$PWD/bin" >>"$GITHUB_PATH"
       - run: kind create cluster --config kind-config.yaml
-      - run: .ci/deployments
+      - run: .ci/run compose skaffold
       - run: PATH=$RUNNER_TEMP/helm4:$PATH .ci/deployments helm skaffold

@@ -17,9 +17,13 @@ env:
   REGISTRY_USER: ${{ vars.REGISTRY_USER || github.actor }}
 
 jobs:
-  verify:
+  checks:
+    uses: ./.github/workflows/ci.yml
+
+  build:
+    needs: checks
     runs-on: ubuntu-24.04
-    timeout-minutes: 190 # the 180 of ci.yml, and the packages
+    timeout-minutes: 20
     outputs:
       version: ${{ steps.names.outputs.version }}
       image: ${{ steps.names.outputs.image }}
@@ -27,7 +31,6 @@ jobs:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
           persist-credentials: false
-          fetch-depth: 0 # UpgradeIT needs the previous release
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
@@ -43,11 +46,7 @@ jobs:
           # names of images are lower case
           echo "version=$version" >>"$GITHUB_OUTPUT"
           echo "image=$REGISTRY/${GITHUB_REPOSITORY,,}" >>"$GITHUB_OUTPUT"
-      - name: Install micromamba, with which the tests get their S3 servers
-        run: |
-          "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
-          sudo ln -s "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
-      - run: .ci/run --all-steps
+      - run: mvn -B -ntp -Plint -DskipTests package
       - run: mvn -B -ntp -f client package
       - name: collect the files of the release
         env:
@@ -62,7 +61,7 @@ jobs:
 
   # Publishes the Java client and the container for tests to the Maven registry of the GitHub repository.
   client:
-    needs: verify
+    needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -86,7 +85,7 @@ jobs:
 
   # Each platform builds its own image, because the class cache in the image is valid only for one platform.
   image:
-    needs: verify
+    needs: build
     strategy:
       matrix:
         include:
@@ -100,8 +99,8 @@ jobs:
       contents: read
       packages: write
     env:
-      VERSION: ${{ needs.verify.outputs.version }}
-      IMAGE: ${{ needs.verify.outputs.image }}:${{ needs.verify.outputs.version }}-${{ matrix.platform }}
+      VERSION: ${{ needs.build.outputs.version }}
+      IMAGE: ${{ needs.build.outputs.image }}:${{ needs.build.outputs.version }}-${{ matrix.platform }}
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
@@ -119,7 +118,7 @@ jobs:
       - run: docker push "$IMAGE"
 
   publish:
-    needs: [verify, image, client]
+    needs: [build, image, client]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -128,8 +127,8 @@ jobs:
       id-token: write # signatures
       attestations: write
     env:
-      VERSION: ${{ needs.verify.outputs.version }}
-      IMAGE: ${{ needs.verify.outputs.image }}
+      VERSION: ${{ needs.build.outputs.version }}
+      IMAGE: ${{ needs.build.outputs.image }}
     steps:
       - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with:

@@ -50,18 +50,22 @@ class TestReportTest {
   }
 
   @Test
-  void theSummaryCountsWhatRanAndNamesWhatDidNot() throws Exception {
-    String full = "@Tag(\"%s\")".formatted("full");
-    write("src/test/java/ATest.java", "class ATest { " + full + " @Test void late() {} }");
-    write("src/test/java/LongIT.java", full + " class LongIT {}");
-    report("ATest", PASSED + SKIPPED.formatted("by request"));
+  void eachExpectedClassAndMethodNeedsAReportOfItsOwnPart() throws Exception {
+    report("ATest-core", "<testcase name='passes(String)[1]'/>");
+    report("LongIT-load", PASSED);
 
-    assertThat(run(0, "--summary", "gate"))
-        .endsWith("not run: ATest.late, LongIT (full set)\n1 passed, 0 failed, 1 skipped\n");
-    assertThat(run(1, "--summary", "full")).contains("belong to this set: LongIT\n");
+    run(0, "--check", "--expect", "ATest ATest.passes", "surefire:core");
+    assertThat(run(1, "--check", "--expect", "ATest ATest.pass LongIT", "surefire:core"))
+        .contains("belong to this part: ATest.pass, LongIT\n");
+  }
+
+  @Test
+  void theSummaryCountsWhatRan() throws Exception {
+    report("ATest", PASSED + SKIPPED.formatted("by request"));
+    assertThat(run(0, "--summary")).endsWith("1 passed, 0 failed, 1 skipped\n");
 
     report("ATest-slow", "<testcase name='fails'><error>broken</error></testcase>");
-    assertThat(run(1, "--summary", "gate")).contains("FAILED ATest.fails", "1 passed, 1 failed");
+    assertThat(run(1, "--summary")).contains("FAILED ATest.fails", "1 passed, 1 failed");
   }
 
   private void report(String name, String cases) throws IOException {

@@ -9,13 +9,12 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the GitHub workflows run only reviewed code, and all tests. */
 class WorkflowsTest {
 
-  private static final Pattern USES = Pattern.compile("uses: (\\S+)");
+  /** A workflow of this repository comes from the same commit as its caller. */
+  private static final Pattern USES = Pattern.compile("uses: (?!\\./)(\\S+)");
 
   @Test
   void everyActionIsPinnedToACommit() throws IOException {
@@ -28,11 +27,16 @@ class WorkflowsTest {
     }
   }
 
+  @Test
+  void aReleaseWaitsForAllChecks() throws IOException {
+    assertThat(Files.readString(Path.of(".github", "workflows", "release.yml"), UTF_8))
+        .contains("  checks:\n    uses: ./.github/workflows/ci.yml", "  build:\n    needs: checks");
+  }
+
   /** Without micromamba, {@code .ci/run} fails. */
-  @ParameterizedTest
-  @ValueSource(strings = {"ci.yml", "release.yml"})
-  void theChecksGetTheirS3ServersAndTheirTime(String name) throws IOException {
-    String workflow = Files.readString(Path.of(".github", "workflows", name), UTF_8);
+  @Test
+  void theChecksGetTheirS3ServersAndTheirTime() throws IOException {
+    String workflow = Files.readString(Path.of(".github", "workflows", "ci.yml"), UTF_8);
     String job =
         workflow.substring(workflow.indexOf("  verify:"), workflow.indexOf("run: .ci/run"));
     assertThat(job).contains("conda-forge micromamba=");

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Archives in the server of {@code src/build/s3-server} if it runs, otherwise in a directory. */
-@Tag("full")
 class ArchiveIT {
   private static final Duration TO_HAPPEN = Duration.ofMinutes(2);
   private static final String ENDPOINT = System.getenv("TEST_S3_ENDPOINT");

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * mount, a gap and a rollback. One secondary stays on the release.
  */
 @Tag("slow")
-@Tag("full")
 class ArchiveMishapIT {
   private static final Duration TO_HAPPEN = Duration.ofMinutes(2);
   private static final Path RELEASE = Path.of("target", "released", "0.2.0.jar").toAbsolutePath();

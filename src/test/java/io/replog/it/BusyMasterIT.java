@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("slow")
 @Tag("load")
-@Tag("full")
 class BusyMasterIT {
   private static final int SECONDS = Integer.getInteger("replog.it.busy.seconds", 600);
 

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What an operator sees before and after the end of a certificate. */
 @Tag("slow")
-@Tag("full")
 @Timeout(600)
 class CertificateExpiryIT {
   private static final Duration SOON = Duration.ofSeconds(90);

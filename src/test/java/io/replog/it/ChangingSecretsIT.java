@@ -41,7 +41,6 @@ import org.junit.jupiter.api.function.Executable;
  * then restarts every node. A cluster has either a secret or an authority of its own.
  */
 @Tag("slow")
-@Tag("full")
 @Timeout(900)
 class ChangingSecretsIT {
   private static final String ADMIN = "token-of-the-test";

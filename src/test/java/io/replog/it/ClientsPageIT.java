@@ -37,7 +37,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("slow")
 @Timeout(400)
-@Tag("full")
 class ClientsPageIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String PRINTED = "http://localhost:8080";

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Steps the wall clock of real processes with libfaketime, and rolls back to release 0.6.0. */
 @Tag("slow")
-@Tag("full")
 class ClocksIT {
   private static final Duration TO_HAPPEN = Duration.ofMinutes(2);
   private static final long NIGHT = Duration.ofHours(8).toMillis();

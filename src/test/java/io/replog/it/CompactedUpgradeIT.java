@@ -19,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * also returns behind the beginning of the log.
  */
 @Tag("slow")
-@Tag("full")
 class CompactedUpgradeIT {
   private static final Pattern TRIMMED = Pattern.compile("log trimmed: firstSequence=(\\d+)");
   private static final Duration TO_ERASE = Duration.ofMinutes(2);

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("full")
 class CompactionIT {
   private static final Path RELEASE = Path.of("target", "released", "0.3.0.jar").toAbsolutePath();
   private static final String ENDPOINT = System.getenv("TEST_S3_ENDPOINT");

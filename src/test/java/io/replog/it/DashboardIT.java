@@ -33,7 +33,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 @Tag("slow")
 @TestMethodOrder(OrderAnnotation.class)
-@Tag("full")
 class DashboardIT {
   private static final Path PICTURE = Path.of("docs", "images", "dashboard.png");
   private static final Pattern NODE_DOWN =

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 @Tag("slow")
 @TestMethodOrder(OrderAnnotation.class)
-@Tag("full")
 class DashboardWorkersIT {
   private static final String MARKUP = "<img src=x onerror=alert(1)>";
 

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * compressed, so the encodings are base64 for bodies and percent signs for names.
  */
 @Tag("slow")
-@Tag("full")
 class ErasureIT {
   private static final String ENDPOINT = System.getenv("TEST_S3_ENDPOINT");
   private static final String BYTES = "application/octet-stream";

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * have different addresses and the same port.
  */
 @Tag("slow")
-@Tag("full")
 class KubernetesMembersIT {
   private static final Duration TO_CHANGE = Duration.ofSeconds(40);
   private static final Duration LEAVE_WITHIN = Duration.ofSeconds(20);

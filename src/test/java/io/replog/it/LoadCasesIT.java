@@ -40,7 +40,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 @Tag("load")
 @Timeout(300)
-@Tag("full")
 class LoadCasesIT {
   private static final String LOAD = "token-of-the-heavy-client";
   private static final String OTHER = "token-of-another-client";

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("slow")
 @TestMethodOrder(OrderAnnotation.class)
-@Tag("full")
 class MillionMessagesIT {
   private static final int MESSAGES = Integer.getInteger("replog.it.messages", 100_000);
   private static final long ALL_TEXT = 160L << 20;

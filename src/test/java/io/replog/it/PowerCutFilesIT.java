@@ -30,7 +30,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * gets a cut of its own, because on a journaling file system any later fsync would cover it too.
  */
 @Tag("slow")
-@Tag("full")
 class PowerCutFilesIT {
   @RegisterExtension final Processes processes = Processes.ofOneTest();
   private final LoopDisks disks = new LoopDisks(processes);

@@ -35,7 +35,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * the choice of nodes.
  */
 @Tag("slow")
-@Tag("full")
 class PowerCutIT {
   private static final int CUTS = Integer.getInteger("replog.it.power.cuts", 6);
   private static final long SEED = Long.getLong("replog.it.seed", 1);

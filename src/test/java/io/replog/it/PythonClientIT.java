@@ -77,7 +77,6 @@ class PythonClientIT {
     passes(module, Map.of());
   }
 
-  @Tag("full")
   @ParameterizedTest
   @MethodSource("modules")
   void itPassesThemOnUvloop(String module) {
@@ -85,14 +84,12 @@ class PythonClientIT {
   }
 
   /** The package sets a private member of httpx, so each version needs a test. */
-  @Tag("full")
   @ParameterizedTest
   @MethodSource("modules")
   void itPassesThemWithTheLowestHttpx(String module) {
     passesWithHttpx("lowest", module);
   }
 
-  @Tag("full")
   @ParameterizedTest
   @MethodSource("modules")
   void itPassesThemWithTheHighestHttpx(String module) {

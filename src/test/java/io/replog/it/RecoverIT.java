@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * copy.
  */
 @Tag("slow")
-@Tag("full")
 class RecoverIT {
   private static final Duration TO_NOTICE = Duration.ofSeconds(20);
 

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * times. The test only prints the times, because they depend on the machine.
  */
 @Tag("slow")
-@Tag("full")
 class RecoveryTimesIT {
   private static final int MEGABYTES = Integer.getInteger("replog.it.restart.megabytes", 8);
   private static final int BEHIND = Integer.getInteger("replog.it.behind", 5_000);

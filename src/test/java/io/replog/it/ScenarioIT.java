@@ -62,7 +62,6 @@ class ScenarioIT {
   }
 
   @Test
-  @Tag("full")
   void theSickDiskScenarioRunsOnItsOwnCluster() {
     assertScenarioHolds("sick-disk", 4);
   }

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * because a handover for slowness prevents the next one, and a removal lasts.
  */
 @Tag("slow")
-@Tag("full")
 @Tag("detection")
 @TestMethodOrder(OrderAnnotation.class)
 class SickHandoverIT {

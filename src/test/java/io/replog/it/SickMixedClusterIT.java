@@ -19,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** One master and some secondaries run release 0.5.0, which knows no conditions. */
 @Tag("slow")
-@Tag("full")
 class SickMixedClusterIT {
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 

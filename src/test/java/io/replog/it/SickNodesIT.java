@@ -187,7 +187,6 @@ class SickNodesIT {
   }
 
   @Test
-  @Tag("full")
   void aStalledStandbyIsNotReadyAndCountsInNoForecast() {
     awaitForecast(master.id(), false);
     delayFsyncs(standby, FOR_EVER_MS);
@@ -204,7 +203,6 @@ class SickNodesIT {
   }
 
   @Test
-  @Tag("full")
   void aFullMasterKeepsItsRoleUntilTheStandbyHasSpace() throws InterruptedException {
     long epoch = epoch(master);
     fill(standby);
@@ -223,7 +221,6 @@ class SickNodesIT {
   }
 
   @Test
-  @Tag("full")
   void aDiskWithoutInodesIsNamedSo() {
     assumeTrue(disks.mounted().contains(master.data()), SmallDisks.NOT_PERMITTED);
     Map<String, String> disk = Map.of("DISK", master.data().toString());

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A master without a standby shows its condition, and keeps its role and its readiness. */
 @Tag("slow")
-@Tag("full")
 class SickSingleMasterIT {
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 

@@ -50,7 +50,6 @@ class SickTakeoverIT {
   }
 
   @Test
-  @Tag("full")
   void besideASecondaryThatDoesNotCatchUp() {
     delayEntries(cluster.secondary(0), FOR_EVER_MS);
     takeOverBesideTheFirstSecondary();
@@ -63,7 +62,6 @@ class SickTakeoverIT {
   }
 
   @Test
-  @Tag("full")
   void whileTheQuorumNeedsASlowDisk() {
     delayFsyncs(cluster.secondary(1), 600);
     cluster.secondary(0).process().pause();

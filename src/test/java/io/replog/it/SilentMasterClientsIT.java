@@ -39,7 +39,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * has a deadline that ends before any timeout of its client. Only the first call fails.
  */
 @Tag("slow")
-@Tag("full")
 @Timeout(400)
 class SilentMasterClientsIT {
   /** Python waits 5 s for a connection. */

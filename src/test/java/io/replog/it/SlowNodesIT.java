@@ -28,7 +28,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("slow")
 @Tag("detection")
-@Tag("full")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SlowNodesIT {
   private static final int SLOW_MS = 300;

@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The conditions under which a node starts, refuses to start, or waits before it begins a new log.
  */
 @Tag("slow")
-@Tag("full")
 class StartIT {
   private static final Duration TO_REFUSE = TestNode.TO_LOAD;
 

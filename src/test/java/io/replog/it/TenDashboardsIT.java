@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(180)
 @Tag("slow")
 @Tag("load")
-@Tag("full")
 class TenDashboardsIT {
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
 

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A master without its disk needs a secondary whose disk is full of replaced kept files. */
 @Tag("slow")
-@Tag("full")
 class TightReturnIT {
   private static final Duration TO_HAPPEN = Duration.ofMinutes(1);
   private static final String BODY = "x".repeat(200_000);

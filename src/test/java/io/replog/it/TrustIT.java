@@ -34,7 +34,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two masters and two secondaries with tokens and certificates from files. */
 @Tag("slow")
-@Tag("full")
 class TrustIT {
   private static final String READER = "reader-token-0123456789";
   private static final String WRITER = "writer-token-0123456789";

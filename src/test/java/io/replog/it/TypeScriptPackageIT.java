@@ -80,7 +80,6 @@ class TypeScriptPackageIT {
         .contains("\n# fail 0\n", "\n# cancelled 0\n", "\n# skipped 0\n", "\n# todo 0\n");
   }
 
-  @Tag("full")
   @ParameterizedTest(name = "{0}")
   @ValueSource(strings = {"outcomes.js", "failover.js"})
   void theOutcomesHoldOnBun(String file) {
@@ -89,7 +88,6 @@ class TypeScriptPackageIT {
     assertThat(run.err()).containsPattern("\n [1-9]\\d* pass\n 0 fail\nRan ");
   }
 
-  @Tag("full")
   @ParameterizedTest(name = "{0}")
   @ValueSource(strings = {"outcomes.js", "failover.js"})
   void theOutcomesHoldOnDeno(String file) {

@@ -45,7 +45,6 @@ class UpgradeIT {
     keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(version, isSecure, secondaries);
   }
 
-  @Tag("full")
   @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
   @CsvSource({
     "0.6.0, true",

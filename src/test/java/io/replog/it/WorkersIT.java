@@ -50,7 +50,6 @@ import picocli.CommandLine;
 @Tag("slow")
 @Timeout(600)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("full")
 class WorkersIT {
   private static final String JSON = "application/json";
   private static final int STREAMS = 1000;

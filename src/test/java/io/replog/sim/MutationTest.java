@@ -45,7 +45,6 @@ class MutationTest {
 
   @Tag("slow")
   @Tag("simulated")
-  @Tag("full")
   @Test
   void eachRecordedRunFindsItsBug() throws Exception {
     assertThat(MutationMain.run(2, List.of("seeds=1")))

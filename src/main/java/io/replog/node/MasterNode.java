@@ -49,6 +49,7 @@ import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.ReplicaStatus;
+import io.replog.replication.PeerMessage.StandbyLag;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.WrongCluster;
 import io.replog.replication.PeerRelease.Capability;
@@ -365,6 +366,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         context.kept().onMasterHeard(node);
       }
       case HealthReport report -> health.onReport(report, !report.node().equals(session.node()));
+      case StandbyLag lag -> context.otherMasters().onLag(lag.node(), lag.entries());
       case ClockReport report -> localLog.epochClocks().learn(report);
       case ArchiveReport report -> history.archiveNote().learn(report.state());
       case WrongCluster(UUID cluster) ->
@@ -399,6 +401,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   @Override
   void onEquivocation(String liar) {
     refresh();
+  }
+
+  @Override
+  public void onPartReceived(PeerSession session) {
+    context.kept().onPartReceived(session.node());
   }
 
   @Override

@@ -31,7 +31,10 @@ public enum PeerFeature {
   KEPT_FILES("kept-files"),
 
   /** {@link PeerMessage.ReadIndexRequest} and {@link PeerMessage.ReadIndexResponse} */
-  READ_INDEX("read-index");
+  READ_INDEX("read-index"),
+
+  /** {@link PeerMessage.Subscribe} and {@link PeerMessage.StandbyLag} */
+  SUBSCRIPTION("subscription");
 
   /** The header of the request and the response that open a link. */
   public static final String HEADER = "Replog-Features";

@@ -2,8 +2,11 @@ package io.replog.replication;
 
 /** Receives the events of one end of a link. The calls come one at a time, on any thread. */
 public interface PeerLinkHandler {
-  /** Bytes of a message between two calls of {@link #receiving}. */
-  int PROGRESS_BYTES = 256 << 10;
+  /**
+   * Bytes of a message between two calls of {@link #receiving}. A link that carries less in an
+   * election timeout counts as silent.
+   */
+  int PROGRESS_BYTES = 16 << 10;
 
   /** Begins the reason of a link that has ended because of a certificate. */
   String CERTIFICATES = "the two nodes do not accept each other's certificates: ";

@@ -146,9 +146,35 @@ public sealed interface PeerMessage {
 
   /**
    * Asks for frames from a sequence on. It needs no promised epoch. A standby uses it to follow the
-   * log, and a candidate to adopt a longer log.
+   * log, and a candidate to adopt a longer log. A request that continues a response acknowledges
+   * it, and the secondary may then send further responses ahead.
    */
   record FetchRequest(long fromSequence) implements ToSecondary {}
+
+  /**
+   * Begins a copy like a first {@link FetchRequest}. At the end of its log, the secondary then
+   * sends new entries and commits unasked, for as long as the standby acknowledges them.
+   *
+   * @param isRenewal true if a copy that waits at this sequence may go on, so that no part is sent
+   *     twice
+   */
+  record Subscribe(long fromSequence, boolean isRenewal) implements ToSecondary {
+    @Override
+    public PeerFeature feature() {
+      return PeerFeature.SUBSCRIPTION;
+    }
+  }
+
+  /**
+   * How many committed entries a standby lacks. It tells its source at every heartbeat, and that
+   * secondary tells the other masters.
+   */
+  record StandbyLag(String node, long entries) implements ToSecondary, FromSecondary {
+    @Override
+    public PeerFeature feature() {
+      return PeerFeature.SUBSCRIPTION;
+    }
+  }
 
   /**
    * The master is shutting down, or is sick. The receivers may elect a new master without waiting

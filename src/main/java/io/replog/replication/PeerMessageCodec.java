@@ -28,9 +28,11 @@ import io.replog.replication.PeerMessage.ReconcileLog;
 import io.replog.replication.PeerMessage.Replicate;
 import io.replog.replication.PeerMessage.ReportEquivocation;
 import io.replog.replication.PeerMessage.ResetStoreId;
+import io.replog.replication.PeerMessage.StandbyLag;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.StatusResponse;
 import io.replog.replication.PeerMessage.StepDown;
+import io.replog.replication.PeerMessage.Subscribe;
 import io.replog.replication.PeerMessage.VoteRequest;
 import io.replog.replication.PeerMessage.VoteResponse;
 import io.replog.replication.PeerMessage.WrongCluster;
@@ -85,6 +87,7 @@ public final class PeerMessageCodec {
   private static final int LEAVE_RESPONSE = 11;
   private static final int CERTIFY_REQUEST = 12;
   private static final int READ_INDEX_RESPONSE = 13;
+  private static final int SUBSCRIBE = 14;
   private static final int HEADS = 33;
   private static final int REPORT_EQUIVOCATION = 34;
   private static final int ARCHIVE_REPORT = 35;
@@ -93,6 +96,7 @@ public final class PeerMessageCodec {
   private static final int KEPT_CHUNK = 38;
   private static final int HEALTH_REPORT = 39;
   private static final int CLOCK_REPORT = 40;
+  private static final int STANDBY_LAG = 41;
   private static final int STATUS_RESPONSE = 65;
   private static final int VOTE_RESPONSE = 66;
   private static final int ACKNOWLEDGE = 67;
@@ -209,6 +213,8 @@ public final class PeerMessageCodec {
           out.type(CONFIGURE).masterEpoch(m.mastership()).membership(m.membership());
       case HashRequest m -> out.type(HASH_REQUEST).number(m.sequence());
       case FetchRequest m -> out.type(FETCH_REQUEST).number(m.fromSequence());
+      case Subscribe m -> out.type(SUBSCRIBE).number(m.fromSequence()).flag(m.isRenewal());
+      case StandbyLag m -> out.type(STANDBY_LAG).text(m.node()).number(m.entries());
       case StepDown m -> out.type(STEP_DOWN).masterEpoch(m.mastership());
       case ResetStoreId m ->
           out.type(RESET_STORE_ID)
@@ -350,6 +356,8 @@ public final class PeerMessageCodec {
       case CONFIGURE -> new Configure(fields.masterEpoch(), fields.membership());
       case HASH_REQUEST -> new HashRequest(fields.number());
       case FETCH_REQUEST -> new FetchRequest(fields.number());
+      case SUBSCRIBE -> new Subscribe(fields.number(), fields.flag());
+      case STANDBY_LAG -> new StandbyLag(fields.text(), fields.number());
       case STEP_DOWN -> new StepDown(fields.masterEpoch());
       case RESET_STORE_ID -> new ResetStoreId(fields.masterEpoch(), fields.id(), fields.text());
       case LEAVE_RESPONSE -> new LeaveResponse(fields.masterEpoch(), fields.flag(), fields.text());

@@ -34,7 +34,10 @@ public final class PeerRelease {
      * From 0.5.0. The master reads idempotency keys from kept files. A master of 0.4.0 reads only
      * its log, so it would forget the keys that an erasure has moved.
      */
-    READS_KEPT_KEYS
+    READS_KEPT_KEYS,
+
+    /** From 0.8.0. The secondary tells a standby of new entries, so the standby need not poll. */
+    SERVES_SUBSCRIBERS
   }
 
   public static final PeerRelease UNKNOWN = new PeerRelease(Set.of(), false);
@@ -67,6 +70,7 @@ public final class PeerRelease {
     return switch (capability) {
       case KEEPS_FILES -> features.contains(PeerFeature.KEPT_FILES);
       case CONFIRMS_READS -> features.contains(PeerFeature.READ_INDEX);
+      case SERVES_SUBSCRIBERS -> features.contains(PeerFeature.SUBSCRIPTION);
       case REPORTS_FREE_SPACE -> features.contains(PeerFeature.FREE_SPACE);
       case COUNTS_ONLY_COMPLETE_STORES, REPORTS_EARLIER_MASTERS ->
           features.contains(PeerFeature.ABSENCE);

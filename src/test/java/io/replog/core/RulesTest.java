@@ -320,6 +320,20 @@ class RulesTest {
   @Nested
   class TheSearchForACommonPrefix {
     @Test
+    void fromTheEndItHalvesOnlyTheUncommittedEntries() {
+      long end = 1_000_000;
+      for (long common : new long[] {end, end - 1, end - 8, end - 9, 0}) {
+        PrefixSearch search = PrefixSearch.fromEnd(0, end, end - 8);
+        int steps = 0;
+        for (; !search.done(); steps++) {
+          search = search.after(search.probe(), search.probe() <= common);
+        }
+        assertThat(search.low()).isEqualTo(common);
+        assertThat(steps).isLessThanOrEqualTo(common == end ? 1 : common >= end - 8 ? 5 : 22);
+      }
+    }
+
+    @Test
     void findsTheLastCommonEntryInLogarithmicTime() {
       for (long common = 0; common <= 200; common++) {
         PrefixSearch search = new PrefixSearch(0, 200);

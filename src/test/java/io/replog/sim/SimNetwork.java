@@ -80,6 +80,7 @@ final class SimNetwork {
   private final Tap tap;
   private long delivered;
   private long calls;
+  private long initialQueueLimitBytes = QUEUE_LIMIT_BYTES;
 
   /**
    * @param normal the network's behaviour without faults
@@ -110,6 +111,11 @@ final class SimNetwork {
   /** Returns the number of calls to a master, which stand for HTTP requests. */
   long calls() {
     return calls;
+  }
+
+  /** Sets the limit of later links, for nodes with long batches. */
+  void setQueueLimit(long bytes) {
+    initialQueueLimitBytes = bytes;
   }
 
   // ---- faults
@@ -379,7 +385,7 @@ final class SimNetwork {
     private long busyUntilNanos;
 
     /** Grows for a long message, for which a real link has room too. */
-    private long queueLimitBytes = QUEUE_LIMIT_BYTES;
+    private long queueLimitBytes = initialQueueLimitBytes;
 
     Channel(Link link, End from, End to) {
       this.link = link;

@@ -79,6 +79,7 @@ final class SimNode {
   private Set<PeerFeature> features = PeerFeature.ALL;
   private @Nullable Boolean compacts;
   private boolean disablesStreams;
+  private LogOptions logOptions = SMALL;
   private long skewMillis;
   private SimDisk disk;
   private boolean diskHarmed;
@@ -165,6 +166,11 @@ final class SimNode {
   /** Sets {@code replog.streams.enabled=false} for the next start. */
   void disableStreams() {
     disablesStreams = true;
+  }
+
+  /** Takes effect at the next start. No batch is longer than a segment. */
+  void setSegmentBytes(int bytes) {
+    logOptions = SMALL.withSegmentBytes(bytes);
   }
 
   NodeConfig config() {
@@ -288,7 +294,8 @@ final class SimNode {
   }
 
   private void open(SimLoop mine) {
-    DataDirectory opened = DataDirectory.open(disk, id(), this::uuid, interleaved ? TINY : SMALL);
+    DataDirectory opened =
+        DataDirectory.open(disk, id(), this::uuid, interleaved ? TINY : logOptions);
     directory = opened;
     if (opened.lostTail() != null && !diskHarmed) {
       throw new Violation(

@@ -2,8 +2,12 @@ package io.replog.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.Records;
+import io.replog.node.api.Faults;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.replication.PeerFeature;
 import java.time.Duration;
+import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
 
 /** How soon a standby has a committed entry, in simulated time. */
@@ -16,7 +20,23 @@ class StandbyStreamsTest {
   private int messages;
 
   @Test
-  void aStandbyFollowsCloselyOnlyWhileAReaderWaits() {
+  void aStandbyFollowsCloselyBesideADelayedSecondary() {
+    scenario.start();
+    scenario.converge();
+    for (SimNode delayed : scenario.cluster().secondaries()) {
+      delayed.switchFaults(Records.with(Faults.NONE, "delay", Duration.ofSeconds(1)));
+      assertThat(entriesThatArriveSoon(20)).isGreaterThanOrEqualTo(17);
+      delayed.switchFaults(Faults.NONE);
+    }
+  }
+
+  @Test
+  void aStandbyPollsReleasedSecondariesOnlyWhileAReaderWaits() {
+    scenario
+        .cluster()
+        .secondaries()
+        .forEach(
+            node -> node.setFeatures(EnumSet.complementOf(EnumSet.of(PeerFeature.SUBSCRIPTION))));
     scenario.start();
     scenario.converge();
 

@@ -204,10 +204,20 @@ public record ClusterView(
    *
    * @param status whether a secondary has heard from the node recently
    * @param lastContactMs milliseconds since then, null if unknown
+   * @param lag the committed entries that a standby lacks; null if it has not reported them lately
    */
-  public record Master(String node, String url, NodeStatus status, @Nullable Long lastContactMs) {
+  public record Master(
+      String node,
+      String url,
+      NodeStatus status,
+      @Nullable Long lastContactMs,
+      @Nullable Long lag) {
+    public Master(String node, String url, NodeStatus status, @Nullable Long lastContactMs) {
+      this(node, url, status, lastContactMs, null);
+    }
+
     private Master withoutContact() {
-      return new Master(node, url, status, null);
+      return new Master(node, url, status, null, lag);
     }
   }
 

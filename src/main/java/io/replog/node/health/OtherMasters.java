@@ -9,6 +9,7 @@ import io.replog.node.api.ClusterView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -47,10 +48,13 @@ public final class OtherMasters {
 
   private record Contact(String url, @Nullable UUID store, FailureDetector detector) {}
 
+  private record Lag(long entries, long atNanos) {}
+
   private final String id;
   private final NodeSettings.Detection detection;
   private final LongSupplier clock;
   private final Map<String, Contact> contacts = new TreeMap<>();
+  private final Map<String, Lag> lags = new TreeMap<>();
   private @Nullable String lost;
   private volatile @Nullable String silentPredecessor;
 
@@ -71,6 +75,13 @@ public final class OtherMasters {
     if (node.equals(leader)) {
       leaderHeardAtNanos = clock.getAsLong();
       silentPredecessor = null;
+    }
+  }
+
+  /** Records how many committed entries a standby lacks. */
+  public void onLag(String node, long entries) {
+    if (contacts.containsKey(node)) {
+      lags.put(node, new Lag(entries, clock.getAsLong()));
     }
   }
 
@@ -152,6 +163,7 @@ public final class OtherMasters {
         .values()
         .removeIf(
             contact -> contact.detector().lastContactMillis(now) > FORGOTTEN_AFTER.toMillis());
+    lags.values().removeIf(lag -> now - lag.atNanos() > detection.unhealthy().toNanos());
     return contacts.entrySet().stream()
         .map(
             contact ->
@@ -159,7 +171,8 @@ public final class OtherMasters {
                     contact.getKey(),
                     contact.getValue().url(),
                     contact.getValue().detector().status(now),
-                    contact.getValue().detector().lastContactMillis(now)))
+                    contact.getValue().detector().lastContactMillis(now),
+                    Optional.ofNullable(lags.get(contact.getKey())).map(Lag::entries).orElse(null)))
         .toList();
   }
 }

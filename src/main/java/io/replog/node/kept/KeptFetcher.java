@@ -33,9 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches the missing files, one at a time and one chunk at a time, so that entries on the same
- * link wait little. It asks each peer, and then the archive. A file gets its name only after its
- * hashes are checked. On the node's thread only.
+ * Fetches the missing files, one at a time. It asks each peer, and then the archive. A file gets
+ * its name only after its hashes are checked. On the node's thread only.
  */
 final class KeptFetcher {
   private static final Logger LOG = LoggerFactory.getLogger(KeptFetcher.class);
@@ -58,6 +57,8 @@ final class KeptFetcher {
   private final Function<Hash, @Nullable String> describeSilence;
   private final Runnable onChange;
   private final BackgroundJob job;
+  private final ChunkRequests requests;
+  private final ChunkTimeout timeout;
 
   /** The files that have failed in this round. They must not hold the others back. */
   private final Set<Hash> tried = new HashSet<>();
@@ -67,7 +68,7 @@ final class KeptFetcher {
 
   private final Map<Hash, Long> lastResortNanos = new HashMap<>();
   private @Nullable Transfer transfer;
-  private long requestedNanos;
+
   private int rounds;
   private boolean needsRoom;
   private boolean isPostponed;
@@ -99,6 +100,8 @@ final class KeptFetcher {
     this.describeSilence = describeSilence;
     this.onChange = onChange;
     this.job = new BackgroundJob(loop);
+    this.requests = new ChunkRequests(config, loop);
+    this.timeout = new ChunkTimeout(loop, config.replication().requestTimeout());
   }
 
   boolean isIdle() {
@@ -124,7 +127,7 @@ final class KeptFetcher {
     lackingAt.keySet().retainAll(missing.keySet());
     lastResortNanos.values().removeIf(at -> loop.nanoTime() - at >= LAST_RESORT_PAUSE.toNanos());
     if (transfer != null) {
-      if (loop.nanoTime() - requestedNanos >= config.replication().requestTimeout().toNanos()) {
+      if (timeout.isOver()) {
         askNextSource(transfer);
       }
     } else if (!job.isRunning() && !tried.isEmpty()) {
@@ -149,6 +152,12 @@ final class KeptFetcher {
           .filter(file -> !tried.contains(file.name()))
           .findFirst()
           .ifPresent(this::begin);
+    }
+  }
+
+  void onPartReceived(String node) {
+    if (transfer != null && transfer.sources().getFirst().node().equals(node)) {
+      timeout.onPartReceived();
     }
   }
 
@@ -178,9 +187,9 @@ final class KeptFetcher {
       fail(String.valueOf(e.getMessage()));
       return;
     }
-    if (now.draft().size() < chunk.fileBytes()) {
-      request(now);
-    } else {
+    timeout.restart();
+    requests.onChunk(now.sources().getFirst(), now.wanted(), now.draft().size(), chunk.fileBytes());
+    if (now.draft().size() >= chunk.fileBytes()) {
       install(now);
     }
   }
@@ -202,11 +211,8 @@ final class KeptFetcher {
   private void request(Transfer now) {
     MissingFile wanted = now.wanted();
     if (!now.sources().isEmpty()) {
-      requestedNanos = loop.nanoTime();
-      now.sources()
-          .getFirst()
-          .link()
-          .accept(new KeptRequest(wanted.name(), now.draft().size(), false));
+      timeout.restart();
+      requests.begin(now.sources().getFirst(), wanted, now.draft().size());
       return;
     }
     end(now);

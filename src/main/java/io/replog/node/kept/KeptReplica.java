@@ -196,6 +196,12 @@ public final class KeptReplica {
     return refuses;
   }
 
+  /** A further part of a long message has arrived from a peer. */
+  public void onPartReceived(String node) {
+    replaced.onPartReceived(node);
+    fetcher.onPartReceived(node);
+  }
+
   public void onMessage(String node, KeptMessage message, Consumer<KeptMessage> link) {
     switch (message) {
       case KeptStatus status -> {

@@ -40,11 +40,9 @@ final class ReplacedFiles {
   private final LocalLog localLog;
   private final CatalogEntries entries;
   private final KeptInventory inventory;
-  private final NodeLoop loop;
-  private final Duration timeout;
+  private final ChunkTimeout timeout;
   private final Collection<KeptPeer> peers;
   private @Nullable Transfer transfer;
-  private long requestedNanos;
 
   /** The peers are a live view. */
   ReplacedFiles(
@@ -57,8 +55,7 @@ final class ReplacedFiles {
     this.localLog = localLog;
     this.entries = entries;
     this.inventory = inventory;
-    this.loop = loop;
-    this.timeout = timeout;
+    this.timeout = new ChunkTimeout(loop, timeout);
     this.peers = peers;
   }
 
@@ -68,7 +65,7 @@ final class ReplacedFiles {
    * @param needsRoom whether the disk is too full for a missing file, which may be a catalog
    */
   void tick(boolean needsRoom) {
-    if (transfer != null && loop.nanoTime() - requestedNanos < timeout.toNanos()) {
+    if (transfer != null && !timeout.isOver()) {
       return;
     }
     transfer = null;
@@ -88,6 +85,12 @@ final class ReplacedFiles {
       if (name != null && status.store().equals(localLog.state().promisedTo())) {
         request(new Transfer(peer, name, saved, isLater, new ByteArrayOutputStream()));
       }
+    }
+  }
+
+  void onPartReceived(String node) {
+    if (transfer != null && transfer.master().node().equals(node)) {
+      timeout.onPartReceived();
     }
   }
 
@@ -125,7 +128,7 @@ final class ReplacedFiles {
 
   private void request(Transfer next) {
     transfer = next;
-    requestedNanos = loop.nanoTime();
+    timeout.restart();
     next.master().link().accept(new KeptRequest(next.name(), next.bytes().size(), false));
   }
 }

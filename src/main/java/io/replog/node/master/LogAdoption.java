@@ -37,9 +37,6 @@ import org.slf4j.LoggerFactory;
 final class LogAdoption {
   private static final Logger LOG = LoggerFactory.getLogger(LogAdoption.class);
 
-  /** A source is slow if it sends less than one batch for each of so many heartbeats. */
-  private static final int HEARTBEATS_PER_CHECK = 8;
-
   private sealed interface Step {
     /** Searches for the common prefix with the store that has the best log. */
     record Comparing(PeerSession session, ReplicaStatus best, PrefixSearch search)
@@ -56,11 +53,10 @@ final class LogAdoption {
   private final Mastership mastership;
   private final Collection<VoteResponse> grants;
   private final Takeover takeover;
+  private final SourcePace pace;
   private @Nullable Step step;
   private long adoptedEpoch;
   private long partsReceived;
-  private int ticks;
-  private long fetchedBytes;
 
   /**
    * @param grants the first quorum of votes, the earliest first; later votes do not count
@@ -74,6 +70,7 @@ final class LogAdoption {
     this.mastership = mastership;
     this.grants = grants;
     this.takeover = takeover;
+    this.pace = new SourcePace(context.config().batchBytes());
   }
 
   void begin() {
@@ -118,8 +115,17 @@ final class LogAdoption {
     long lowest = Math.max(localLog.start().before(), theirs.start().before());
     long low = lowest == 0 ? 0 : lowest - 1;
     long high = Math.min(localLog.lastSequence(), theirs.lastSequence());
-    PrefixSearch search = new PrefixSearch(low, Math.max(low, high));
+    PrefixSearch search = PrefixSearch.fromEnd(low, high, localLog.committedSequence());
+    // the vote has brought two hashes, which may spare the round trips
+    search = compared(search, theirs.lastSequence(), theirs.lastHash());
+    search = compared(search, theirs.committedSequence(), theirs.committedHash());
     compare(new Step.Comparing(session.get(), theirs, search));
+  }
+
+  private PrefixSearch compared(PrefixSearch search, long sequence, Hash theirs) {
+    return search.isOpen(sequence)
+        ? search.after(sequence, context.localLog().contains(sequence, theirs))
+        : search;
   }
 
   /**
@@ -133,17 +139,10 @@ final class LogAdoption {
       fetching.session().send(new HashRequest(context.localLog().lastSequence()));
       if (fetching.session().partsReceived() != partsReceived) {
         partsReceived = fetching.session().partsReceived();
-        takeover.onPartReceived();
+        takeover.progressed();
       }
     }
-    if (++ticks % HEARTBEATS_PER_CHECK == 0) {
-      checkSource();
-    }
-  }
-
-  private void checkSource() {
-    boolean isSlow = fetchedBytes < (long) HEARTBEATS_PER_CHECK * context.config().batchBytes();
-    fetchedBytes = 0;
+    boolean isSlow = pace.isSlowAtHeartbeat();
     if (isSlow && step instanceof Step.Comparing comparing) {
       takeover.onSlowSource(comparing.best());
     } else if (isSlow && step instanceof Step.Fetching fetching) {
@@ -166,6 +165,7 @@ final class LogAdoption {
         takeover.failed(session.node() + " no longer has the log that it granted with");
         return;
       }
+      pace.onReceived(context.config().batchBytes()); // a search gets one answer in a round trip
       Hash theirs = answer.hash();
       boolean equal = theirs != null && context.localLog().contains(answer.sequence(), theirs);
       compare(
@@ -185,7 +185,7 @@ final class LogAdoption {
         || fetched.fromSequence() != localLog.lastSequence() + 1) {
       return;
     }
-    fetchedBytes += fetched.frames().remaining();
+    pace.onReceived(fetched.frames().remaining());
     long lastWanted = fetching.best().lastSequence();
     FrameChecker checker = new FrameChecker(localLog.lastSequence(), localLog.lastHash());
     List<Frame> frames;

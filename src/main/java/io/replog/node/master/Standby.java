@@ -61,9 +61,15 @@ public final class Standby extends NonLeadingPhase {
     tryEagerly();
   }
 
-  /** Copies the log more often than at each heartbeat, for as long as readers of streams wait. */
+  /**
+   * Copies the log more often than at each heartbeat, for as long as readers of streams wait and
+   * the source serves no subscription.
+   */
   public void pollForReaders() {
-    if (isPolling || phases().phase() != this || !context().localLog().streams().hasReaders()) {
+    if (isPolling
+        || phases().phase() != this
+        || !context().localLog().streams().hasReaders()
+        || !catchUp.needsPolling()) {
       return;
     }
     isPolling = true;
@@ -90,6 +96,7 @@ public final class Standby extends NonLeadingPhase {
     context().secondaries().all().forEach(PeerSession::requestStatus);
     context().localLog().saveMark();
     catchUp.tick();
+    pollForReaders();
     tryEagerly();
   }
 
@@ -97,7 +104,7 @@ public final class Standby extends NonLeadingPhase {
   public void onStatus(PeerSession session, ReplicaStatus status) {
     updateActiveMaster();
     if (isPolling) {
-      catchUp.tick();
+      catchUp.advance();
     }
     tryEagerly();
   }

@@ -16,6 +16,9 @@ import io.replog.replication.PeerMessage.FetchResponse;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
+import io.replog.replication.PeerMessage.StandbyLag;
+import io.replog.replication.PeerMessage.Subscribe;
+import io.replog.replication.PeerRelease.Capability;
 import io.replog.storage.disk.StorageException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,6 +33,9 @@ import org.slf4j.LoggerFactory;
  * entries that the source does not have, such as uncommitted entries of a deposed master, and logs
  * that. Its log epoch stays the same: only a takeover changes it.
  *
+ * <p>At the end of the log the standby stays subscribed to its source, which sends new entries and
+ * commits unasked. A secondary of an earlier release has to be polled.
+ *
  * <p>On the node's thread only.
  */
 final class StandbyCatchUp {
@@ -38,38 +44,73 @@ final class StandbyCatchUp {
   private sealed interface Step {
     record Idle() implements Step {}
 
-    record Comparing(PeerSession source, ReplicaStatus status, PrefixSearch search, long probe)
+    record Comparing(PeerSession source, ReplicaStatus status, PrefixSearch search)
         implements Step {}
 
     record Fetching(PeerSession source) implements Step {}
   }
 
-  private record Source(PeerSession session, ReplicaStatus status, boolean hasQuickNews) {}
+  private record Source(
+      PeerSession session, ReplicaStatus status, boolean hasQuickNews, boolean isSubscribed) {}
 
   private static final Comparator<Source> PREFERENCE =
       Comparator.<Source>comparingLong(one -> one.status().logEpoch())
           .thenComparing(Source::hasQuickNews)
           .thenComparingLong(one -> one.status().lastSequence())
-          .thenComparingLong(one -> one.status().committedSequence());
+          .thenComparingLong(one -> one.status().committedSequence())
+          .thenComparing(Source::isSubscribed)
+          .thenComparing(one -> one.session().can(Capability.SERVES_SUBSCRIBERS));
 
   private final MasterContext context;
   private final StoreSteps storeSteps;
+  private final SourcePace pace;
   private Step step = new Step.Idle();
+
+  /** The source whose parts this standby takes even while it is idle. */
+  private @Nullable PeerSession subscription;
+
+  /** The end of the local log when it asked the source whether a part was lost; else -1. */
+  private long probedSequence = -1;
+
   private long requestedAtNanos;
   private long partsReceived;
+
+  /** Whether a long message of the source is on its way. Another source would begin it again. */
+  private boolean isArriving;
+
   private @Nullable String lastProblem;
 
   StandbyCatchUp(MasterContext context) {
     this.context = context;
     this.storeSteps = context.storeSteps();
+    this.pace = new SourcePace(context.config().batchBytes());
+  }
+
+  /** Called at every heartbeat. */
+  void tick() {
+    watchSource();
+    advance();
+    PeerSession source = source();
+    ReplicaStatus status = source == null ? null : source.replicaStatus();
+    if (source == null || status == null) {
+      subscription = null;
+      return;
+    }
+    long last = context.localLog().lastSequence();
+    source.send(
+        new StandbyLag(context.config().id(), Math.max(0, status.committedSequence() - last)));
+    if (step instanceof Step.Idle && isEqual(status) && source.can(Capability.SERVES_SUBSCRIBERS)) {
+      subscription = source;
+      // the link or the source's promise may be new
+      source.send(new Subscribe(last + 1, true));
+    }
   }
 
   /**
-   * Called at every heartbeat. Trims like the source. Starts to copy if a source has a different
-   * log, no request is pending, and the disk has room.
+   * Trims like the source. Starts to copy if a source has a different log, no request is pending,
+   * and the disk has room.
    */
-  void tick() {
-    markLateSource();
+  void advance() {
     PeerSession source = source();
     ReplicaStatus status = source == null ? null : source.replicaStatus();
     storeSteps.tick();
@@ -77,14 +118,16 @@ final class StandbyCatchUp {
       storeSteps.onCommitted(status.committedSequence());
       trimLike(status.start());
     }
-    if (step instanceof Step.Fetching(PeerSession from) && from.partsReceived() != partsReceived) {
-      partsReceived = from.partsReceived();
-      requestedAtNanos = context.loop().nanoTime(); // a long response is still arriving
-    }
+
     boolean waiting =
         context.loop().nanoTime() - requestedAtNanos
             < context.config().replication().requestTimeout().toNanos();
-    if (!(step instanceof Step.Idle) && waiting) {
+    PeerSession asked = asked();
+    boolean staysWithSource =
+        asked == null
+            ? isArriving && subscription != null && !hasNews(subscription)
+            : waiting && !shouldLeave(asked, source);
+    if (staysWithSource) {
       return;
     }
     step = new Step.Idle();
@@ -99,20 +142,66 @@ final class StandbyCatchUp {
     long floor = Math.min(context.localLog().committedSequence(), high);
     // The entry before the source's first one is the lowest that can be compared.
     long low = Math.max(floor, status.start().before() - 1);
-    high = Math.max(low, high);
-    // The first request is for the last entry that both logs may have: usually they have it.
-    compare(source, status, new PrefixSearch(low, high), high);
+    compare(source, status, PrefixSearch.fromEnd(low, high, floor));
   }
 
-  private void markLateSource() {
-    if (context.loop().nanoTime() - requestedAtNanos
-        >= context.config().detection().heartbeat().toNanos()) {
-      switch (step) {
-        case Step.Idle() -> {}
-        case Step.Comparing comparing -> comparing.source().markSlowSource();
-        case Step.Fetching(PeerSession source) -> source.markSlowSource();
-      }
+  private void watchSource() {
+    PeerSession asked = step instanceof Step.Idle ? subscription : asked();
+    if (asked == null) {
+      return;
     }
+    long now = context.loop().nanoTime();
+    if (asked.partsReceived() != partsReceived) {
+      partsReceived = asked.partsReceived();
+      requestedAtNanos = now;
+      isArriving = true;
+    }
+    boolean isSilent =
+        now - requestedAtNanos >= context.config().detection().electionTimeout().toNanos();
+    isArriving &= !isSilent;
+    boolean isFetching = step instanceof Step.Fetching;
+    if ((isFetching && pace.isSlowAtHeartbeat()) || (isSilent && !(step instanceof Step.Idle))) {
+      asked.markSlowSource();
+    }
+    if (isFetching
+        && now - requestedAtNanos >= context.config().detection().heartbeat().toNanos()) {
+      probedSequence = context.localLog().lastSequence();
+      asked.send(new HashRequest(probedSequence)); // if this answer comes first, the part was lost
+    }
+  }
+
+  private void restartTimeout(PeerSession source) {
+    requestedAtNanos = context.loop().nanoTime();
+    partsReceived = source.partsReceived();
+    isArriving = false;
+  }
+
+  private @Nullable PeerSession asked() {
+    return switch (step) {
+      case Step.Idle() -> null;
+      case Step.Comparing comparing -> comparing.source();
+      case Step.Fetching(PeerSession source) -> source;
+    };
+  }
+
+  /**
+   * A change wastes the parts that are under way, so the source must be slow, gone or itself
+   * behind.
+   */
+  private boolean shouldLeave(PeerSession asked, @Nullable PeerSession best) {
+    return !isArriving
+        && best != null
+        && hasQuickNews(best)
+        && !(asked.hasReported() && hasQuickNews(asked));
+  }
+
+  private boolean hasQuickNews(PeerSession session) {
+    return hasNews(session) && !session.isSlowSource();
+  }
+
+  private boolean hasNews(PeerSession session) {
+    ReplicaStatus status = session.replicaStatus();
+    return status != null && status.lastSequence() > context.localLog().lastSequence();
   }
 
   /** A full standby that the source's log has left behind makes room by restarting its own. */
@@ -121,9 +210,15 @@ final class StandbyCatchUp {
         && source.start().before() <= context.localLog().lastSequence();
   }
 
-  /** Returns whether the standby waits for frames that it has requested. */
+  /** Returns whether the standby waits for frames that it has requested or subscribed to. */
   boolean isFetching() {
-    return step instanceof Step.Fetching;
+    return step instanceof Step.Fetching || subscription != null;
+  }
+
+  /** Returns whether the standby learns of new entries only by asking. */
+  boolean needsPolling() {
+    PeerSession source = source();
+    return source != null && !source.can(Capability.SERVES_SUBSCRIBERS);
   }
 
   /**
@@ -142,14 +237,17 @@ final class StandbyCatchUp {
    * sequence.
    */
   private boolean commitIfEqual(ReplicaStatus status) {
-    LocalLog localLog = context.localLog();
-    boolean equal =
-        status.lastSequence() == localLog.lastSequence()
-            && status.lastHash().equals(localLog.lastHash());
+    boolean equal = isEqual(status);
     if (equal) {
-      localLog.commit(status.committedSequence());
+      context.localLog().commit(status.committedSequence());
     }
     return equal;
+  }
+
+  private boolean isEqual(ReplicaStatus status) {
+    LocalLog localLog = context.localLog();
+    return status.lastSequence() == localLog.lastSequence()
+        && status.lastHash().equals(localLog.lastHash());
   }
 
   /**
@@ -170,27 +268,32 @@ final class StandbyCatchUp {
               && status.logEpoch() == status.promisedEpoch()
               && status.logEpoch() > context.state().logEpoch();
       if (isReconciled && status != null) {
-        boolean hasNews = status.lastSequence() > context.localLog().lastSequence();
-        sources.add(new Source(session, status, hasNews && !session.isSlowSource()));
+        sources.add(new Source(session, status, hasQuickNews(session), session == subscription));
       }
     }
     return sources.stream().max(PREFERENCE).map(Source::session).orElse(null);
   }
 
-  private void compare(PeerSession source, ReplicaStatus status, PrefixSearch search, long probe) {
-    requestedAtNanos = context.loop().nanoTime();
-    if (probe <= search.low()) {
+  private void compare(PeerSession source, ReplicaStatus status, PrefixSearch search) {
+    restartTimeout(source);
+    if (search.done()) {
       onCommonPrefix(source, status, search.low());
       return;
     }
-    step = new Step.Comparing(source, status, search, probe);
-    source.send(new HashRequest(probe));
+    step = new Step.Comparing(source, status, search);
+    source.send(new HashRequest(search.probe()));
   }
 
   void onHashResponse(PeerSession session, HashResponse answer) {
+    if (step instanceof Step.Fetching(PeerSession source)
+        && source == session
+        && answer.sequence() == probedSequence) {
+      beginFetching(session);
+      return;
+    }
     if (!(step instanceof Step.Comparing comparing)
         || comparing.source() != session
-        || comparing.probe() != answer.sequence()) {
+        || comparing.search().probe() != answer.sequence()) {
       return;
     }
     if (answer.trimmed()) {
@@ -200,7 +303,7 @@ final class StandbyCatchUp {
     Hash theirs = answer.hash();
     boolean equal = theirs != null && context.localLog().contains(answer.sequence(), theirs);
     PrefixSearch search = comparing.search().after(answer.sequence(), equal);
-    compare(session, comparing.status(), search, search.done() ? search.low() : search.probe());
+    compare(session, comparing.status(), search);
   }
 
   private void onCommonPrefix(PeerSession source, ReplicaStatus status, long sequence) {
@@ -234,8 +337,18 @@ final class StandbyCatchUp {
       failAttempt("cannot truncate: " + e.getMessage());
       return;
     }
+    beginFetching(source);
+  }
+
+  private void beginFetching(PeerSession source) {
+    if (!step.equals(new Step.Fetching(source))) {
+      pace.restart();
+    }
     step = new Step.Fetching(source);
-    source.send(new FetchRequest(context.localLog().lastSequence() + 1));
+    probedSequence = -1;
+    subscription = source.can(Capability.SERVES_SUBSCRIBERS) ? source : null;
+    long from = context.localLog().lastSequence() + 1;
+    source.send(subscription == null ? new FetchRequest(from) : new Subscribe(from, false));
   }
 
   /** Returns the epoch of the local entry after a sequence. */
@@ -267,20 +380,21 @@ final class StandbyCatchUp {
     }
     localLog.restartAt(
         start, false, peers, source.node() + " has the log of epoch " + status.logEpoch());
-    step = new Step.Fetching(source);
-    source.send(new FetchRequest(start.sequence()));
+    beginFetching(source);
   }
 
   void onFetchResponse(PeerSession session, FetchResponse fetched) {
     LocalLog localLog = context.localLog();
     boolean expected =
-        step instanceof Step.Fetching fetching
-            && fetching.source() == session
+        (step.equals(new Step.Fetching(session))
+                || (step instanceof Step.Idle && session == subscription))
             && fetched.fromSequence() == localLog.lastSequence() + 1;
     if (!expected) {
       return;
     }
-    requestedAtNanos = context.loop().nanoTime();
+    restartTimeout(session);
+    probedSequence = -1;
+    pace.onReceived(fetched.frames().remaining());
     FrameChecker checker = new FrameChecker(localLog.lastSequence(), localLog.lastHash());
     List<Frame> frames;
     try {
@@ -298,6 +412,9 @@ final class StandbyCatchUp {
       return;
     }
     lastProblem = null;
+    if (localLog.lastSequence() >= fetched.status().lastSequence()) {
+      pace.restart();
+    }
     if (frames.isEmpty()) {
       commitIfEqual(fetched.status());
       step = new Step.Idle();
@@ -305,10 +422,9 @@ final class StandbyCatchUp {
       // The frames continue the local hash chain, so the local log is a prefix of the log that this
       // status describes. Under load the two logs are never equal.
       localLog.commit(fetched.status().committedSequence());
-      PeerSession better = session.isSlowSource() ? source() : null;
-      if (better != null && !better.isSlowSource()) {
-        step = new Step.Idle();
-        tick();
+      step = new Step.Fetching(session);
+      if (session.isSlowSource() && shouldLeave(session, source())) {
+        advance();
       } else {
         session.send(new FetchRequest(localLog.lastSequence() + 1));
       }
@@ -316,6 +432,7 @@ final class StandbyCatchUp {
   }
 
   private void failAttempt(String why) {
+    subscription = null;
     step = new Step.Idle();
     if (!why.equals(lastProblem)) {
       lastProblem = why;

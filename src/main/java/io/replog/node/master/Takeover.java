@@ -317,18 +317,6 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     extendDeadline();
   }
 
-  /**
-   * Called while a long frame of the best log arrives. Without heartbeats the voters would elect
-   * another candidate meanwhile, and no candidate would ever receive the whole frame.
-   */
-  void onPartReceived() {
-    extendDeadline();
-    Heartbeat heartbeat = nextHeartbeat();
-    context().secondaries().all().stream()
-        .filter(this::granted)
-        .forEach(voter -> voter.send(heartbeat));
-  }
-
   /** Called while the best log arrives slowly. Any other quorum has all committed entries too. */
   void onSlowSource(ReplicaStatus source) {
     Set<UUID> slow = new HashSet<>(avoided);

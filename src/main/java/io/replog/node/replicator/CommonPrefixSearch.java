@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the last entry that a secondary's log and the master's log have in common, before the
  * secondary reconciles its log (protocol, <i>Becoming master</i>, step 4). The master compares
- * hashes by binary search, above the secondary's committed sequence. If the secondary's whole log
- * is a prefix of the master's, no search is needed.
+ * hashes from the end, above the secondary's committed sequence. If the secondary's whole log is a
+ * prefix of the master's, no search is needed.
  *
  * <p>If the master has trimmed its log beyond that committed sequence, the entry before the
  * master's first one is the lowest that can be compared. A secondary that does not have this entry
@@ -67,7 +67,7 @@ final class CommonPrefixSearch {
     long low = localLog.isHashTrimmed(floor) ? localLog.start().before() - 1 : floor;
     long high = Math.min(status.lastSequence(), localLog.lastSequence());
     boolean isPrefix = localLog.contains(status.lastSequence(), status.lastHash());
-    PrefixSearch search = isPrefix ? null : new PrefixSearch(low, Math.max(low, high));
+    PrefixSearch search = isPrefix ? null : PrefixSearch.fromEnd(low, high, floor);
     return new CommonPrefixSearch(localLog, epoch, status, search);
   }
 

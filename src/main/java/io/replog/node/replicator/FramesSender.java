@@ -1,6 +1,7 @@
 package io.replog.node.replicator;
 
 import io.replog.core.SecondaryProgress;
+import io.replog.core.TransferWindow;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
@@ -25,7 +26,7 @@ final class FramesSender {
   private final Mastership mastership;
   private final FramesReader reader;
   private final ReplicationTimes times;
-  private final InFlightWindow inFlight = new InFlightWindow();
+  private final InFlightWindow inFlight;
   private SecondaryProgress progress = new SecondaryProgress(0);
 
   /** A heartbeat, and the last sequence that was sent on the link before it. */
@@ -49,6 +50,7 @@ final class FramesSender {
     this.session = session;
     this.mastership = mastership;
     this.reader = new FramesReader(localLog, config.batchBytes());
+    this.inFlight = new InFlightWindow(config.batchBytes(), config.replication().inFlightBytes());
     this.times = new ReplicationTimes(localLog.lastSequence());
   }
 
@@ -100,9 +102,16 @@ final class FramesSender {
 
   /** Returns whether there are entries to send and the window of unacknowledged bytes has room. */
   boolean canSend() {
-    return progress.next() <= localLog.lastSequence()
-        && inFlight.hasRoom(config.replication().inFlightBytes(), reader.isBehind(progress.next()))
-        && session.queuedBytes() < config.replication().inFlightBytes();
+    if (progress.next() > localLog.lastSequence()) {
+      return false;
+    }
+    boolean isBehind = reader.isBehind(progress.next());
+    // all replicators share the bytes of a new append, but each has its own of older ones
+    long maxQueued =
+        isBehind
+            ? (long) TransferWindow.MAX_QUEUED_BATCHES * config.batchBytes()
+            : config.replication().inFlightBytes();
+    return inFlight.hasRoom(isBehind) && session.queuedBytes() < maxQueued;
   }
 
   /**
@@ -130,7 +139,7 @@ final class FramesSender {
     long now = loop.nanoTime();
     progress.sent(frames.lastSequence(), now);
     times.sent().passed(frames.lastSequence(), now);
-    inFlight.sent(frames.lastSequence(), size);
+    inFlight.sent(frames.lastSequence(), size, now);
     return true;
   }
 
@@ -172,7 +181,7 @@ final class FramesSender {
       // The secondary is still receiving the bytes before that heartbeat, such as a long frame.
       progress.restartTimeout(nowNanos);
     }
-    inFlight.acknowledged(acknowledge.receivedSequence(), acknowledge.storedSequence());
+    inFlight.acknowledged(acknowledge.receivedSequence(), acknowledge.storedSequence(), nowNanos);
     if (reconciled) {
       times.stored().passed(acknowledge.storedSequence(), nowNanos);
       times.durable().passed(acknowledge.durableSequence(), nowNanos);

@@ -1,5 +1,6 @@
 package io.replog.node.replicator;
 
+import io.replog.core.TransferWindow;
 import java.util.ArrayDeque;
 
 /**
@@ -8,81 +9,57 @@ import java.util.ArrayDeque;
  * not stored yet. The two differ only while an injected delay holds received frames.
  */
 final class InFlightWindow {
-  /**
-   * Maximum bytes in transit to a secondary that is catching up. A secondary writes and fsyncs
-   * everything that arrives together as one unit, and other processes on its disk and processor
-   * wait for that long. Frames that arrived and wait for an injected delay do not count.
-   */
-  private static final int MAX_CATCH_UP_BYTES = 512 * 1024;
-
-  /** Keeps many small messages below the number at which a link ends. */
-  private static final int MAX_MESSAGES_IN_TRANSIT = 8192;
-
   private record Frames(long lastSequence, int bytes) {}
 
+  private final long maxBytes;
+  private final TransferWindow notReceived;
+  private final ArrayDeque<Frames> notStored = new ArrayDeque<>();
+  private long notStoredBytes;
+
   /**
-   * Frames in the order of their sequences. An acknowledgement removes all frames up to its
-   * sequence.
+   * @param maxBytes maximum bytes that are sent and not yet stored
    */
-  private static final class Window {
-    private final ArrayDeque<Frames> sent = new ArrayDeque<>();
-    private long bytes;
-
-    void add(Frames frames) {
-      sent.addLast(frames);
-      bytes += frames.bytes();
-    }
-
-    void acknowledged(long sequence) {
-      while (!sent.isEmpty() && sent.getFirst().lastSequence() <= sequence) {
-        bytes -= sent.removeFirst().bytes();
-      }
-    }
-
-    void clear() {
-      sent.clear();
-      bytes = 0;
-    }
+  InFlightWindow(int batchBytes, long maxBytes) {
+    this.maxBytes = maxBytes;
+    this.notReceived = new TransferWindow(batchBytes, maxBytes);
   }
-
-  private final Window notReceived = new Window();
-  private final Window notStored = new Window();
 
   /**
    * Returns whether more frames may be sent.
    *
-   * @param maxBytes maximum bytes that are sent and not yet stored
    * @param readsFromLog whether the next frames are older than the last append, because the
    *     secondary is catching up
    */
-  boolean hasRoom(long maxBytes, boolean readsFromLog) {
-    return notStored.bytes < maxBytes
-        && notReceived.sent.size() < MAX_MESSAGES_IN_TRANSIT
-        && !(readsFromLog && notReceived.bytes >= MAX_CATCH_UP_BYTES);
+  boolean hasRoom(boolean readsFromLog) {
+    return notStoredBytes < maxBytes
+        && (readsFromLog ? notReceived.hasRoom() : !notReceived.hasTooManyParts());
   }
 
   /** Bytes that were sent and are not acknowledged as stored. */
   long bytes() {
-    return notStored.bytes;
+    return notStoredBytes;
   }
 
-  void sent(long lastSequence, int size) {
-    Frames frames = new Frames(lastSequence, size);
-    notReceived.add(frames);
-    notStored.add(frames);
+  void sent(long lastSequence, int size, long nowNanos) {
+    notReceived.sent(lastSequence, size, nowNanos);
+    notStored.addLast(new Frames(lastSequence, size));
+    notStoredBytes += size;
   }
 
   /**
    * @param received highest contiguous sequence that the secondary has received
    * @param stored highest contiguous sequence in the secondary's log
    */
-  void acknowledged(long received, long stored) {
-    notReceived.acknowledged(received);
-    notStored.acknowledged(stored);
+  void acknowledged(long received, long stored, long nowNanos) {
+    notReceived.acknowledged(received, nowNanos);
+    while (!notStored.isEmpty() && notStored.getFirst().lastSequence() <= stored) {
+      notStoredBytes -= notStored.removeFirst().bytes();
+    }
   }
 
   void clear() {
     notReceived.clear();
     notStored.clear();
+    notStoredBytes = 0;
   }
 }

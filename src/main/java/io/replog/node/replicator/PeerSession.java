@@ -10,12 +10,14 @@ import io.replog.node.local.NodeLoop;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
+import io.replog.replication.PeerMessage.FetchResponse;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReplicaStatus;
+import io.replog.replication.PeerMessage.StandbyLag;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.StatusResponse;
 import io.replog.replication.PeerMessage.ToSecondary;
@@ -58,6 +60,9 @@ public final class PeerSession {
 
     /** The secondary sent any other message. */
     void onMessage(PeerSession session, FromSecondary message);
+
+    /** A further part of a long message has arrived. */
+    default void onPartReceived(PeerSession session) {}
 
     /** The link closed. The session is opening another one. */
     void onDisconnected(PeerSession session);
@@ -276,10 +281,14 @@ public final class PeerSession {
   }
 
   private void onPartReceived(long linkAttempt) {
-    if (linkAttempt == attempt) {
+    if (linkAttempt == attempt && !faults.shouldDrop(node)) {
       silentTicks = 0;
       partsReceived++;
       silences.onHeard(loop.nanoTime());
+      if (hasReported()) {
+        detector.answered(loop.nanoTime());
+        listener.onPartReceived(this);
+      }
     }
   }
 
@@ -366,6 +375,7 @@ public final class PeerSession {
     silences.onHeard(loop.nanoTime());
     if (fromSecondary instanceof KeptMessage
         || fromSecondary instanceof HealthReport
+        || fromSecondary instanceof StandbyLag
         || fromSecondary instanceof ReadIndexRequest) {
       if (hasReported()) {
         listener.onMessage(this, fromSecondary);
@@ -397,6 +407,8 @@ public final class PeerSession {
       }
     } else if (fromSecondary instanceof VoteResponse vote) {
       replicaStatus = vote.status();
+    } else if (fromSecondary instanceof FetchResponse fetched) {
+      replicaStatus = fetched.status();
     }
     boolean isAnotherNode = hasReported && node != null && !hasReported();
     if (!isAnotherNode) {

@@ -5,6 +5,7 @@ import io.replog.core.LogStart;
 import io.replog.core.Membership;
 import io.replog.core.ReplicationState;
 import io.replog.core.SecondaryProgress;
+import io.replog.core.TransferWindow;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
@@ -40,9 +41,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class SecondaryReplicator {
   private static final Logger LOG = LoggerFactory.getLogger(SecondaryReplicator.class);
-
-  /** Maximum {@code Replicate} messages in one turn of the node's thread. */
-  private static final int MAX_BATCHES_PER_TURN = 4;
 
   /** A secondary that is more entries behind than this is shown as catching up. */
   private static final long CATCHING_UP_LAG = 1000;
@@ -266,7 +264,7 @@ public final class SecondaryReplicator {
     }
     int sent = 0;
     while (!(state instanceof AwaitingStatus) && sender.canSend()) {
-      if (sent++ == MAX_BATCHES_PER_TURN) {
+      if (sent++ == TransferWindow.MAX_BATCHES_PER_TURN) {
         continueNextTurn();
         return;
       }

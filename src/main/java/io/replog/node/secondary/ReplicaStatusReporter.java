@@ -6,15 +6,11 @@ import io.replog.core.NodeState;
 import io.replog.node.api.ClusterView;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
-import io.replog.replication.PeerMessage.FetchRequest;
-import io.replog.replication.PeerMessage.FetchResponse;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.storage.disk.StorageException;
-import io.replog.storage.log.LogRead;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Describes a secondary's log for {@link SecondaryRole}: the status, hashes and frames that
- * master-capable nodes request, and the view of the cluster for the HTTP API.
+ * Describes a secondary's log for {@link SecondaryRole}: the status and hashes that master-capable
+ * nodes request, and the view of the cluster for the HTTP API.
  *
  * <p>Use on the node's thread only.
  */
@@ -98,26 +94,6 @@ final class ReplicaStatusReporter {
             && localLog.state().clusterId() != null;
     Hash hash = known ? localLog.hashAt(sequence) : null;
     return new HashResponse(sequence, hash, localLog.log().firstSequence());
-  }
-
-  /**
-   * Reads frames that begin with the requested sequence. The response is empty if the log does not
-   * have that entry.
-   *
-   * @param status this node's current status
-   */
-  FetchResponse frames(FetchRequest fetch, ReplicaStatus status) {
-    ByteBuffer frames = ByteBuffer.allocate(0);
-    boolean present = fetch.fromSequence() >= localLog.log().firstSequence();
-    if (present
-        && localLog
-                .log()
-                .cursor(fetch.fromSequence())
-                .next(config.batchBytes(), localLog.lastSequence())
-            instanceof LogRead.Frames read) {
-      frames = read.bytes();
-    }
-    return new FetchResponse(fetch.fromSequence(), frames, status);
   }
 
   /**

@@ -41,9 +41,11 @@ import io.replog.replication.PeerMessage.ReconcileLog;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.Replicate;
 import io.replog.replication.PeerMessage.ResetStoreId;
+import io.replog.replication.PeerMessage.StandbyLag;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.StatusResponse;
 import io.replog.replication.PeerMessage.StepDown;
+import io.replog.replication.PeerMessage.Subscribe;
 import io.replog.replication.PeerMessage.ToSecondary;
 import io.replog.replication.PeerMessage.VoteRequest;
 import io.replog.replication.PeerMessage.VoteResponse;
@@ -55,6 +57,8 @@ import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -95,11 +99,13 @@ public final class SecondaryRole {
   private final KeptReplica kept;
 
   private final MasterLinks peers = new MasterLinks();
+  private final Map<IncomingLink, LogFeed> feeds = new LinkedHashMap<>();
   private @Nullable IncomingLink master;
   private ClusterView.@Nullable Active active;
   private long activeEpoch;
   private long round;
   private boolean acknowledgeDue;
+  private long acknowledgedNanos;
   private boolean withdrawn;
 
   public SecondaryRole(
@@ -140,6 +146,8 @@ public final class SecondaryRole {
             NodeRole.SECONDARY,
             status -> peers.all().forEach(peer -> send(peer, status)));
     localLog.onDurable(this::onDurableAdvanced);
+    var _ = localLog.subscribe(() -> feeds.values().forEach(LogFeed::onLogChanged));
+    this.acknowledgedNanos = loop.nanoTime();
   }
 
   public KeptReplica kept() {
@@ -205,9 +213,16 @@ public final class SecondaryRole {
 
   /** A part of a long message counts as a heartbeat, because the heartbeats wait behind it. */
   public void receiving(IncomingLink peer) {
-    if (peer == master && !faults.shouldDrop(peer.node())) {
+    String node = peer.node();
+    if (node == null || faults.shouldDrop(node)) {
+      return;
+    }
+    kept.onPartReceived(node);
+    if (peer == master) {
       voteGranter.restartElectionTimeout();
-      acknowledge();
+      if (loop.nanoTime() - acknowledgedNanos >= config.detection().heartbeat().toNanos() / 4) {
+        acknowledge();
+      }
     }
   }
 
@@ -249,7 +264,10 @@ public final class SecondaryRole {
         onNewLink(peer, request.node());
       }
     } catch (StorageException e) {
-      boolean onlyReads = message instanceof HashRequest || message instanceof FetchRequest;
+      boolean onlyReads =
+          message instanceof HashRequest
+              || message instanceof FetchRequest
+              || message instanceof Subscribe;
       boolean changedNothing =
           e instanceof DiskFullException
               || e instanceof DiskFailedException
@@ -280,7 +298,14 @@ public final class SecondaryRole {
       }
       case ClockReport report -> localLog.epochClocks().learn(report);
       case HashRequest request -> send(peer, statusReporter.hash(request));
-      case FetchRequest request -> send(peer, statusReporter.frames(request, replicaStatus(peer)));
+      case FetchRequest request -> feedOf(peer).onFetch(request.fromSequence());
+      case Subscribe request ->
+          feedOf(peer).onSubscribe(request.fromSequence(), request.isRenewal());
+      case StandbyLag lag -> {
+        if (lag.node().equals(peer.node()) && !isOfOtherCluster(peer)) {
+          peers.except(peer).forEach(other -> send(other, lag));
+        }
+      }
       case HealthReport report -> onHealthReport(peer, report);
       case StepDown stepDown -> onStepDown(peer, stepDown);
       case ResetStoreId reset -> onResetStoreId(peer, reset);
@@ -297,7 +322,12 @@ public final class SecondaryRole {
     }
   }
 
+  private LogFeed feedOf(IncomingLink peer) {
+    return feeds.computeIfAbsent(peer, _ -> new LogFeed(config, loop, localLog, this, peer));
+  }
+
   public void closed(IncomingLink peer) {
+    Optional.ofNullable(feeds.remove(peer)).ifPresent(LogFeed::end);
     peers.remove(peer);
     if (peer.carriesHealthReports()) {
       endReportOf(peer);
@@ -470,6 +500,7 @@ public final class SecondaryRole {
     attestor.reset();
     master = null;
     round = 0;
+    feeds.values().forEach(LogFeed::end); // a candidate has ignored the parts that were under way
   }
 
   private void onHeartbeat(IncomingLink peer, Heartbeat heartbeat) {
@@ -657,6 +688,7 @@ public final class SecondaryRole {
 
   private void acknowledgeNow() {
     acknowledgeDue = false;
+    acknowledgedNanos = loop.nanoTime();
     IncomingLink currentMaster = master;
     if (currentMaster == null || !receiver.isReceiving()) {
       return; // before its truncation, this log may have entries that the master lacks
@@ -692,7 +724,7 @@ public final class SecondaryRole {
     return mustWait ? membership.committed() : membership.newest();
   }
 
-  private ReplicaStatus replicaStatus(IncomingLink peer) {
+  ReplicaStatus replicaStatus(IncomingLink peer) {
     // a vote restarts the election timeout, but brings no former master back
     boolean isLed =
         activeEpoch == localLog.state().promisedEpoch() && !voteGranter.isMasterSilent(peer);

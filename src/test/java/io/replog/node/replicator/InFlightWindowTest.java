@@ -9,14 +9,14 @@ class InFlightWindowTest {
 
   @Test
   void smallMessagesFillTheWindowUntilTheSecondaryHasReceivedThem() {
-    InFlightWindow window = new InFlightWindow();
+    InFlightWindow window = new InFlightWindow(256 << 10, MAX_BYTES);
     long sent = 0;
-    while (window.hasRoom(MAX_BYTES, false)) {
-      window.sent(++sent, 100);
+    while (window.hasRoom(false)) {
+      window.sent(++sent, 100, 0);
     }
     assertThat(sent).isEqualTo(8192);
 
-    window.acknowledged(sent, 0); // an injected delay holds the entries
-    assertThat(window.hasRoom(MAX_BYTES, false)).isTrue();
+    window.acknowledged(sent, 0, 0); // an injected delay holds the entries
+    assertThat(window.hasRoom(false)).isTrue();
   }
 }

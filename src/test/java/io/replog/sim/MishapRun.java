@@ -223,7 +223,7 @@ final class MishapRun {
         }
       }
       outcome = write("source", append("x".repeat(300)));
-      if (isDiskFull(outcome)) {
+      if (isDiskFull(outcome) || isHandedOver(outcome)) {
         pass(1000, 2000); // the master overestimates a burst until the disks have reported
         outcome = write("source", append("x"));
       }
@@ -247,6 +247,13 @@ final class MishapRun {
     } while (outcome instanceof StreamOutcome.ReaderStored && ++moves < 1000);
     require(
         moves >= 3 && isDiskFull(outcome), "after " + moves + " moves a reader gets " + outcome);
+  }
+
+  /** A full master gives its role to a standby with room, whose answer then counts. */
+  private static boolean isHandedOver(StreamOutcome outcome) {
+    return outcome
+            instanceof StreamOutcome.Failed(AppendOutcome.Refused(Refusal.NotActive(String why)))
+        && why.contains("DISK_FULL, and hands over");
   }
 
   private static boolean isDiskFull(StreamOutcome outcome) {

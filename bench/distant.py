@@ -71,14 +71,17 @@ class Distant(Contender):
             self.write(ask, text)
 
     def fill(self, mib: int, stream: str | None = None) -> None:
-        def append(_: int) -> None:
+        """Repeats a refused append, because a master on a busy machine may hand over."""
+
+        def append() -> bool:
             if stream:
                 self.call(self.master, "POST", stream, LARGE)
             else:
                 self.append(self.master, LARGE)
+            return True
 
         with concurrent.futures.ThreadPoolExecutor(24) as threads:
-            list(threads.map(append, range((mib << 20) // len(LARGE))))
+            list(threads.map(lambda _: wait_for("an append", append), range((mib << 20) // len(LARGE))))
 
     def spread(self, rtt_ms: float, mbit: float = 0) -> None:
         """Puts all hosts this far apart. The master's line has no limit, because it carries several copies."""

@@ -223,8 +223,12 @@ final class MishapRun {
         }
       }
       outcome = write("source", append("x".repeat(300)));
-      if (isDiskFull(outcome) || isHandedOver(outcome)) {
+      if (isDiskFull(outcome)) {
         pass(1000, 2000); // the master overestimates a burst until the disks have reported
+        outcome = write("source", append("x"));
+      }
+      if (isHandedOver(outcome)) {
+        pass(1000, 2000);
         outcome = write("source", append("x"));
       }
     } while (outcome instanceof StreamOutcome.Appended);

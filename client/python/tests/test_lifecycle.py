@@ -1,0 +1,73 @@
+"""A client in an application: its URL, a node that restarts or freezes, and the application's end."""
+
+import asyncio
+from unittest import mock
+
+import httpx
+from support import TOKEN, URL, WAIT, Test, background
+
+import replog
+from replog._cluster import Request
+from replog._connection import Connection, NoResponse
+
+
+class Blocking(Test):
+    def test_a_url_may_end_with_a_slash(self):
+        self.fill(self.name, 1)
+        self.assertEqual(self.client(URL + "/").read(self.name).values, [1])
+
+    def test_an_error_has_the_detail_of_the_node(self):
+        self.fill(self.name)
+        error = self.raised(replog.ReplogError, self.client().append, self.name, b"x")
+        self.assertIn(error.problem["detail"], str(error))
+
+    def test_a_message_leaves_a_frozen_master_and_is_stored_once(self):
+        frozen = self.relay(lambda request: request.forward() and request.stay_silent())
+        start = self.node.append_message("before")
+        with mock.patch("replog._messages.Request", lambda *args, **rules: Request(*args, **rules | {"timeout": 1})):
+            sequence = self.client([frozen.url, URL]).append_message(self.name, w="majority", key=self.name)
+        self.assertEqual([one.sequence for one in self.node.read_messages(start) if one.text == self.name], [sequence])
+
+    def test_a_client_that_was_served_waits_for_a_restart_also_with_another_stream(self):
+        (client := self.client()).create(self.name)
+        stored = httpx.Response(200, headers={"Stream-Next-Offset": "1"})
+        answers = [*(NoResponse("refused", was_sent=False) for _ in range(3)), stored]
+        with mock.patch.object(Connection, "exchange", side_effect=answers):
+            self.assertEqual(client.append("another", 1), "1")
+
+    def test_close_ends_no_stream_and_a_later_write_is_not_sent(self):
+        (client := self.client()).append(self.name, 1, create=True)
+        client.close()
+        self.raised(replog.ClientClosedError, client.append, self.name, 2)
+        self.raised(replog.ClientClosedError, client.append_message, "a")
+        self.assertEqual((self.values(), self.node.read(self.name).closed), ([1], False))
+
+    def test_a_worker_ends_although_its_handler_wraps_the_interruption(self):
+        def handler(_):
+            raise RuntimeError("wrapped") from KeyboardInterrupt()
+
+        self.fill(self.name, 1)
+        self.assertIs(type(background(self.client().work, "r", self.name, handler).exception(WAIT)), KeyboardInterrupt)
+        self.assertEqual(self.warnings, [])
+
+
+class Asyncio(Blocking):
+    is_async = True
+
+    def test_a_worker_ends_although_its_handler_wraps_the_interruption(self):
+        async def run():
+            async def handler(_):
+                worker.cancel()
+                try:
+                    await asyncio.sleep(WAIT)
+                except asyncio.CancelledError as error:
+                    raise RuntimeError("wrapped") from error
+
+            asyncio.get_running_loop().set_exception_handler(lambda *_: None)  # or it would print the wrapped error
+            async with replog.AsyncClient(URL, token=TOKEN) as client:
+                worker = asyncio.create_task(client.work("r", self.name, handler))
+                await asyncio.wait([worker], timeout=WAIT)
+                return worker.cancelled()
+
+        self.fill(self.name, 1)
+        self.assertTrue(asyncio.run(run()))

@@ -16,6 +16,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the script {@code replog} with a fake JDK that only records its calls. */
 @Tag("slow")
@@ -75,6 +77,23 @@ class ScriptTest {
     start.environment().put("PATH", directory + ":" + System.getenv("PATH"));
     start.environment().put("REPLOG_JAVA_HOME", jdk.toString());
     return start.redirectErrorStream(true);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "read, true",
+    "export --file f, true",
+    "stream append s -, true",
+    "append x --w 1, false",
+    "status, false"
+  })
+  void onlyACommandThatMayMoveAWholeLogHasTheOptimizingCompiler(String command, boolean hasIt)
+      throws Exception {
+    Path jdk = install();
+    assertThat(output(script(jdk, command), 0)).doesNotContain("replog:");
+    assertThat(
+            calls(jdk).getFirst().lines().findFirst().orElseThrow().contains("TieredStopAtLevel"))
+        .isNotEqualTo(hasIt);
   }
 
   /** The supervisor starts its nodes with its own JVM options. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * ProblemException} with status 410, unless the reader is {@link #sparse}. Thread-safe.
  */
 public final class LogReader {
-  private static final int COPIED_AT_ONCE = 1 << 13;
+  private static final int COPIED_AT_ONCE = 1 << 16;
 
   private final ReplogClient client;
   private final Retries retries;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -71,6 +72,21 @@ class ImageScriptTest {
     Process process = start(environment, arguments);
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     return new Run(process.waitFor(), output);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "read, true",
+    "export --file f, true",
+    "stream append s -, true",
+    "append x --w 1, false",
+    "status, false"
+  })
+  void onlyACommandThatMayMoveAWholeLogHasTheOptimizingCompiler(String command, boolean hasIt)
+      throws Exception {
+    String output = run(Map.of(), command.split(" ", -1)).output();
+    assertThat(output).contains("-Xmx128m");
+    assertThat(output.contains("TieredStopAtLevel")).isNotEqualTo(hasIt);
   }
 
   @Test

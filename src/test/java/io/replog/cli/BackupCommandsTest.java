@@ -142,6 +142,23 @@ class BackupCommandsTest {
   }
 
   @Test
+  void aLineEscapesAsciiAsItDoesOtherText() throws IOException {
+    StringBuilder ascii = new StringBuilder();
+    for (int i = 0; i < 20_000; i++) {
+      ascii.append((char) (i % 128));
+    }
+    exported(ascii + "\u2028", null);
+    exported(ascii.toString(), null);
+    exported(ascii.toString(), "\u2028");
+
+    String all = lines();
+    String message = all.substring(all.indexOf("\"message\""), all.indexOf("\\u2028"));
+    assertThat(all.lines())
+        .hasSize(3)
+        .allMatch(line -> line.contains(message) && !line.contains("\u2028"));
+  }
+
+  @Test
   void anExportSaysWhyItCannotCreateItsFile() {
     assertThat(replog("export", "--file", file.resolve("below").toString())).isEqualTo(1);
     assertThat(err.toString()).contains("does not exist");

@@ -56,7 +56,7 @@ import picocli.CommandLine.Option;
             + " entries.")
 public final class ExportCommand extends ReplogCommand {
   private static final String STANDARD_OUTPUT = "-";
-  private static final int BUFFER_BYTES = 1 << 18;
+  private static final int BUFFER_BYTES = 1 << 16;
 
   /** Beginning of every line that {@link EntryJsonLine#write} writes. */
   private static final String LINE_PREFIX = "{\"sequence\":";

@@ -31,13 +31,23 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
 
   /** Writes the line and its newline. */
   public void write(ByteArrayOutputStream out) throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream(entry.payload().length + 256);
+    byte[] payload = entry.payload();
+    String message = entry.message();
+    // ASCII needs neither an encoder nor a search for line separators
+    boolean isAscii = message.length() == payload.length && message.indexOf('\ufffd') < 0;
+    boolean isFinal = isAscii && entry.key() == null;
+    ByteArrayOutputStream line = isFinal ? out : new ByteArrayOutputStream(payload.length + 256);
     try (JsonGenerator json = JsonFactories.LOCAL.createGenerator(line)) {
       json.writeStartObject();
       json.writeNumberField("sequence", entry.sequence());
       json.writeNumberField("epoch", entry.epoch());
       json.writeNumberField("timestamp", entry.timestamp());
-      json.writeStringField("message", entry.message());
+      json.writeFieldName("message");
+      if (isAscii) {
+        json.writeUTF8String(payload, 0, payload.length);
+      } else {
+        json.writeString(message);
+      }
       if (entry.key() != null) {
         json.writeStringField("key", entry.key());
       }
@@ -47,7 +57,9 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
       }
       json.writeEndObject();
     }
-    out.writeBytes(LineSeparators.escape(line.toByteArray()));
+    if (!isFinal) {
+      out.writeBytes(LineSeparators.escape(line.toByteArray()));
+    }
     out.write('\n');
   }
 

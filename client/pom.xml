@@ -44,11 +44,23 @@
         <version>3.14.1</version>
         <configuration>
           <includes>
+            <include>module-info.java</include>
             <include>io/replog/client/**</include>
             <include>io/replog/json/**</include>
             <include>io/replog/tls/**</include>
           </includes>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/module</root>
+                <root>${project.build.sourceDirectory}</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-source-plugin</artifactId>

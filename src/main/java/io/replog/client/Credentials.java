@@ -28,13 +28,13 @@ public record Credentials(@Nullable String token, @Nullable SSLContext tls) {
   /** No token, and the JDK's trust store. */
   public static final Credentials NONE = new Credentials(null, null);
 
-  private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9._~+/=-]{1,1024}");
+  private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9._~+/=-]{1,6144}");
 
   /** Rejects a token that cannot be sent in a header. The message does not contain the token. */
   public Credentials {
     if (token != null && !TOKEN.matcher(token).matches()) {
       throw new IllegalArgumentException(
-          "a token must be 1 to 1024 letters, digits or characters of -._~+/=");
+          "a token must be 1 to 6144 letters, digits or characters of -._~+/=");
     }
   }
 

@@ -7,7 +7,8 @@ import java.time.Duration;
  *
  * @param connect the timeout for connecting, above 0
  * @param answer the timeout for the response to a request that the node answers immediately, above
- *     0. A list or a tail may be silent for three times as long, and a tail for at least 30 s
+ *     0. For the body of a response, it limits each silence, not the whole transfer. A list or a
+ *     tail may be silent for three times as long, and a tail for at least 30 s
  * @param beyondTimeout how much longer than the timeout of an append the client waits for the
  *     response. For an append without a timeout the client waits without limit.
  * @param attempts how often a call without a {@link Failover} sends a request that is safe to

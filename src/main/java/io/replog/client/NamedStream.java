@@ -34,6 +34,7 @@ public final class NamedStream {
   private static final String CLOSED = "Stream-Closed";
   private static final String TYPE = "Content-Type";
   private static final byte[] NO_BODY = {};
+  private static final int MAX_PRODUCER_ID_BYTES = 200;
 
   /** Longer than a long poll by default, and than a node waits for its archive or a majority. */
   static final Duration TIMEOUT = Duration.ofSeconds(50);
@@ -67,6 +68,40 @@ public final class NamedStream {
 
     public Caps withAge(Duration max) {
       return new Caps(appends, bytes, max);
+    }
+  }
+
+  /**
+   * The options of {@link #appendWith}.
+   *
+   * @param key the stream stores nothing if it has had this key, also from Python or TypeScript. It
+   *     remembers its latest 1000 keys and producers. At most 200 bytes in percent-encoding
+   * @param create whether the append creates the stream if it does not exist
+   * @param at the offset at which the stream must end
+   */
+  public record AppendOptions(@Nullable String key, boolean create, @Nullable String at) {
+    public static final AppendOptions NONE = new AppendOptions(null, false, null);
+
+    public AppendOptions {
+      if (key != null && (key.isEmpty() || producerOf(key).length() > MAX_PRODUCER_ID_BYTES)) {
+        throw new IllegalArgumentException(
+            "a key has 1 to 200 bytes in percent-encoding; use the hash of a longer one");
+      }
+      if (at != null && at.isBlank()) {
+        throw new IllegalArgumentException("the offset is empty; that of an empty stream is -1");
+      }
+    }
+
+    public AppendOptions withKey(String other) {
+      return new AppendOptions(Objects.requireNonNull(other, "key"), create, at);
+    }
+
+    public AppendOptions withCreate(boolean other) {
+      return new AppendOptions(key, other, at);
+    }
+
+    public AppendOptions withAt(String offset) {
+      return new AppendOptions(key, create, Objects.requireNonNull(offset, "offset"));
     }
   }
 
@@ -174,7 +209,7 @@ public final class NamedStream {
    * @throws StreamClosedException if the stream is closed
    */
   public String append(String contentType, byte[] data) throws ClientException {
-    return send(Kind.SINGLE_WRITE, "POST", path, data, TYPE, contentType).page.nextOffset();
+    return appendWith(AppendOptions.NONE, contentType, data);
   }
 
   /**
@@ -184,12 +219,30 @@ public final class NamedStream {
    * @throws IllegalArgumentException if the offset is empty
    */
   public String appendAt(String offset, String contentType, byte[] data) throws ClientException {
-    if (offset.isBlank()) {
-      throw new IllegalArgumentException("the offset is empty; that of an empty stream is -1");
-    }
-    return send(Kind.SINGLE_WRITE, "POST", path, data, TYPE, contentType, "If-Match", offset)
-        .page
-        .nextOffset();
+    return appendWith(AppendOptions.NONE.withAt(offset), contentType, data);
+  }
+
+  /**
+   * Like {@link #append}. With a key, the call repeats a request whose response is lost.
+   *
+   * @return the offset after the data. If the stream has had the key, the result is the stream's
+   *     end, or else the option {@code at}, so that the caller overlooks no append of others
+   */
+  public String appendWith(AppendOptions options, String contentType, byte[] data)
+      throws ClientException {
+    Retries.Call call = retries.call(options.key() == null ? Kind.SINGLE_WRITE : Kind.KEYED_WRITE);
+    return call.send(
+        node -> {
+          try {
+            return appendOnce(node, options, contentType, data);
+          } catch (ProblemException e) {
+            if (e.status() != 404 || !options.create()) {
+              throw e;
+            }
+            createForAppend(contentType, call.isInDoubt());
+            return appendOnce(node, options, contentType, data);
+          }
+        });
   }
 
   /**
@@ -206,8 +259,21 @@ public final class NamedStream {
   }
 
   /** Ends the stream for good, and returns its last offset. Its data stays readable. */
-  public String close() throws ClientException {
+  public String closeStream() throws ClientException {
     return send(Kind.REPEATABLE_WRITE, "POST", path, NO_BODY, CLOSED, "true").page.nextOffset();
+  }
+
+  /**
+   * Ends the stream for good, like {@link #closeStream}. A handle has no resource to release.
+   *
+   * @deprecated Spring calls a bean's {@code close()} when the application stops, which ends the
+   *     stream. Make the client the bean, or declare {@code @Bean(destroyMethod = "")}. To end the
+   *     stream, call {@link #closeStream}.
+   */
+  @Deprecated(since = "0.8.0")
+  @SuppressWarnings("InlineMeSuggester") // that annotation would be a new dependency
+  public String close() throws ClientException {
+    return closeStream();
   }
 
   public void delete() throws ClientException {
@@ -285,17 +351,13 @@ public final class NamedStream {
    */
   @Nullable String produce(String contentType, byte[] data, String id, long seq)
       throws ClientException {
-    String[] headers = {
-      TYPE, contentType, "Producer-Id", id, "Producer-Epoch", "0", "Producer-Seq", "" + seq
-    };
     boolean[] isForgotten = {false};
     try {
       return retries.send(
           // a stream that has forgotten the producer refuses every number but 0
           seq == 0 ? Kind.KEYED_WRITE : Kind.REPEATABLE_WRITE,
           node -> {
-            HttpResponse<InputStream> head =
-                retries.watch(node, false).send(at -> request(at, "POST", path, data, headers));
+            HttpResponse<InputStream> head = postAs(node, id, seq, contentType, "", data);
             isForgotten[0] = seq > 0 && !header(head, "Producer-Expected-Seq").isEmpty();
             return answer(node, head).page.nextOffset();
           });
@@ -323,6 +385,52 @@ public final class NamedStream {
       String title = "The stream has lost confirmed appends of this producer";
       throw new ProblemException(new Problem(410, gone.name(), title, gone.detail(), gone.facts()));
     }
+  }
+
+  private String appendOnce(Transport node, AppendOptions options, String contentType, byte[] data)
+      throws ClientException {
+    String at = Objects.requireNonNullElse(options.at(), "");
+    String key = options.key();
+    if (key == null) {
+      return answer(node, request(node, "POST", path, data, TYPE, contentType, "If-Match", at))
+          .page
+          .nextOffset();
+    }
+    HttpResponse<InputStream> head = postAs(node, producerOf(key), 0, contentType, at, data);
+    String end = answer(node, head).page.nextOffset();
+    return head.statusCode() == 204 && !at.isEmpty() ? at : end;
+  }
+
+  private HttpResponse<InputStream> postAs(
+      Transport node, String id, long seq, String type, String at, byte[] data)
+      throws ClientException {
+    String[] headers = {
+      TYPE, type, "If-Match", at, "Producer-Id", id, "Producer-Epoch", "0", "Producer-Seq", "" + seq
+    };
+    return retries
+        .watch(node, false)
+        .send(watched -> request(watched, "POST", path, data, headers));
+  }
+
+  private void createForAppend(String contentType, boolean isAppendInDoubt) throws ClientException {
+    try {
+      create(contentType);
+    } catch (ClientException e) {
+      if (e.status() != 409) { // with 409, somebody else was first, with other settings
+        e.setFinal(isAppendInDoubt);
+        throw e;
+      }
+    }
+  }
+
+  /** Encodes like JavaScript's {@code encodeURIComponent}, as the other clients do. */
+  private static String producerOf(String key) {
+    return encode(Json.encodable(key, "the key"))
+        .replace("%21", "!")
+        .replace("%27", "'")
+        .replace("%28", "(")
+        .replace("%29", ")")
+        .replace("%7E", "~");
   }
 
   private interface PageHandler {
@@ -453,7 +561,7 @@ public final class NamedStream {
             header(head, "Stream-Up-To-Date").equals("true"),
             header(head, CLOSED).equals("true"));
     String method = head.request().method();
-    if (head.uri().getRawPath().equals(node.url().getRawPath() + path)
+    if (head.uri().getRawPath().equals(node.resolve(path).getRawPath())
         && !method.equals("DELETE")) {
       if (page.nextOffset().isEmpty()) {
         throw node.badAnswer(head, "the response has no " + NEXT_OFFSET);

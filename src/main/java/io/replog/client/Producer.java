@@ -7,6 +7,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +33,11 @@ public final class Producer<T, R> implements AutoCloseable {
   /** The memory of an item beside its content. It also limits a batch to 8,192 items. */
   private static final int ITEM_BYTES = 64;
 
-  private final Object lock = new Object();
+  // On Java 21, Object.wait and Thread.join would pin a virtual thread to its carrier.
+  private final Lock lock = new ReentrantLock();
+  private final Condition changed = lock.newCondition();
+  private final CountDownLatch ended = new CountDownLatch(1);
+
   private final Target<T, R> target;
   private final long bufferBytes;
   private final Thread sender;
@@ -109,9 +117,10 @@ public final class Producer<T, R> implements AutoCloseable {
     T checked = target.check(item);
     long bytes = (long) target.size(checked) + ITEM_BYTES;
     Pending<T, R> pending = new Pending<>(checked, bytes, new CompletableFuture<>());
-    synchronized (lock) {
+    lock.lock();
+    try {
       while (bufferedBytes > 0 && bufferedBytes + bytes > bufferBytes && !isSender()) {
-        lock.wait();
+        changed.await();
       }
       throwFailure();
       if (isClosed) {
@@ -121,8 +130,10 @@ public final class Producer<T, R> implements AutoCloseable {
       bufferedBytes += bytes;
       accepted++;
       if (queue.size() == 1) {
-        lock.notifyAll();
+        changed.signalAll();
       }
+    } finally {
+      lock.unlock();
     }
     return pending.result;
   }
@@ -132,18 +143,24 @@ public final class Producer<T, R> implements AutoCloseable {
     if (isSender()) {
       throw new IllegalStateException("a callback cannot wait for its own producer");
     }
-    synchronized (lock) {
+    lock.lock();
+    try {
       for (long wanted = accepted; finished < wanted; ) {
-        lock.wait();
+        changed.await();
       }
       throwFailure();
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Returns the batch that has failed, or null. No later item was sent. */
   public @Nullable Batch failedBatch() {
-    synchronized (lock) {
+    lock.lock();
+    try {
       return failedBatch;
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -153,14 +170,17 @@ public final class Producer<T, R> implements AutoCloseable {
    */
   @Override
   public void close() throws ClientException {
-    synchronized (lock) {
+    lock.lock();
+    try {
       isClosed = true;
-      lock.notifyAll();
+      changed.signalAll();
+    } finally {
+      lock.unlock();
     }
     boolean isInterrupted = false;
-    while (sender.isAlive() && !isSender()) {
+    while (ended.getCount() > 0 && !isSender()) {
       try {
-        sender.join();
+        ended.await();
       } catch (InterruptedException e) {
         isInterrupted = true;
         sender.interrupt();
@@ -169,10 +189,13 @@ public final class Producer<T, R> implements AutoCloseable {
     if (isInterrupted) {
       Thread.currentThread().interrupt();
     }
-    synchronized (lock) {
+    lock.lock();
+    try {
       if (!isFailureThrown) {
         throwFailure();
       }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -191,6 +214,14 @@ public final class Producer<T, R> implements AutoCloseable {
   }
 
   private void run() {
+    try {
+      sendBatches();
+    } finally {
+      ended.countDown();
+    }
+  }
+
+  private void sendBatches() {
     List<Pending<T, R>> batch = new ArrayList<>();
     while (true) {
       String key = UUID.randomUUID().toString();
@@ -204,11 +235,14 @@ public final class Producer<T, R> implements AutoCloseable {
         }
         finish(batch);
       } catch (ClientException | InterruptedException | RuntimeException | Error e) {
-        synchronized (lock) {
+        lock.lock();
+        try {
           failure = e;
           failedBatch = new Batch(key, batch.size());
           batch.addAll(queue);
           queue.clear();
+        } finally {
+          lock.unlock();
         }
         batch.forEach(pending -> pending.result.completeExceptionally(e));
         finish(batch);
@@ -219,9 +253,10 @@ public final class Producer<T, R> implements AutoCloseable {
 
   /** Waits for the next batch. Returns false if none will come. */
   private boolean take(List<Pending<T, R>> batch) throws InterruptedException {
-    synchronized (lock) {
+    lock.lock();
+    try {
       while (queue.isEmpty() && !isClosed) {
-        lock.wait();
+        changed.await();
       }
       long bytes = 0;
       while (!queue.isEmpty() && (bytes == 0 || bytes + queue.getFirst().bytes <= BATCH_BYTES)) {
@@ -229,14 +264,19 @@ public final class Producer<T, R> implements AutoCloseable {
         batch.add(queue.removeFirst());
       }
       return !batch.isEmpty();
+    } finally {
+      lock.unlock();
     }
   }
 
   private void finish(List<Pending<T, R>> batch) {
-    synchronized (lock) {
+    lock.lock();
+    try {
       finished += batch.size();
       bufferedBytes -= batch.stream().mapToLong(Pending::bytes).sum();
-      lock.notifyAll();
+      changed.signalAll();
+    } finally {
+      lock.unlock();
     }
     batch.clear();
   }

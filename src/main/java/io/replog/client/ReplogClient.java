@@ -14,6 +14,8 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -46,6 +48,7 @@ public final class ReplogClient implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final NodeOrder nodeOrder = new NodeOrder();
   private final AtomicLong epoch = new AtomicLong();
+  private final Set<URI> served = ConcurrentHashMap.newKeySet();
   private final Failover failover;
   private final Retries retries;
 
@@ -117,6 +120,18 @@ public final class ReplogClient implements AutoCloseable {
     this.ownNode = new Retries(this, null);
   }
 
+  /**
+   * Creates a client with a {@link Failover} among the URLs in {@code REPLOG_URL}, by default
+   * {@code http://localhost:8080}. It takes its token from {@code REPLOG_TOKEN} or {@code
+   * REPLOG_TOKEN_FILE}, and a private authority from {@code REPLOG_TLS_CA_FILE}.
+   *
+   * @throws IllegalArgumentException if a variable or a file is invalid
+   * @throws java.io.UncheckedIOException if a file is unreadable
+   */
+  public static ReplogClient fromEnvironment() {
+    return new ClientVariables(System.getenv()).client();
+  }
+
   /** Returns the URL of the node. */
   public URI url() {
     return transport.url();
@@ -150,7 +165,7 @@ public final class ReplogClient implements AutoCloseable {
         other, limits, credentials.restricted(all -> all.forUnproven(other)), null);
   }
 
-  private static boolean isHttps(URI url) {
+  static boolean isHttps(URI url) {
     return "https".equalsIgnoreCase(url.getScheme());
   }
 
@@ -549,6 +564,7 @@ public final class ReplogClient implements AutoCloseable {
     if (status != 200 && status != 503) {
       throw transport.errorFrom(response);
     }
+    onServed(url());
     return new Health(status == 200, transport.body(response));
   }
 
@@ -603,7 +619,7 @@ public final class ReplogClient implements AutoCloseable {
 
   /**
    * Closes the client. Running calls fail with {@link LostAnswerException}; the node may execute
-   * their requests nevertheless.
+   * their requests nevertheless. Later calls fail with it too, but send nothing.
    */
   @Override
   public synchronized void close() {
@@ -626,6 +642,15 @@ public final class ReplogClient implements AutoCloseable {
 
   void onEpoch(long seen) {
     epoch.accumulateAndGet(seen, Math::max);
+  }
+
+  void onServed(URI node) {
+    served.add(node);
+  }
+
+  /** Returns whether one of these URLs is known to be right, so that it is worth waiting for. */
+  boolean wasServedByAny(List<URI> nodes) {
+    return nodes.stream().anyMatch(served::contains);
   }
 
   NodeOrder nodeOrder() {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The retry policy of every call: which failure is repeated, on which node, and after which pause.
  * A node that serves a call comes first for the next ones, and a silent node comes last. If no node
- * has ever answered, it tries each only once, so that a wrong URL fails at once; only a worker
- * waits for its first node. Thread-safe.
+ * has ever answered the client, it tries each only once, so that a wrong URL fails at once; only a
+ * worker waits for its first node. Thread-safe.
  */
 final class Retries {
   private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
@@ -163,6 +163,9 @@ final class Retries {
           if (e.isFinal()) {
             throw e;
           }
+          if (e instanceof ProblemException) {
+            client.onServed(node);
+          }
           if (kind == Kind.KEYED_WRITE && keyNanos == null && mayHaveSucceeded(e)) {
             keyNanos = beganNanos;
           }
@@ -201,6 +204,7 @@ final class Retries {
       failures = 0;
       hasReachedNode = true;
       if (awaited != null) {
+        client.onServed(awaited);
         order.putFirst(awaited);
         awaited = null;
       }
@@ -293,6 +297,7 @@ final class Retries {
       if (wasNotSent(failure)) {
         return isPatient
             ? hasReachedNode
+                || client.wasServedByAny(urls)
                 || failures < urls.size()
                 || (waitsForFirstNode && failure instanceof UnreachableException)
             : failure instanceof LostAnswerException && kind != Kind.SINGLE_WRITE; // a handshake
@@ -335,6 +340,7 @@ final class Retries {
 
   private static boolean wasNotSent(ClientException failure) {
     return failure instanceof UnreachableException
+        || failure.getCause() instanceof Transport.Closed
         || failure.getCause() instanceof SSLHandshakeException;
   }
 

@@ -1,8 +1,6 @@
 package io.replog.client;
 
 import io.replog.tls.StrictSslContext;
-import java.io.BufferedInputStream;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -54,11 +52,21 @@ final class Transport implements AutoCloseable {
   /** A node sends a comment at this interval on a live stream without events. */
   private static final long HEARTBEAT_MILLIS = 10_000;
 
+  /** A node allows the body of a request this long. */
+  private static final long MAX_UPLOAD_SECONDS = 60;
+
+  private static final long SLOW_UPLOAD_BYTES_PER_SECOND = 8 << 10;
+
+  /** The cause of a failure whose request was not sent, because the client was closed before. */
+  static final class Closed extends Exception {}
+
   private final URI url;
+  private final String base;
   private final Duration connectTimeout;
   private final Duration bodyTimeout;
   private final CurrentCredentials credentials;
   private final HttpClient http;
+  private volatile boolean isClosed;
 
   /** The JDK's client uses the selector that was the default when it was built. */
   private final @Nullable ProxySelector proxies = ProxySelector.getDefault();
@@ -69,6 +77,7 @@ final class Transport implements AutoCloseable {
 
   Transport(URI url, Limits limits, CurrentCredentials credentials) {
     this.url = url;
+    this.base = url.toString().replaceFirst("/+$", "");
     this.connectTimeout = limits.connect();
     this.bodyTimeout = limits.answer();
     this.credentials = credentials;
@@ -82,8 +91,12 @@ final class Transport implements AutoCloseable {
     return url;
   }
 
+  URI resolve(String pathAndQuery) {
+    return URI.create(base + pathAndQuery);
+  }
+
   HttpRequest.Builder request(String pathAndQuery, String accept) {
-    return HttpRequest.newBuilder(URI.create(url + pathAndQuery)).header("Accept", accept);
+    return HttpRequest.newBuilder(resolve(pathAndQuery)).header("Accept", accept);
   }
 
   /**
@@ -91,12 +104,15 @@ final class Transport implements AutoCloseable {
    * 401 or a failed handshake, no node has executed the request, so it is sent once more if the
    * supplier has other credentials.
    *
-   * @param timeout the timeout for the head; null: no timeout
+   * @param timeout the timeout for the head, beside the time for the upload; null: no timeout
    */
   HttpResponse<InputStream> send(HttpRequest.Builder request, @Nullable Duration timeout)
       throws UnreachableException, LostAnswerException {
+    if (isClosed) {
+      throw new LostAnswerException("the client is closed, so nothing was sent", new Closed());
+    }
     if (timeout != null) {
-      request.timeout(timeout);
+      request.timeout(timeout.plus(uploadTime(request)));
     }
     Credentials used = credentials.get();
     HttpResponse<InputStream> response;
@@ -112,6 +128,13 @@ final class Transport implements AutoCloseable {
     return response.statusCode() == 401 && renewToken(used, response)
         ? sendOnce(request, credentials.get())
         : response;
+  }
+
+  /** The buffers of the system hide how far an upload is, so its size has to tell. */
+  private static Duration uploadTime(HttpRequest.Builder request) {
+    long bytes =
+        request.build().bodyPublisher().map(HttpRequest.BodyPublisher::contentLength).orElse(0L);
+    return Duration.ofSeconds(Math.min(bytes / SLOW_UPLOAD_BYTES_PER_SECOND, MAX_UPLOAD_SECONDS));
   }
 
   /** Returns whether the next handshake has another context. */
@@ -236,32 +259,11 @@ final class Transport implements AutoCloseable {
 
   /** Reads the beginning of a body and closes the body. */
   private byte[] read(HttpResponse<InputStream> response, int maxBytes) throws LostAnswerException {
-    try (InputStream body = response.body()) {
-      return within(bodyTimeout.toMillis(), response, () -> body.readNBytes(maxBytes));
+    try (InputStream body = new SilenceLimit(response.body(), bodyTimeout.toMillis())) {
+      return body.readNBytes(maxBytes);
     } catch (IOException e) {
       throw lostAnswer(e);
     }
-  }
-
-  private interface BlockingRead<T> {
-    T run() throws IOException;
-  }
-
-  /** Closes the body if a read takes too long. The JDK's timeout covers only the head. */
-  private static <T> T within(long millis, HttpResponse<InputStream> response, BlockingRead<T> read)
-      throws IOException {
-    CompletableFuture<Boolean> timer = after(millis, () -> close(response));
-    try {
-      T result = read.run();
-      if (timer.complete(true)) {
-        return result;
-      }
-    } catch (IOException e) {
-      if (timer.complete(true)) {
-        throw e;
-      }
-    }
-    throw new HttpTimeoutException("no complete response before the timeout");
   }
 
   /** Runs a short task after a time, unless the caller completes the result before. */
@@ -285,14 +287,7 @@ final class Transport implements AutoCloseable {
     boolean isLive =
         response.headers().firstValue("Content-Type").orElse("").startsWith("text/event-stream");
     long millis = 3 * Math.max(bodyTimeout.toMillis(), isLive ? HEARTBEAT_MILLIS : 0);
-    // BufferedInputStream calls only the overridden read method
-    return new BufferedInputStream(
-        new FilterInputStream(response.body()) {
-          @Override
-          public int read(byte[] bytes, int offset, int length) throws IOException {
-            return within(millis, response, () -> in.read(bytes, offset, length));
-          }
-        });
+    return new SilenceLimit(response.body(), millis);
   }
 
   /** Closes the body of a response, which ends a read of another thread. */
@@ -300,7 +295,7 @@ final class Transport implements AutoCloseable {
     close(response.body());
   }
 
-  private static void close(InputStream body) {
+  static void close(InputStream body) {
     try {
       body.close();
     } catch (IOException e) {
@@ -416,6 +411,7 @@ final class Transport implements AutoCloseable {
 
   @Override
   public void close() {
+    isClosed = true;
     http.shutdownNow();
   }
 }

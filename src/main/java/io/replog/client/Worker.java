@@ -219,6 +219,9 @@ public final class Worker {
       // a handler that was told to stop may do so by throwing
       if (thread.stopReason() == null || e instanceof Error) {
         fail(lease, textOf(e));
+        if (e instanceof InterruptedException || e.getCause() instanceof InterruptedException) {
+          Thread.currentThread().interrupt(); // the handler has consumed it; it ends the next claim
+        }
         if (!options.goesOn() || e instanceof Error) {
           throw e;
         }

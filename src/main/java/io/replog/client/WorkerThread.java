@@ -14,7 +14,7 @@ final class WorkerThread {
   /** How long a request after the handler may take once the grace period is over. */
   private static final Duration TO_REPORT = Duration.ofSeconds(3);
 
-  private static final long CHECK_MILLIS = 50;
+  private static final long CHECK_MILLIS = 20;
 
   /** Why a handler was told to stop. */
   enum Stop {
@@ -41,7 +41,6 @@ final class WorkerThread {
   synchronized void leave() {
     beginReport();
     thread = null;
-    notifyAll();
   }
 
   /** Returns false if the worker drains. */
@@ -94,25 +93,30 @@ final class WorkerThread {
     return true;
   }
 
-  synchronized void drain(Duration grace) throws InterruptedException {
+  void drain(Duration grace) throws InterruptedException {
     long startNanos = System.nanoTime();
-    isDraining = true;
-    while (thread != null) {
-      boolean isGraceOver = hasPassed(grace, startNanos);
-      if (handled != null) {
-        if (isGraceOver) {
-          stopHandler(handled, Stop.DRAINED);
-        }
-      } else if (isClaiming
-          ? hasPassed(TO_END_CLAIM, startNanos)
-          : isGraceOver && hasPassed(TO_REPORT, stepNanos)) {
-        interrupt();
-      }
-      if (thread.equals(Thread.currentThread())) {
-        return;
-      }
-      wait(CHECK_MILLIS);
+    while (advanceDrain(grace, startNanos)) {
+      Thread.sleep(CHECK_MILLIS); // on Java 21, a wait in the monitor would pin a virtual thread
     }
+  }
+
+  /** Returns whether the caller has to go on waiting. */
+  private synchronized boolean advanceDrain(Duration grace, long startNanos) {
+    isDraining = true;
+    if (thread == null) {
+      return false;
+    }
+    boolean isGraceOver = hasPassed(grace, startNanos);
+    if (handled != null) {
+      if (isGraceOver) {
+        stopHandler(handled, Stop.DRAINED);
+      }
+    } else if (isClaiming
+        ? hasPassed(TO_END_CLAIM, startNanos)
+        : isGraceOver && hasPassed(TO_REPORT, stepNanos)) {
+      interrupt();
+    }
+    return !thread.equals(Thread.currentThread());
   }
 
   private void interrupt() {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
 import java.io.IOException;
+import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleFinder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,13 +55,19 @@ class ClientExampleTest {
         .orElseThrow();
   }
 
+  private static void compile(List<String> arguments) {
+    String[] all =
+        Stream.concat(Stream.of("-proc:none", "--release", "21"), arguments.stream())
+            .toArray(String[]::new);
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, System.err, all)).isZero();
+  }
+
   @Test
-  void theExampleCompilesAndRuns(@TempDir Path directory) throws Exception {
-    String classPath = directory + File.pathSeparator + dependencies();
+  void theExampleRunsOnTheClassPathAndOnTheModulePath(@TempDir Path directory) throws Exception {
+    Path client = directory.resolve("client");
     List<String> arguments =
         new ArrayList<>(
-            List.of("-proc:none", "--release", "21", "-d", "" + directory, "-cp", classPath));
-    arguments.add("" + Files.writeString(directory.resolve("Example.java"), example()));
+            List.of("-d", "" + client, "-p", dependencies(), "client/module/module-info.java"));
     String pom = Files.readString(Path.of("client/pom.xml"));
     for (String included :
         INCLUDE.matcher(pom).results().map(one -> one.group(1)).distinct().toList()) {
@@ -67,10 +75,25 @@ class ClientExampleTest {
         sources.map(Path::toString).forEach(arguments::add);
       }
     }
-    int failed =
-        ToolProvider.getSystemJavaCompiler()
-            .run(null, null, System.err, arguments.toArray(String[]::new));
-    assertThat(failed).isZero();
+    compile(arguments);
+    ModuleDescriptor module =
+        ModuleFinder.of(client).find("replog.client").orElseThrow().descriptor();
+    assertThat(module.exports())
+        .map(ModuleDescriptor.Exports::source)
+        .hasSameElementsAs(module.packages());
+
+    String libraries = client + File.pathSeparator + dependencies();
+    Path app = directory.resolve("app");
+    Path source = Files.writeString(directory.resolve("Example.java"), "package app;" + example());
+    Path descriptor =
+        Files.writeString(
+            directory.resolve("module-info.java"), "module app { requires replog.client; }");
+    compile(List.of("-d", "" + app, "-p", libraries, "" + source, "" + descriptor));
+    run("-cp", app + File.pathSeparator + libraries, "app.Example");
+    run("-p", app + File.pathSeparator + libraries, "--module=app/app.Example");
+  }
+
+  private static void run(String option, String path, String main) throws Exception {
     try (StubNode node = new StubNode()) {
       node.answers(201, "application/json", "{\"sequence\":7,\"epoch\":1,\"satisfied\":true}");
       node.answers(
@@ -79,9 +102,9 @@ class ClientExampleTest {
       Process example =
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                  "-cp",
-                  classPath,
-                  "Example",
+                  option,
+                  path,
+                  main,
                   node.url().toString())
               .redirectError(ProcessBuilder.Redirect.INHERIT)
               .start();

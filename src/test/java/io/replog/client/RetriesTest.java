@@ -122,7 +122,7 @@ class RetriesTest {
     writes.add(client -> client.erase(false));
     writes.add(client -> client.pools().skip("r", "s", "-1"));
     writes.add(client -> client.stream("s").create("a/b"));
-    writes.add(client -> client.stream("s").close());
+    writes.add(client -> client.stream("s").closeStream());
     writes.add(client -> client.stream("s").cut("1"));
     writes.add(client -> client.stream("s").move("r", "1", "2"));
     for (var write : writes) {

@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
 
 /** An HTTP server that returns prepared responses and records the requests. */
 public final class StubNode implements AutoCloseable {
@@ -43,13 +44,19 @@ public final class StubNode implements AutoCloseable {
   private final List<Request> requests = new CopyOnWriteArrayList<>();
 
   public StubNode() {
+    this(0, _ -> {});
+  }
+
+  /** Listens at a port, and has its responses before the first request. */
+  StubNode(int port, Consumer<StubNode> prepare) {
     try {
-      server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+      server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
     server.createContext("/", this::handle);
+    prepare.accept(this);
     server.start();
   }
 

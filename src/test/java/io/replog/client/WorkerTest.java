@@ -97,6 +97,27 @@ class WorkerTest {
   }
 
   @Test
+  void anInterruptEndsTheWorkerIfItIsTheDirectCauseOfAFailure() {
+    node.answersTo(LEASES, 204, JSON, "");
+    leases(200, LEASED);
+    leases(200, LEASED).answers(400, PROBLEM, "{}");
+    var direct = new IllegalStateException(new InterruptedException());
+    var failures = new ArrayList<>(List.of(new IllegalStateException(direct), direct));
+    Worker worker =
+        client.worker(
+            "r",
+            "o/",
+            Worker.Options.DEFAULT,
+            _ -> {
+              throw failures.removeFirst();
+            });
+
+    assertThatThrownBy(worker::run).hasMessageContaining("interrupted");
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(failures).isEmpty();
+  }
+
+  @Test
   void aHoleEndsTheWorkAndADeletedStreamDoesNot() {
     leases(404, "\"detail\":\"deleted\"");
     leases(410, "\"detail\":\"trimmed\"");

@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.replog.cli.access.SecurityFiles;
+import io.replog.client.Credentials;
+import io.replog.client.NamedStream;
+import io.replog.client.ReplogClient;
 import io.replog.it.PackageDriver.Call;
 import io.replog.it.PackageDriver.Client;
 import io.replog.trust.TestJwt;
@@ -117,6 +120,27 @@ class ClientPackagesIT {
   @AfterAll
   static void stop() {
     drivers.forEach(PackageDriver::close);
+  }
+
+  @Test
+  void oneKeyFromAllLanguagesStoresOneAppend() throws Exception {
+    String key =
+        "ž👋"
+            + IntStream.range(' ', 127)
+                .filter(c -> !Character.isLetter(c))
+                .mapToObj(Character::toString)
+                .collect(Collectors.joining());
+    Credentials credentials = new Credentials(TOKEN, null);
+    try (var java = new ReplogClient(cluster.awaitActive().url(), credentials)) {
+      var options = NamedStream.AppendOptions.NONE.withKey(key).withCreate(true);
+      String end = java.stream("one-key").appendWith(options, JSON, new byte[] {'1'});
+      for (PackageDriver driver : drivers) {
+        assertThat(client(driver).with(Map.of("key", key), "append", "one-key", 2).result().text())
+            .isEqualTo(end);
+      }
+      assertThat(java.stream("one-key").appendWith(options, JSON, new byte[] {'3'})).isEqualTo(end);
+      assertThat(java.stream("one-key").pageAt("-1").jsonValues()).containsExactly("1");
+    }
   }
 
   @Test

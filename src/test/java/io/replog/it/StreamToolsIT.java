@@ -268,7 +268,7 @@ class StreamToolsIT {
     stream.create("a/b");
     assertThatThrownBy(() -> stream.append("c/d", new byte[1]))
         .isExactlyInstanceOf(ProblemException.class);
-    stream.close();
+    stream.closeStream();
 
     assertThatThrownBy(() -> stream.append("a/b", new byte[1]))
         .isInstanceOfSatisfying(
@@ -363,7 +363,7 @@ class StreamToolsIT {
           }
         }
       }
-      jobs.close();
+      jobs.closeStream();
 
       List<String> stored = new ArrayList<>();
       jobs.read(NamedStream.BEGINNING, page -> stored.addAll(page.jsonValues()));

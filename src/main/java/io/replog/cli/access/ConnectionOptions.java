@@ -43,7 +43,8 @@ import picocli.CommandLine.Spec;
  */
 @Command
 public final class ConnectionOptions {
-  private static final int LONGEST_TOKEN = 4096;
+  /** Has room for a signed token of 6 KiB in UTF-16, and for comments. */
+  private static final int MAX_TOKEN_FILE_BYTES = 16 << 10;
 
   private static final Limits PROBE_LIMITS =
       new Limits(Duration.ofSeconds(1), Duration.ofSeconds(2), Duration.ZERO, 1);
@@ -223,7 +224,7 @@ public final class ConnectionOptions {
 
   static String readToken(Path file) {
     try {
-      return new WatchedFile<>(file, LONGEST_TOKEN, Tokens::single).get();
+      return new WatchedFile<>(file, MAX_TOKEN_FILE_BYTES, Tokens::single).get();
     } catch (BadTrustFileException e) {
       throw new InvalidSettingException(String.valueOf(e.getMessage()));
     }

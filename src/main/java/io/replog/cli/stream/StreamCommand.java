@@ -137,7 +137,7 @@ public final class StreamCommand extends ReplogCommand {
   static final class Close extends OneStreamCommand {
     @Override
     void run(NamedStream stream) throws ClientException {
-      escapingOut().println(stream.close());
+      escapingOut().println(stream.closeStream());
     }
   }
 

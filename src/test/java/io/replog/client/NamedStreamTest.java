@@ -1,0 +1,125 @@
+package io.replog.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.replog.client.NamedStream.AppendOptions;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(120)
+class NamedStreamTest {
+  private static final String TYPE = "a/b";
+  private static final String PROBLEM = "application/problem+json";
+  private static final Map<String, String> END = Map.of("Stream-Next-Offset", "9");
+  private static final byte[] DATA = {1};
+
+  @AutoClose private final StubNode node = new StubNode();
+  @AutoClose private final ReplogClient client = new ReplogClient(node.url());
+  private final NamedStream stream = client.stream("s");
+
+  @Test
+  void anAppendWithAKeyIsRepeatedAndCreatesItsStream() throws ClientException {
+    node.answers(504, PROBLEM, "{}").answers(404, PROBLEM, "{}");
+    node.answers(201, TYPE, "", END).answers(200, TYPE, "", END).answers(204, TYPE, "", END);
+    AppendOptions options = AppendOptions.NONE.withKey("ž (1)~").withCreate(true).withAt("-1");
+
+    assertThat(stream.appendWith(options, TYPE, DATA)).isEqualTo("9");
+    assertThat(stream.appendWith(options, TYPE, DATA)).isEqualTo("-1");
+    assertThat(node.requests().remove(2).line()).isEqualTo("PUT /v1/stream/s");
+    assertThat(node.requests()).map(one -> one.header("Producer-id")).containsOnly("%C5%BE%20(1)~");
+    for (String bad : List.of("", "ž".repeat(34), "\ud83d")) {
+      assertThatThrownBy(() -> options.withKey(bad)).hasMessageContaining("key has");
+    }
+  }
+
+  @Test
+  void anAppendWithoutAKeyIsNoProducerAndToleratesAnotherCreator() throws ClientException {
+    AppendOptions creating = AppendOptions.NONE.withCreate(true);
+    node.answers(404, PROBLEM, "{}").answers(409, PROBLEM, "{}").answers(204, TYPE, "", END);
+    assertThat(stream.appendWith(creating, TYPE, DATA)).isEqualTo("9");
+
+    node.answers(404, PROBLEM, "{}").answers(500, PROBLEM, "{}");
+    assertThatThrownBy(() -> stream.appendWith(creating, TYPE, DATA))
+        .matches(e -> !((ClientException) e).isOutcomeUnknown());
+    assertThat(node.requests()).hasSize(5).allMatch(one -> one.header("Producer-id").isEmpty());
+  }
+
+  @Test
+  void aNewHandleOrProducerWaitsForANodeThatHasServedItsClient() throws Exception {
+    node.answers(204, TYPE, "", END);
+    stream.append(TYPE, DATA);
+    node.close();
+    var append = new FutureTask<>(() -> client.stream("s").append(TYPE, DATA));
+    try (ReplogClient stranger = new ReplogClient(node.url());
+        var producer = client.producer()) {
+      var message = producer.send("m");
+      assertThatThrownBy(() -> stranger.stream("s").append(TYPE, DATA))
+          .isInstanceOf(UnreachableException.class);
+      Thread.sleep(300);
+      Thread.startVirtualThread(append);
+      Thread.sleep(300);
+      try (StubNode restarted =
+          new StubNode(
+              node.url().getPort(),
+              prepared ->
+                  prepared
+                      .answersTo("/messages", 201, TYPE, "{\"sequence\":1}")
+                      .answers(204, TYPE, "", END))) {
+        assertThat(append.get()).isEqualTo("9");
+        assertThat(message.get().lastSequence()).isOne();
+        assertThat(restarted.requests()).hasSize(2);
+      }
+    }
+  }
+
+  @Test
+  @SuppressWarnings("deprecation")
+  void bothNamesEndTheStream() throws ClientException {
+    node.answers(204, TYPE, "", END).answers(204, TYPE, "", END);
+    assertThat(List.of(stream.closeStream(), stream.close())).containsOnly("9");
+    assertThat(node.requests())
+        .map(one -> one.header("Stream-closed"))
+        .containsExactly("true", "true");
+  }
+
+  @Test
+  void aUrlMayEndWithASlash() throws ClientException {
+    for (String prefix : List.of("/", "/log/")) {
+      URI url = URI.create(node.url() + prefix);
+      node.answers(201, TYPE, "", END);
+      try (ReplogClient slashed = new ReplogClient(url)) {
+        slashed.stream("s").create(TYPE);
+        assertThat(slashed.url()).isEqualTo(url);
+      }
+      assertThat(node.requests().getLast().line()).isEqualTo("PUT " + prefix + "v1/stream/s");
+    }
+  }
+
+  @Test
+  void aStackTraceHasTheNodesDetail() {
+    node.answers(409, PROBLEM, "{\"title\":\"Conflict\",\"detail\":\"another type\"}");
+    assertThatThrownBy(() -> stream.append(TYPE, DATA))
+        .hasMessage("Conflict")
+        .hasStackTraceContaining("Conflict: another type");
+  }
+
+  @Test
+  void aClosedClientSaysThatItHasSentNothing() {
+    client.close();
+    for (var failure :
+        List.of(
+            assertThatThrownBy(() -> stream.append(TYPE, DATA)),
+            assertThatThrownBy(() -> client.append(Append.of("m").withKey("k"))))) {
+      failure
+          .hasMessage("the client is closed, so nothing was sent")
+          .matches(e -> e instanceof LostAnswerException lost && !lost.isOutcomeUnknown());
+    }
+    assertThat(node.requests()).isEmpty();
+  }
+}

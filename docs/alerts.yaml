@@ -48,6 +48,15 @@ groups:
           summary: Secondary {{ $labels.secondary }} does not catch up
           description: It has been more than 1000 entries behind for ten minutes; its disk or its network is slower than the appends come.
           runbook: docs/operations.md#a-node-is-down
+      - alert: ReplogStandbyFallsBehind
+        expr: min_over_time(replog_standby_lag[10m]) > 1000 and on (instance) replog_writable == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A standby of replog does not catch up
+          description: It has been more than 1000 entries behind for ten minutes. In a takeover, appends wait until it has copied them. replog status names the standby.
+          runbook: docs/operations.md#a-standby-falls-behind
       - alert: ReplogAppendsWait
         expr: max(replog_appends_waiting) > 1000
         for: 5m

@@ -86,6 +86,15 @@ spec:
             summary: Secondary {{ "{{ $labels.secondary }}" }} does not catch up
             description: It has been more than 1000 entries behind for ten minutes; its disk or its network is slower than the appends come.
             runbook: docs/operations.md#a-node-is-down
+        - alert: ReplogStandbyFallsBehind
+          expr: min_over_time(replog_standby_lag{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}[10m]) > 1000 and on (pod) replog_writable{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"} == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: A standby of replog does not catch up
+            description: It has been more than 1000 entries behind for ten minutes. In a takeover, appends wait until it has copied them. replog status names the standby.
+            runbook: docs/operations.md#a-standby-falls-behind
         - alert: ReplogAppendsWait
           expr: max(replog_appends_waiting{namespace={{ $.Release.Namespace | quote }},pod=~"{{ include "replog.fullname" $ }}-.*"}) > 1000
           for: 5m

@@ -2222,6 +2222,7 @@ components:
               url: {type: string}
               status: {type: string, enum: [HEALTHY, SUSPECTED, UNHEALTHY]}
               lastContactMs: {type: integer, format: int64}
+              lag: {type: integer, format: int64, description: "The committed entries that a standby lacks, while it reports them"}
             additionalProperties: false
         discovery:
           type: object

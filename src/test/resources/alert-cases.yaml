@@ -105,3 +105,25 @@ tests:
     alert_rule_test:
       - {eval_time: 9m, alertname: ReplogCertificateExpires, exp_alerts: *expires}
       - {eval_time: 11m, alertname: ReplogCertificateExpires, exp_alerts: []}
+  - name: a standby stays behind, which another standby sees too, and then catches up
+    interval: 1m
+    input_series:
+      - series: replog_standby_lag{instance="a"}
+        values: 0x4 5000x20 3x5
+      - series: replog_standby_lag{instance="b"}
+        values: 0x4 5000x20 3x5
+      - series: replog_writable{instance="a"}
+        values: 1x31
+      - series: replog_writable{instance="b"}
+        values: 0x31
+    alert_rule_test:
+      - {eval_time: 14m, alertname: ReplogStandbyFallsBehind, exp_alerts: []}
+      - eval_time: 22m
+        alertname: ReplogStandbyFallsBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: A standby of replog does not catch up
+              description: It has been more than 1000 entries behind for ten minutes. In a takeover, appends wait until it has copied them. replog status names the standby.
+              runbook: docs/operations.md#a-standby-falls-behind
+      - {eval_time: 27m, alertname: ReplogStandbyFallsBehind, exp_alerts: []}

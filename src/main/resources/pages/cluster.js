@@ -54,7 +54,7 @@ export function nodes() {
   const found = new Map();
   const add = (id, node) => found.set(id, { id, self: id === own.node, ...found.get(id), ...node });
   for (const known of [own, lead]) {
-    for (const { node, url, status } of known?.masters ?? []) add(node, { role: 'STANDBY', status, url });
+    for (const { node, url, status, lag } of known?.masters ?? []) add(node, { role: 'STANDBY', status, url, lag });
   }
   if (own.active) add(own.active.node, { role: 'MASTER', status: 'UNHEALTHY', url: own.active.url });
   for (const [id, answer] of masters) if (answer === null && found.has(id)) add(id, { status: 'UNHEALTHY' });

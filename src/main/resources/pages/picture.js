@@ -114,7 +114,7 @@ function card(node) {
       h('strong', {}, one.word), h('span', {}, ` for ${duration(one.sinceMs)}: ${one.detail}`))),
     h('dl', { class: 'numbers' },
       fact('last', node.last === undefined ? '–' : String(node.last)),
-      node.role === 'SECONDARY' ? fact('lag', node.lag === undefined ? '–' : String(node.lag)) : null,
+      node.role !== 'MASTER' ? fact('lag', node.lag === undefined ? '–' : String(node.lag)) : null,
       node.epoch !== undefined && node.role !== 'SECONDARY' ? fact('epoch', String(node.epoch)) : null),
     faults && h('p', { class: 'injected' }, `Fault: ${faults}`),
     node.risk ? atRisk(node.risk) : null,

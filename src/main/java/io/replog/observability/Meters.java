@@ -26,6 +26,7 @@ public final class Meters {
   public static final String SECONDARY_VOTING = "replog.secondary.voting";
   public static final String SECONDARY_LAST_SEQUENCE = "replog.secondary.last.sequence";
   public static final String SECONDARY_LAG = "replog.secondary.lag";
+  public static final String STANDBY_LAG = "replog.standby.lag";
   public static final String SECONDARY_LAST_CONTACT = "replog.secondary.last.contact.seconds";
   public static final String SECONDARY_LEFT_BEHIND = "replog.secondary.left.behind";
   public static final String SECONDARY_TO_COPY = "replog.secondary.to.copy.bytes";

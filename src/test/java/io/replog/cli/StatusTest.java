@@ -251,6 +251,33 @@ class StatusTest {
   }
 
   @Test
+  void statusShowsTheLagOfEachStandbyAsTheActiveMasterKnowsIt() {
+    node.answers(
+            200,
+            JSON,
+            """
+            {"node":"m1","role":"STANDBY","lastSequence":2,"active":{"node":"m0"},
+             "masters":[{"node":"m0","status":"HEALTHY"},{"node":"m2","status":"HEALTHY"}]}\
+            """)
+        .answersTo(
+            "/nodes/m0/cluster",
+            200,
+            JSON,
+            """
+            {"node":"m0","role":"MASTER","masters":[{"node":"m1","lag":7},{"node":"m2","lag":4}]}\
+            """)
+        .answersTo(
+            "/nodes/m2/cluster",
+            200,
+            JSON,
+            "{\"node\":\"m2\",\"role\":\"STANDBY\",\"lastSequence\":5}");
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString())
+        .containsPattern("m1 +STANDBY +HEALTHY +2 +7 ")
+        .containsPattern("m2 +STANDBY +HEALTHY +5 +4 ");
+  }
+
+  @Test
   void statusOfAStandbyNamesTheActiveMaster() {
     node.answers(
             200,

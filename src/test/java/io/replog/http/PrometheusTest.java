@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.util.internal.ThreadExecutorMap;
+import io.replog.Records;
 import io.replog.core.AppendOutcome.Refused;
 import io.replog.core.AppendOutcome.Unknown;
 import io.replog.core.Condition;
@@ -122,6 +123,20 @@ class PrometheusTest {
             "replog_bad_signatures_total 3.0",
             "replog_log_sync_seconds_count 10",
             "replog_log_sync_seconds_sum 2.5");
+  }
+
+  @Test
+  void theSlowestStandbyGivesTheLag() {
+    assertThat(scrape().lines()).contains("replog_standby_lag 0.0");
+    var standbys =
+        List.of(
+            new ClusterView.Master("m1", "http://m1", NodeStatus.HEALTHY, 0L, 3L),
+            new ClusterView.Master("m2", "http://m2", NodeStatus.HEALTHY, 0L, 41L),
+            new ClusterView.Master("m3", "http://m3", NodeStatus.HEALTHY, 0L, null));
+    api.node.changeCluster(Records.with(api.node.cluster(), "masters", standbys));
+
+    assertThat(scrape().lines()).contains("replog_standby_lag 41.0");
+    assertThat(api.get("/cluster").body()).contains("\"lag\":41").doesNotContain("\"lag\":null");
   }
 
   @Test

@@ -75,7 +75,7 @@ final class StatusTable {
         view.role(),
         sick.status(view.node(), "HEALTHY"),
         or(view.lastSequence()),
-        view.role().equals("MASTER") ? "0" : "-",
+        view.role().equals("MASTER") ? "0" : standbyLag(view.node(), best),
         or(view.epoch()),
         diskProblem(view),
         self && active != null ? or(active.url()) : client.currentUrl());
@@ -93,7 +93,7 @@ final class StatusTable {
           or(active.url()));
     }
     for (ClusterView.NodeView master : view.masters()) {
-      masterRow(view, master, masters, sick, table);
+      masterRow(view, master, standbyLag(master.node(), best), masters, sick, table);
     }
     for (ClusterView.NodeView other : view.nodes()) {
       if (!other.node().equals(view.node())) {
@@ -315,6 +315,7 @@ final class StatusTable {
   private static void masterRow(
       ClusterView view,
       ClusterView.NodeView master,
+      String lag,
       List<ClusterView> answers,
       SickNodes sick,
       Table table) {
@@ -331,10 +332,18 @@ final class StatusTable {
             : sick.status(
                 own.node(), own.role().equals("MASTER") ? "HEALTHY" : or(master.status())),
         own != null ? or(own.lastSequence()) : "-",
-        "-",
+        lag,
         own != null ? or(own.epoch()) : "-",
         own != null ? diskProblem(own) : "-",
         or(master.url()));
+  }
+
+  private static String standbyLag(String node, ClusterView observer) {
+    return observer.masters().stream()
+        .filter(master -> master.node().equals(node))
+        .map(master -> or(master.lag()))
+        .findFirst()
+        .orElse("-");
   }
 
   /** Returns the nodes that believe that they lead, the newest epoch first. */

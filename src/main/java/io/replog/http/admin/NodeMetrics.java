@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -96,6 +97,14 @@ final class NodeMetrics {
     gauge(
         Meters.COPIES_MAJORITY, "Copies that form a majority", n -> ofQuorum(n, Quorum::majority));
     gauge(Meters.COPIES_AVAILABLE, "Copies that respond", n -> ofQuorum(n, Quorum::available));
+    gauge(
+        Meters.STANDBY_LAG,
+        "Committed entries that the slowest other standby lacks",
+        n ->
+            n.cluster().masters().stream()
+                .mapToLong(master -> Objects.requireNonNullElse(master.lag(), 0L))
+                .max()
+                .orElse(0));
     for (Condition.Kind kind : Condition.Kind.values()) {
       Gauge.builder(Meters.CONDITION, node, n -> toNumber(hasOwn(n.cluster(), kind)))
           .description("1 while this node has the condition")

@@ -56,9 +56,9 @@ public final class TransferWindow {
     return parts.isEmpty();
   }
 
-  /** Returns whether a part that is under way has this end. */
+  /** Returns whether the oldest part that is under way has this end. */
   public boolean awaits(long end) {
-    return parts.stream().anyMatch(part -> part.end() == end);
+    return !parts.isEmpty() && parts.getFirst().end() == end;
   }
 
   /** Returns for how long the oldest part has been under way, or 0 without one. */

@@ -269,7 +269,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
       }
 
       @Override
-      public void receiving() {
+      public void receiving(boolean isKeptChunk) {
         loop.execute(() -> role.receiving(peer));
       }
 

@@ -17,8 +17,10 @@ public interface PeerLinkHandler {
   /**
    * Called when another {@link #PROGRESS_BYTES} of a long message have arrived. The peer's
    * heartbeats wait behind that message, so this call is the only sign that the peer is alive.
+   *
+   * @param isKeptChunk whether the message is a {@link PeerMessage.KeptChunk}
    */
-  default void receiving() {}
+  default void receiving(boolean isKeptChunk) {}
 
   /** Called for every message from the peer. */
   void received(PeerMessage message);

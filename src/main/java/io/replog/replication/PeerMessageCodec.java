@@ -93,7 +93,7 @@ public final class PeerMessageCodec {
   private static final int ARCHIVE_REPORT = 35;
   private static final int KEPT_STATUS = 36;
   private static final int KEPT_REQUEST = 37;
-  private static final int KEPT_CHUNK = 38;
+  static final int KEPT_CHUNK = 38;
   private static final int HEALTH_REPORT = 39;
   private static final int CLOCK_REPORT = 40;
   private static final int STANDBY_LAG = 41;

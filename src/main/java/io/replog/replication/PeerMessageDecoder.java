@@ -21,7 +21,7 @@ public final class PeerMessageDecoder {
     void helloReceived();
 
     /** Called like {@link PeerLinkHandler#receiving}. */
-    default void receiving() {}
+    default void receiving(boolean isKeptChunk) {}
 
     /** Called for each message. */
     void received(PeerMessage message) throws MalformedMessageException;
@@ -121,7 +121,7 @@ public final class PeerMessageDecoder {
       body = null;
       sink.received(PeerMessageCodec.decode(ByteBuffer.wrap(target), true));
     } else if (filled % PeerLinkHandler.PROGRESS_BYTES < taken) {
-      sink.receiving();
+      sink.receiving(target[0] == PeerMessageCodec.KEPT_CHUNK);
     }
   }
 }

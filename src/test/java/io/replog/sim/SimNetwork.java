@@ -435,7 +435,7 @@ final class SimNetwork {
         busyUntilNanos = beginNanos + size * perByte;
         for (long part = PROGRESS_BYTES; part < size; part += PROGRESS_BYTES) {
           long waitNanos = beginNanos + part * perByte - clock.nowNanos();
-          clock.in(waitNanos, to.node.id(), "part", from.node.id(), this::partArrived);
+          clock.in(waitNanos, to.node.id(), "part", from.node.id(), () -> partArrived(message));
         }
       }
       long sentNanos = clock.nowNanos() + from.node.diskWaits().aheadNanos();
@@ -454,13 +454,13 @@ final class SimNetwork {
           () -> arrived(message));
     }
 
-    private void partArrived() {
+    private void partArrived(PeerMessage message) {
       PeerLinkHandler receiver = to.handler;
       if (!to.ended
           && receiver != null
           && to.isRunning()
           && !blocked(from.node.id(), to.node.id())) {
-        receiver.receiving();
+        receiver.receiving(message instanceof PeerMessage.KeptChunk);
       }
     }
 
@@ -474,7 +474,7 @@ final class SimNetwork {
         clock.note(message.hashCode());
         tap.arrived(from.node, from.incarnation, to.node, message);
         if (PeerMessageCodec.frames(message).remaining() > LONG_FRAMES_BYTES) {
-          receiver.receiving();
+          receiver.receiving(message instanceof PeerMessage.KeptChunk);
         }
         try {
           Optional.ofNullable(to.adapter.incoming(message)).ifPresent(receiver::received);

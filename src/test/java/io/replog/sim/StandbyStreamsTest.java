@@ -47,6 +47,22 @@ class StandbyStreamsTest {
     assertThat(entriesThatArriveSoon(40)).isLessThan(20);
   }
 
+  /** The standby then tries a takeover every second, which ends its subscription. */
+  @Test
+  void aStandbyFollowsCloselyWhileASecondaryHearsNoMaster() {
+    scenario.start();
+    scenario.converge();
+    var _ = standby.node().streams().followClosely();
+    scenario.cluster().cut(master, scenario.node("secondary-1"));
+    scenario.pass(Duration.ofSeconds(3));
+    int soon = 0;
+    for (int i = 0; i < 200; i++) {
+      scenario.commit(master, "m" + i);
+      soon += scenario.becomes(SOON, () -> standby.committed() == master.committed()) ? 1 : 0;
+    }
+    assertThat(soon).isGreaterThanOrEqualTo(190);
+  }
+
   private int entriesThatArriveSoon(int entries) {
     int soon = 0;
     for (int i = 0; i < entries; i++) {

@@ -62,8 +62,8 @@ public final class Standby extends NonLeadingPhase {
   }
 
   /**
-   * Copies the log more often than at each heartbeat, for as long as readers of streams wait and
-   * the source serves no subscription.
+   * Asks for news more often than at each heartbeat, while readers of streams wait and this standby
+   * has no subscription.
    */
   public void pollForReaders() {
     if (isPolling
@@ -104,7 +104,7 @@ public final class Standby extends NonLeadingPhase {
   public void onStatus(PeerSession session, ReplicaStatus status) {
     updateActiveMaster();
     if (isPolling) {
-      catchUp.advance();
+      catchUp.follow();
     }
     tryEagerly();
   }

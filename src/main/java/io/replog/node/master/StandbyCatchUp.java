@@ -89,20 +89,28 @@ final class StandbyCatchUp {
   /** Called at every heartbeat. */
   void tick() {
     watchSource();
+    follow();
+    PeerSession source = source();
+    ReplicaStatus status = source == null ? null : source.replicaStatus();
+    if (source != null && status != null) {
+      long lag = status.committedSequence() - context.localLog().lastSequence();
+      source.send(new StandbyLag(context.config().id(), Math.max(0, lag)));
+    }
+  }
+
+  /** Copies what the statuses show. At the end of the log, it subscribes or renews. */
+  void follow() {
     advance();
     PeerSession source = source();
     ReplicaStatus status = source == null ? null : source.replicaStatus();
     if (source == null || status == null) {
       subscription = null;
-      return;
-    }
-    long last = context.localLog().lastSequence();
-    source.send(
-        new StandbyLag(context.config().id(), Math.max(0, status.committedSequence() - last)));
-    if (step instanceof Step.Idle && isEqual(status) && source.can(Capability.SERVES_SUBSCRIBERS)) {
-      subscription = source;
+    } else if (step instanceof Step.Idle
+        && isEqual(status)
+        && source.can(Capability.SERVES_SUBSCRIBERS)) {
       // the link or the source's promise may be new
-      source.send(new Subscribe(last + 1, true));
+      source.send(new Subscribe(status.lastSequence() + 1, source == subscription));
+      subscription = source;
     }
   }
 
@@ -110,7 +118,7 @@ final class StandbyCatchUp {
    * Trims like the source. Starts to copy if a source has a different log, no request is pending,
    * and the disk has room.
    */
-  void advance() {
+  private void advance() {
     PeerSession source = source();
     ReplicaStatus status = source == null ? null : source.replicaStatus();
     storeSteps.tick();
@@ -218,7 +226,7 @@ final class StandbyCatchUp {
   /** Returns whether the standby learns of new entries only by asking. */
   boolean needsPolling() {
     PeerSession source = source();
-    return source != null && !source.can(Capability.SERVES_SUBSCRIBERS);
+    return subscription == null || source == null || !source.can(Capability.SERVES_SUBSCRIBERS);
   }
 
   /**

@@ -237,8 +237,8 @@ public final class PeerSession {
           }
 
           @Override
-          public void receiving() {
-            loop.execute(() -> onPartReceived(thisAttempt));
+          public void receiving(boolean isKeptChunk) {
+            loop.execute(() -> onPartReceived(thisAttempt, isKeptChunk));
           }
 
           @Override
@@ -280,19 +280,23 @@ public final class PeerSession {
     }
   }
 
-  private void onPartReceived(long linkAttempt) {
+  /** The part of a kept file keeps the link open, but like its whole chunk is no answer. */
+  private void onPartReceived(long linkAttempt, boolean isKeptChunk) {
     if (linkAttempt == attempt && !faults.shouldDrop(node)) {
       silentTicks = 0;
-      partsReceived++;
+
       silences.onHeard(loop.nanoTime());
       if (hasReported()) {
-        detector.answered(loop.nanoTime());
+        if (!isKeptChunk) {
+          partsReceived++;
+          detector.answered(loop.nanoTime());
+        }
         listener.onPartReceived(this);
       }
     }
   }
 
-  /** Counts the calls of {@link PeerLinkHandler#receiving}: grows while a long message arrives. */
+  /** Grows while a long part of the log arrives. */
   public long partsReceived() {
     return partsReceived;
   }

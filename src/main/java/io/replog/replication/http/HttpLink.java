@@ -72,10 +72,10 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
               }
 
               @Override
-              public void receiving() {
+              public void receiving(boolean isKeptChunk) {
                 PeerLinkHandler now = handler;
                 if (now != null && !ended.get()) {
-                  now.receiving();
+                  now.receiving(isKeptChunk);
                 }
               }
 

@@ -108,7 +108,7 @@ class ServerLinkTest {
     link.setHandler(
         new PeerLinkHandler() {
           @Override
-          public void receiving() {
+          public void receiving(boolean isKeptChunk) {
             parts.incrementAndGet();
           }
 

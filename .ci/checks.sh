@@ -117,7 +117,9 @@ check_packaging() {
   return $code
 }
 
-check_compose() { .ci/deployments compose; }
+check_compose() {
+  .ci/deployments compose && docker build --tag "$image" . && maven -f testcontainers -Ddocker "-Dreplog.image=$image" verify
+}
 
 check_skaffold() { .ci/deployments helm skaffold; }
 

@@ -129,6 +129,13 @@ prepare_jar() { maven -DskipTests package; }
 
 prepare_releases() { JAVA_HOME=$JAVA25_HOME src/build/released-jars; }
 
+# Some parts test the last commit, but their result is recorded for the files of the checkout.
+prepare_commit() {
+  local changes
+  changes=$(git status --porcelain) || return
+  [ -z "$changes" ] || { echo 'ci: this part tests the last commit, so commit your changes first' >&2 && return 1; }
+}
+
 prepare_clients() { src/build/outside-clients; }
 
 prepare_helm4() {
@@ -153,6 +160,7 @@ stop_cluster() {
 
 # Loads an image that has the jar of a release.
 load_release() { # VERSION TAG
+  JAVA_HOME=$JAVA25_HOME src/build/released-jars "$1" || return
   mkdir -p target/released-image && cp "target/released/$1.jar" target/released-image/previous.jar || return
   printf 'FROM %s\nCOPY previous.jar /opt/replog/replog.jar\n' $image >target/released-image/Dockerfile
   timeout 900 "$adapter" build target/released-image "replog:$2" && timeout 600 "$adapter" load "replog:$2"

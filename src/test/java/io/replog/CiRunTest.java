@@ -119,6 +119,9 @@ class CiRunTest {
     assertThat(run(1, ".ci/run")).contains("AIT is in two parts");
     write(".ci/parts.ini", TABLE + "gate = true");
     assertThat(run(1, ".ci/run")).contains("unknown setting 'gate = true'");
+    write(".ci/parts.ini", TABLE + "  NewIT");
+    write("src/test/java/io/replog/AContract.java", "@Tag(\"slow\")");
+    assertThat(run(1, ".ci/run")).contains("no part can name io.replog.AContract");
   }
 
   @Test

@@ -16,6 +16,7 @@ check() { # PART
 check_lint() {
   local code=0
   rm -rf target/error-prone # Maven would skip the sources that it has seen
+  mkdir -p target/classes target/test-classes # javac warns of a class path that does not exist yet
   start_in_background 0 lint_sources
   step '  compile' env -u JAVA25_HOME mvn -B -ntp test-compile && step '  Error Prone, tests' error_prone test || code=1
   step '  modules' modules || code=1

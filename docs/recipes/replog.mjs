@@ -30,21 +30,22 @@ export class Replog {
    */
   async append(message, key) {
     const body = { message, key, w: 'majority', j: true, timeoutMs: 10_000 };
-    const deadline = performance.now() + this.patienceMs;
+    const isLate = this.#startPatience();
     let entry = JSON.parse(await this.#send('/messages', 'application/json', JSON.stringify(body)));
-    const { sequence } = entry;
-    // a master that has forgotten the key refuses this repetition
-    const guarded = JSON.stringify({ ...body, expectedSequence: sequence });
-    while (!entry.satisfied && performance.now() < deadline) {
+    let { sequence } = entry;
+    while (!entry.satisfied && !isLate()) {
       this.#nextNode();
-      const again = await this.#send('/messages', 'application/json', guarded, deadline).then(JSON.parse, () => null);
-      if (again?.sequence !== sequence) break; // the read below decides
+      // a master that has forgotten the key refuses this repetition
+      const guarded = JSON.stringify({ ...body, expectedSequence: sequence });
+      const again = await this.#send('/messages', 'application/json', guarded, isLate).then(JSON.parse, () => ({}));
+      if (again.nextSequence < sequence) sequence = again.nextSequence; // the log ends before the message
+      else if (again.sequence !== sequence) break; // the read below decides
       entry = again;
     }
     if (entry.satisfied) return sequence;
     const path = `/messages?concern=majority&from=${sequence}&atLeast=${sequence}&limit=1&wait=10000`;
     try {
-      const committed = JSON.parse(await this.#send(path, 'application/x-ndjson', undefined, deadline));
+      const committed = JSON.parse(await this.#send(path, 'application/x-ndjson', undefined, isLate));
       if (committed.epoch === entry.epoch) return sequence;
       if (committed.key === key) throw new Error('an entry with its key has replaced it');
       return await this.append(message, key); // a new master has removed the message
@@ -76,10 +77,10 @@ export class Replog {
    * @param {string} path
    * @param {string} accept
    * @param {string} [body]
-   * @param {number} [deadline]
+   * @param {() => boolean} [isLate]
    * @returns {Promise<string>}
    */
-  async #send(path, accept, body, deadline = performance.now() + this.patienceMs) {
+  async #send(path, accept, body, isLate = this.#startPatience()) {
     for (let isInDoubt = false; ; isInDoubt = Boolean(body)) {
       const url = this.urls[0];
       try {
@@ -92,6 +93,7 @@ export class Replog {
         const { status } = response;
         const text = await response.text();
         if ([200, 201, 202].includes(status)) return text;
+        if ([412, 504].includes(status) && /"(sequence|nextSequence)":/.test(text)) return text;
         const mayPass = status >= 500 || [408, 421, 429, 499].includes(status);
         throw mayPass ? new Error(`${status} ${text}`) : new Refused(`${status} ${text}`);
       } catch (failure) {
@@ -99,9 +101,15 @@ export class Replog {
         if (failure instanceof Refused) throw failure;
         if (url === this.urls[0]) this.#nextNode(); // unless a parallel call has moved on
         await new Promise((resume) => setTimeout(resume, 500));
-        if (performance.now() > deadline) throw failure;
+        if (isLate()) throw failure;
       }
     }
+  }
+
+  /** @returns {() => boolean} whether the patience is over. The monotonic clock stands still while the machine sleeps */
+  #startPatience() {
+    const [monotonic, wall] = [performance.now(), Date.now()];
+    return () => Math.max(performance.now() - monotonic, Date.now() - wall) > this.patienceMs;
   }
 
   #nextNode() {

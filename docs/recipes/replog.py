@@ -18,7 +18,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 
@@ -42,25 +42,27 @@ class Replog:
     def append(self, message: str, key: str) -> int:
         """Returns the sequence of the committed message. After TimeoutError or Unknown, the log may have it."""
         body = {"message": message, "key": key, "w": "majority", "j": True, "timeoutMs": 10_000}
-        deadline = time.monotonic() + self.patience
+        is_late = self._start_patience()
         entry = json.loads(self._send("/messages", "application/json", json.dumps(body).encode()))
         sequence = int(entry["sequence"])
-        # a master that has forgotten the key refuses this repetition
-        guarded = json.dumps({**body, "expectedSequence": sequence}).encode()
-        with contextlib.suppress(Refused):
-            while not entry["satisfied"] and time.monotonic() < deadline:
+        with contextlib.suppress(Refused):  # the read below decides
+            while not entry.get("satisfied") and not is_late():
                 self._next_node()
-                again = json.loads(self._send("/messages", "application/json", guarded, deadline))
-                if again["sequence"] != sequence:
+                # a master that has forgotten the key refuses this repetition
+                guarded = json.dumps({**body, "expectedSequence": sequence}).encode()
+                again = json.loads(self._send("/messages", "application/json", guarded, is_late))
+                if again.get("nextSequence", sequence) < sequence:  # the log ends before the message
+                    sequence = int(again["nextSequence"])
+                elif again.get("sequence") != sequence:
                     break
                 entry = again
-        if entry["satisfied"]:
+        if entry.get("satisfied"):
             return sequence
         path = f"/messages?concern=majority&from={sequence}&atLeast={sequence}&limit=1&wait=10000"
         unknown = Unknown(f"the message had got the sequence {sequence}, and may be stored")
         try:
-            committed = json.loads(self._send(path, "application/x-ndjson", None, deadline))
-            if committed["epoch"] == entry["epoch"]:
+            committed = json.loads(self._send(path, "application/x-ndjson", None, is_late))
+            if committed["epoch"] == entry.get("epoch"):
                 return sequence
             if committed.get("key") != key:  # a new master has removed the message
                 return self.append(message, key)
@@ -80,8 +82,15 @@ class Replog:
                 cursor = record["cursor"]
                 yield record
 
-    def _send(self, path: str, accept: str, body: bytes | None = None, deadline: float = 0) -> bytes:
-        deadline = deadline or time.monotonic() + self.patience
+    def _start_patience(self) -> Callable[[], bool]:
+        """Returns whether the patience is over. The monotonic clock stands still while the machine sleeps."""
+        monotonic, wall = time.monotonic(), time.time()
+        return lambda: max(time.monotonic() - monotonic, time.time() - wall) > self.patience
+
+    def _send(
+        self, path: str, accept: str, body: bytes | None = None, is_late: Callable[[], bool] | None = None
+    ) -> bytes:
+        is_late = is_late or self._start_patience()
         refusal = Refused
         while True:
             request = urllib.request.Request(self.urls[0] + path, body, {**self.headers, "Accept": accept})
@@ -91,16 +100,20 @@ class Replog:
                 with opener.open(request, timeout=15) as response:
                     return bytes(response.read())
             except urllib.error.HTTPError as error:
-                with error:
-                    if error.code < 500 and error.code not in (408, 421, 429, 499):
-                        raise refusal(f"{error.code} {error.read().decode(errors='replace')}") from None
+                text = b""
+                with error, contextlib.suppress(OSError, http.client.HTTPException):  # then the status decides
+                    text = error.read()
+                if error.code in (412, 504) and (b'"sequence":' in text or b'"nextSequence":' in text):
+                    return text
+                if error.code < 500 and error.code not in (408, 421, 429, 499):
+                    raise refusal(f"{error.code} {text.decode(errors='replace')}") from None
                 failure = str(error)
             except (OSError, http.client.HTTPException) as error:
                 failure = str(error)
             refusal = Unknown if body else Refused
             self._next_node()
             time.sleep(0.5)
-            if time.monotonic() > deadline:
+            if is_late():
                 raise TimeoutError(f"{self.urls[-1]}: {failure}")
 
     def _next_node(self) -> None:

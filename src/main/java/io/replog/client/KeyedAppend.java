@@ -2,6 +2,7 @@ package io.replog.client;
 
 import io.replog.client.Retries.Kind;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ final class KeyedAppend {
   private @Nullable Transport recognizing;
 
   private boolean isKeyForgotten;
+  private boolean givesUp;
 
   /** When the caller's timeout began. */
   private long beganNanos;
@@ -65,6 +67,12 @@ final class KeyedAppend {
     this.onFailedAttempt = onFailedAttempt;
     this.onWaiting = onWaiting;
     this.call = retries.call(Kind.KEYED_WRITE);
+  }
+
+  /** Lets the append fail if the whole cluster stays silent, so that a producer can close. */
+  KeyedAppend givingUp() {
+    givesUp = append.timeout() == null;
+    return this;
   }
 
   Appended run(Precondition precondition) throws ClientException {
@@ -112,7 +120,7 @@ final class KeyedAppend {
   /**
    * Returns null after a failure, such as a proxy's timeout. The next attempt tells if it lasts.
    */
-  private @Nullable Appended awaitCopies(Transport node) {
+  private @Nullable Appended awaitCopies(Transport node) throws ClientException {
     try {
       // the open request of a certified append keeps a trim away from its entry
       Appended state = send(node, remaining(), entry == null || !entry.needsSignatures());
@@ -122,7 +130,9 @@ final class KeyedAppend {
       return state;
     } catch (ClientException e) {
       onFailedAttempt.accept(e);
-      if (e instanceof LostAnswerException) {
+      if (e.isFinal()) {
+        throw e;
+      } else if (e instanceof LostAnswerException) {
         retries.putLast(node.url());
       }
       return null;
@@ -136,10 +146,16 @@ final class KeyedAppend {
     Append request =
         new Append(
             append.messages(), append.w(), append.journal(), timeout, append.key(), expected);
-    Duration limit = append.timeout() == null ? null : timeout;
+    Duration limit =
+        isDirect() || append.timeout() == null
+            ? append.timeout()
+            : Objects.requireNonNull(remaining()).plus(SHORT_TIMEOUT);
     try {
       Appended answer =
-          retries.watch(node, mayRenew).send(at -> client.appendOnce(at, request, limit));
+          retries
+              .watch(node, mayRenew)
+              .givingUp(givesUp)
+              .send(at -> client.appendOnce(at, request, limit));
       client.onEpoch(answer.epoch());
       PendingEntry named = onNamed(answer.firstSequence(), answer.epoch());
       if (named != null) {

@@ -20,6 +20,7 @@ public final class LostAnswerException extends ClientException {
   static LostAnswerException unknown(String why) {
     var failure = new LostAnswerException("the outcome is unknown: " + why, null);
     failure.setFinal(true);
+    failure.setKeyUnreliable();
     return failure;
   }
 }

@@ -18,11 +18,17 @@ final class MasterWatch {
   /** A firewall may drop an idle connection silently. This outlasts the 60 s for a slow upload. */
   private static final int ROUNDS_TO_RENEWAL = 18;
 
+  private static final String ALL_SILENT = "no node has answered within the patience";
+
   private final ReplogClient client;
   private final List<URI> urls;
   private final Transport node;
   private final boolean mayRenew;
   private final Thread caller = Thread.currentThread();
+  private final Duration patience;
+  private final Moment began = Moment.now();
+  private long lastAnswerNanos = System.nanoTime();
+  private boolean givesUp;
   private long epoch;
   private int healthyRounds;
   private @Nullable Thread watcher;
@@ -32,12 +38,20 @@ final class MasterWatch {
   /**
    * @param mayRenew whether the request also ends after 90 s at a healthy master
    */
-  MasterWatch(ReplogClient client, List<URI> urls, Transport node, boolean mayRenew) {
+  MasterWatch(
+      ReplogClient client, List<URI> urls, Transport node, boolean mayRenew, Duration patience) {
+    this.patience = patience;
     this.client = client;
     this.urls = urls;
     this.node = node;
     this.mayRenew = mayRenew;
     this.epoch = client.epoch();
+  }
+
+  /** Sets whether the whole call fails once all URLs have been silent for the patience. */
+  MasterWatch givingUp(boolean other) {
+    givesUp = other;
+    return this;
   }
 
   /** Sends the request on the thread that has made this watch. */
@@ -47,6 +61,9 @@ final class MasterWatch {
       return request.sendTo(node);
     } catch (LostAnswerException e) {
       String reason = end();
+      if (ALL_SILENT.equals(reason)) {
+        throw LostAnswerException.unknown(ALL_SILENT);
+      }
       throw reason == null ? e : new LostAnswerException(node.url(), reason, null);
     } finally {
       timer.complete(true);
@@ -80,6 +97,10 @@ final class MasterWatch {
       healthyRounds = 0;
       boolean hasOther =
           urls.stream().anyMatch(url -> !url.equals(node.url()) && masterBehind(url) != null);
+      Duration silence = Duration.ofNanos(System.nanoTime() - lastAnswerNanos);
+      if (givesUp && silence.minus(client.limits().beyondTimeout()).compareTo(patience) > 0) {
+        return ALL_SILENT;
+      }
       // the other URL may lead to the same master, which has just woken up
       return hasOther && masterBehind(node.url()) == null ? "another master leads" : null;
     }
@@ -87,14 +108,24 @@ final class MasterWatch {
     if (epoch != 0 && own.epoch() > epoch) {
       return "another master leads"; // behind a load balancer, or after a restart of the machine
     }
+    if (epoch == 0
+        && client.limits().attempts() > 1
+        && !began.isOlderThan(patience.minus(INTERVAL))) {
+      return "the master may have changed"; // only once, because the client now knows an epoch
+    }
     epoch = own.epoch();
     return ++healthyRounds >= ROUNDS_TO_RENEWAL && mayRenew ? "the connection stays silent" : null;
   }
 
   private @Nullable ActiveNode masterBehind(URI url) {
     try {
-      return ActiveNode.behind(client.transport(url), PROBE_TIMEOUT);
+      ActiveNode master = ActiveNode.behind(client.transport(url), PROBE_TIMEOUT);
+      lastAnswerNanos = System.nanoTime();
+      return master;
+    } catch (LostAnswerException | UnreachableException silent) {
+      return null;
     } catch (ClientException noMaster) {
+      lastAnswerNanos = System.nanoTime();
       return null;
     }
   }

@@ -46,6 +46,7 @@ final class MessageBatches implements Producer.Target<String, Appended> {
     Append append = new Append(messages, options.w(), options.journal(), options.timeout(), key);
     Appended batch =
         new KeyedAppend(client, retries, append, failure -> hasFailed = true, waiting -> {})
+            .givingUp()
             .run(this::requireNoHole);
     hasFailed = false;
     answeredNanos = System.nanoTime();

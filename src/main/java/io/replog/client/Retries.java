@@ -106,7 +106,11 @@ final class Retries {
   }
 
   MasterWatch watch(Transport node, boolean mayRenew) {
-    return new MasterWatch(client, urls, node, mayRenew);
+    return new MasterWatch(client, urls, node, mayRenew, keyPatience());
+  }
+
+  private Duration keyPatience() {
+    return (failover == null ? Failover.DEFAULT : failover).patience();
   }
 
   Call call(Kind kind) {
@@ -127,7 +131,7 @@ final class Retries {
     private boolean isInDoubt;
 
     /** The start of the first attempt that may have stored the key of a keyed write. */
-    private @Nullable Long keyNanos;
+    private @Nullable Moment keySent;
 
     /** The node of the present attempt, until it has answered. */
     private @Nullable URI awaited;
@@ -152,7 +156,7 @@ final class Retries {
       List<URI> nodes = order.sort(urls);
       for (int index = 0; ; ) {
         URI node = nodes.get(index);
-        long beganNanos = System.nanoTime();
+        Moment began = Moment.now();
         try {
           awaited = node;
           T result = request.sendTo(client.transport(node));
@@ -166,8 +170,8 @@ final class Retries {
           if (e instanceof ProblemException) {
             client.onServed(node);
           }
-          if (kind == Kind.KEYED_WRITE && keyNanos == null && mayHaveSucceeded(e)) {
-            keyNanos = beganNanos;
+          if (kind == Kind.KEYED_WRITE && keySent == null && mayHaveSucceeded(e)) {
+            keySent = began;
           }
           // a node's refusal says more than the absence of another node
           if (!(cause instanceof ProblemException) || index == causeIndex || !wasNotSent(e)) {
@@ -216,7 +220,7 @@ final class Retries {
     /** Changes what protects the further attempts of a write from a duplicate. */
     void continueAs(Kind other) {
       kind = other;
-      keyNanos = null;
+      keySent = null;
     }
 
     /** Returns whether an earlier attempt of this write may have succeeded. */
@@ -224,12 +228,8 @@ final class Retries {
       return isInDoubt;
     }
 
-    private Duration keyPatience() {
-      return (failover == null ? Failover.DEFAULT : failover).patience();
-    }
-
     private boolean isKeyOlderThan(Duration age) {
-      return keyNanos != null && Duration.ofNanos(System.nanoTime() - keyNanos).compareTo(age) >= 0;
+      return keySent != null && keySent.isOlderThan(age);
     }
 
     private boolean isSilence(ClientException failure) {

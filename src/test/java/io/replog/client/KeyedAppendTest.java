@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -167,6 +170,50 @@ class KeyedAppendTest {
     assertThat(call.get()).isTrue();
     assertUnguarded(1);
     never.complete(null);
+  }
+
+  @Test
+  void aKeyAgesByEitherClock() {
+    Duration hour = Duration.ofHours(1);
+    Moment now = Moment.now();
+    assertThat(now.isOlderThan(hour)).isFalse();
+    assertThat(new Moment(now.nanos(), 0).isOlderThan(hour)).isTrue();
+    assertThat(new Moment(now.nanos() - hour.toNanos(), now.wallMillis()).isOlderThan(hour))
+        .isTrue();
+  }
+
+  @Tag("slow")
+  @Test
+  void theFirstAppendOfAClientLeavesAFrozenMasterBehindALoadBalancer() throws ClientException {
+    var never = new CompletableFuture<Void>();
+    node.answersOnce(never, 504, PROBLEM, "{}").answers(201, JSON, entry(7, 2, "k"));
+    Failover failover = new Failover(Duration.ofSeconds(60), List.of());
+    try (var fresh = new ReplogClient(node.url(), Limits.DEFAULT, Credentials.NONE, failover)) {
+      assertThat(fresh.append(APPEND).epoch()).isEqualTo(2);
+    }
+    never.complete(null);
+  }
+
+  @Tag("slow")
+  @Test
+  void atASilentClusterAProducerGivesUpButAnAppendKeepsItsTimeout() throws Exception {
+    Limits limits = new Limits(Duration.ofMinutes(1), Duration.ofMinutes(1), Duration.ZERO, 1);
+    try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        var hasty =
+            new ReplogClient(
+                URI.create("http://127.0.0.1:" + silent.getLocalPort()),
+                limits,
+                Credentials.NONE,
+                new Failover(Duration.ofSeconds(1), List.of()))) {
+      var append = new FutureTask<>(() -> hasty.append(APPEND.withTimeout(Duration.ofHours(1))));
+      Thread.startVirtualThread(append);
+      var producer = hasty.producer();
+      var _ = producer.send("m");
+
+      assertThat(catchThrowableOfType(ClientException.class, producer::close))
+          .matches(e -> e.isOutcomeUnknown() && e.isKeyUnreliable());
+      assertThat(append).isNotDone();
+    }
   }
 
   private static void leads(StubNode master, int epoch, int last) {

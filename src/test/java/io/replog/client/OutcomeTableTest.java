@@ -32,7 +32,9 @@ class OutcomeTableTest {
   private static void play(Json table, Json expected) throws Exception {
     Long requests = expected.number("requests");
     List<String> attempts = expected.texts("attempts");
-    Duration patience = requests == null ? Duration.ofMillis(100) : Duration.ofMinutes(1);
+    // the patience of an unanswered append includes its first attempt
+    long shortMillis = "unknown".equals(expected.text("error")) ? 3000 : 100;
+    Duration patience = requests == null ? Duration.ofMillis(shortMillis) : Duration.ofMinutes(1);
     try (Script script =
             new Script(attempts.stream().map(table.object("answers")::object).toList());
         ReplogClient client = new ReplogClient(script.url("/one"))) {

@@ -107,7 +107,8 @@ class RecipeProgramsIT {
     String entry = "{\"sequence\":%d,\"epoch\":%d,\"satisfied\":false}";
     for (String program : RECIPES.keySet()) {
       try (StubNode node = new StubNode()) {
-        node.answers(202, "application/json", entry.formatted(7, 1));
+        node.answers(504, "application/problem+json", entry.formatted(8, 1));
+        node.answers(412, "application/problem+json", "{\"nextSequence\":7}");
         node.answers(412, "application/problem+json", "{}");
         node.answers(200, "application/x-ndjson", entry.formatted(7, 2));
         node.answers(202, "application/json", entry.formatted(9, 2));
@@ -120,8 +121,8 @@ class RecipeProgramsIT {
         assertThat(output(program, "append")).isEqualTo("9\n");
         assertThat(node.requests())
             .map(request -> request.line().split(" ", 2)[0])
-            .containsExactly("POST", "POST", "GET", "POST", "POST", "GET", "GET");
-        assertThat(node.requests().get(1).body()).containsPattern("\"expectedSequence\": ?7");
+            .containsExactly("POST", "POST", "POST", "GET", "POST", "POST", "GET", "GET");
+        assertThat(node.requests().get(2).body()).containsPattern("\"expectedSequence\": ?7");
       }
     }
   }

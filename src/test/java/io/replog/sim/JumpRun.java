@@ -82,6 +82,7 @@ final class JumpRun {
     create("written", 1);
     create("read", 1);
     create("unused", 3600);
+    scenario.await("the streams", () -> master.node().streams().row("unused") != null);
     serve(millis(200, 1000));
 
     long jump = Duration.ofHours(random.nextBoolean() ? 8 : -8).toMillis();

@@ -240,6 +240,9 @@ public final class NamedStream {
               throw e;
             }
             createForAppend(contentType, call.isInDoubt());
+            if (!retries.currentUrl().equals(node.url())) {
+              throw ActiveNode.unavailable("Another node has created the stream"); // try that one
+            }
             return appendOnce(node, options, contentType, data);
           }
         });

@@ -24,7 +24,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
@@ -53,9 +55,9 @@ final class Transport implements AutoCloseable {
   private static final long HEARTBEAT_MILLIS = 10_000;
 
   /** A node allows the body of a request this long. */
-  private static final long MAX_UPLOAD_SECONDS = 60;
+  private static final Duration MAX_UPLOAD = Duration.ofSeconds(60);
 
-  private static final long SLOW_UPLOAD_BYTES_PER_SECOND = 8 << 10;
+  private static final long LONG_UPLOAD_BYTES = 1 << 20;
 
   /** The cause of a failure whose request was not sent, because the client was closed before. */
   static final class Closed extends Exception {}
@@ -112,7 +114,7 @@ final class Transport implements AutoCloseable {
       throw new LostAnswerException("the client is closed, so nothing was sent", new Closed());
     }
     if (timeout != null) {
-      request.timeout(timeout.plus(uploadTime(request)));
+      request.timeout(timeout);
     }
     Credentials used = credentials.get();
     HttpResponse<InputStream> response;
@@ -128,13 +130,6 @@ final class Transport implements AutoCloseable {
     return response.statusCode() == 401 && renewToken(used, response)
         ? sendOnce(request, credentials.get())
         : response;
-  }
-
-  /** The buffers of the system hide how far an upload is, so its size has to tell. */
-  private static Duration uploadTime(HttpRequest.Builder request) {
-    long bytes =
-        request.build().bodyPublisher().map(HttpRequest.BodyPublisher::contentLength).orElse(0L);
-    return Duration.ofSeconds(Math.min(bytes / SLOW_UPLOAD_BYTES_PER_SECOND, MAX_UPLOAD_SECONDS));
   }
 
   /** Returns whether the next handshake has another context. */
@@ -176,7 +171,7 @@ final class Transport implements AutoCloseable {
             : plain.copy().header("Authorization", "Bearer " + used.token());
     var body = HttpResponse.BodySubscribers.ofInputStream();
     try {
-      return http.send(request.build(), head -> body);
+      return exchange(request.build(), head -> body);
     } catch (HttpConnectTimeoutException e) {
       throw new UnreachableException(
           url, "no connection within " + connectTimeout.toSeconds() + " s" + atProxy(), e);
@@ -191,6 +186,49 @@ final class Transport implements AutoCloseable {
       body.getBody().thenAccept(Transport::close);
       Thread.currentThread().interrupt();
       throw new LostAnswerException(url, "interrupted", e);
+    }
+  }
+
+  /**
+   * Gives a long upload more time if its node answers another request shortly before the timeout.
+   * The buffers of the system hide the progress of the upload itself.
+   */
+  private HttpResponse<InputStream> exchange(
+      HttpRequest request, HttpResponse.BodyHandler<InputStream> body)
+      throws IOException, InterruptedException {
+    Duration timeout = request.timeout().orElse(null);
+    long bytes = request.bodyPublisher().map(HttpRequest.BodyPublisher::contentLength).orElse(0L);
+    if (timeout == null || bytes <= LONG_UPLOAD_BYTES) {
+      return http.send(request, body);
+    }
+    var longer =
+        HttpRequest.newBuilder(request, (name, value) -> true).timeout(timeout.plus(MAX_UPLOAD));
+    var response = http.sendAsync(longer.build(), body);
+    try {
+      try {
+        return response.get(timeout.minus(bodyTimeout).toMillis(), TimeUnit.MILLISECONDS);
+      } catch (TimeoutException slow) {
+        if (isSilent() && !response.isDone()) {
+          throw new HttpTimeoutException("the node is silent");
+        }
+        return response.get();
+      }
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+    } finally {
+      if (!response.isDone()) {
+        response.cancel(true);
+      }
+    }
+  }
+
+  private boolean isSilent() throws InterruptedException {
+    try {
+      HttpRequest probe = request("/health/liveness", "*/*").timeout(bodyTimeout).build();
+      close(http.send(probe, HttpResponse.BodyHandlers.ofInputStream()));
+      return false;
+    } catch (IOException noAnswer) {
+      return true;
     }
   }
 

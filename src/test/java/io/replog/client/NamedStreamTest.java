@@ -51,6 +51,16 @@ class NamedStreamTest {
   }
 
   @Test
+  void anAppendFollowsItsCreationToAnotherNode() throws ClientException {
+    try (StubNode other = new StubNode()) {
+      node.answers(404, PROBLEM, "{}").answers(504, PROBLEM, "{}");
+      other.answers(201, TYPE, "", END).answers(204, TYPE, "", END);
+      NamedStream both = client.stream("s", Failover.to(other.url()));
+      assertThat(both.appendWith(AppendOptions.NONE.withCreate(true), TYPE, DATA)).isEqualTo("9");
+    }
+  }
+
+  @Test
   void aNewHandleOrProducerWaitsForANodeThatHasServedItsClient() throws Exception {
     node.answers(204, TYPE, "", END);
     stream.append(TYPE, DATA);

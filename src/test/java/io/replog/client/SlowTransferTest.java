@@ -2,6 +2,7 @@ package io.replog.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -9,7 +10,9 @@ import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,21 +44,23 @@ class SlowTransferTest {
   }
 
   @Test
-  void aLongUploadDoesNotUseUpTheTimeoutOfItsAppend() throws Exception {
-    try (ServerSocket node = listen();
-        ReplogClient client = clientOf(node)) {
-      var append =
-          new FutureTask<>(
-              () ->
-                  client.append(
-                      Append.of("x".repeat(500_000)).withTimeout(Duration.ofMillis(100))));
-      Thread.startVirtualThread(append);
-      try (Socket socket = node.accept()) {
-        Thread.sleep(500);
-        RawRequest.read(socket.getInputStream());
-        write(socket, "HTTP/1.1 201 Created\r\nContent-Length: 14\r\n\r\n{\"sequence\":1}");
-        assertThat(append.get().lastSequence()).isOne();
-      }
+  void aLongUploadGetsMoreTimeOnlyAtANodeThatAnswers() throws Exception {
+    Append append = Append.of("x".repeat(1 << 20)).withTimeout(Duration.ofMillis(100));
+    try (StubNode node = new StubNode();
+        var client =
+            new ReplogClient(
+                node.url(),
+                new Limits(Duration.ofMinutes(1), Duration.ofMinutes(1), Duration.ZERO, 1))) {
+      var late = new CompletableFuture<Boolean>().completeOnTimeout(true, 2, TimeUnit.SECONDS);
+      node.answersTo("/health/liveness", 200, "application/json", "{}");
+      node.answersOnce(late, 201, "application/json", "{\"sequence\":1}");
+      assertThat(client.append(append).lastSequence()).isOne();
+    }
+    try (ServerSocket silent = listen();
+        ReplogClient client = clientOf(silent)) {
+      assertThatThrownBy(() -> client.append(append))
+          .isInstanceOf(LostAnswerException.class)
+          .hasRootCauseMessage("the node is silent");
     }
   }
 

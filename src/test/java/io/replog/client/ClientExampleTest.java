@@ -95,6 +95,8 @@ class ClientExampleTest {
 
   private static void run(String option, String path, String main) throws Exception {
     try (StubNode node = new StubNode()) {
+      // on a busy machine, the slow append makes the client ask for the active master
+      node.answersTo("/cluster", 403, "application/problem+json", "{}");
       node.answers(201, "application/json", "{\"sequence\":7,\"epoch\":1,\"satisfied\":true}");
       node.answers(
           200, "application/x-ndjson", "{\"sequence\":7,\"epoch\":1,\"message\":\"order 17\"}\n");
@@ -112,6 +114,7 @@ class ClientExampleTest {
 
       assertThat(example.waitFor()).isZero();
       assertThat(output).isEqualToNormalizingNewlines("7\n7 order 17\n");
+      node.requests().removeIf(request -> request.line().equals("GET /cluster"));
       assertThat(node.requests().getFirst().header("Idempotency-key")).isEqualTo("order-17");
       assertThat(node.requests().getFirst().body())
           .isEqualTo("{\"message\":\"order 17\",\"w\":\"majority\",\"timeoutMs\":5000}");

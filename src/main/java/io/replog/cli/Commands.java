@@ -38,7 +38,6 @@ import io.replog.config.NodeKind;
 import io.replog.config.NodeRunner;
 import io.replog.config.Spelling;
 import io.replog.observability.NonBlockingOutput;
-import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -250,8 +249,7 @@ public final class Commands {
   static int execute(CommandLine line, OutputStream out, boolean isPipe, List<String> arguments) {
     CheckedOutput checked = new CheckedOutput(out, isPipe, line.getErr());
     NonBlockingOutput buffer = runsNodes(arguments) ? nonBlocking(checked) : null;
-    OutputStream bytes = buffer == null ? new BufferedOutputStream(checked, 1 << 16) : buffer;
-    line.setOut(utf8(bytes, !isPipe && StandardStreams.isTerminal(1)));
+    line.setOut(utf8(buffer == null ? checked : buffer, !isPipe && StandardStreams.isTerminal(1)));
     int code = executeDecoded(line, arguments);
     line.getOut().flush();
     if (buffer != null) {

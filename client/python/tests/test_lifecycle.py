@@ -42,13 +42,23 @@ class Blocking(Test):
         self.raised(replog.ClientClosedError, client.append_message, "a")
         self.assertEqual((self.values(), self.node.read(self.name).closed), ([1], False))
 
+    def test_a_wrapped_exit_fails_only_its_job(self):
+        def handler(_):
+            raise ValueError("bad job") from SystemExit(2)
+
+        self.fill(self.name, 1)
+        worker = background((client := self.client()).work, "r", self.name, handler)
+        self.assertIn("attempt 1 has failed", self.await_warning("bad job"))
+        client.close()
+        worker.result(WAIT)
+
     def test_a_worker_ends_although_its_handler_wraps_the_interruption(self):
         def handler(_):
             raise RuntimeError("wrapped") from KeyboardInterrupt()
 
         self.fill(self.name, 1)
         self.assertIs(type(background(self.client().work, "r", self.name, handler).exception(WAIT)), KeyboardInterrupt)
-        self.assertEqual(self.warnings, [])
+        self.assertEqual([one for one in self.warnings if self.name in one], [])
 
 
 class Asyncio(Blocking):

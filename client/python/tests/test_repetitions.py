@@ -52,6 +52,16 @@ class Blocking(Test):
             self.assertIn(f"entry {sequence} ", str(error))
         self.assertEqual(self.copies(sequence), [sequence])
 
+    def test_a_committed_entry_meets_a_majority_also_after_a_wait_beyond_the_patience(self):
+        def late(request):
+            clock.return_value += 130
+            return lost_role(sequence, epoch)(request)
+
+        sequence, epoch = self.entry(self.name)
+        client = self.client(self.relay(first_then_node(late)).url)
+        with mock.patch("time.time", return_value=time.time()) as clock:
+            self.assertEqual([client.append_message(self.name, w="majority")], self.copies(sequence))
+
     def test_a_named_entry_that_is_rolled_back_is_stored_anew(self):
         for beyond_the_end in 0, 1, 5:
             sequence, epoch = self.entry("other")

@@ -2,7 +2,7 @@
 import type { Call, Cluster } from "./cluster.js";
 import { OutcomeUnknownError, type ReplogError, isRefusal, textOf } from "./errors.js";
 import { type Answer, documentOf, fromJson } from "./outcomes.js";
-import { sleep } from "./waits.js";
+import { sleep, stopwatch } from "./waits.js";
 
 interface Entry {
   sequence: number;
@@ -28,6 +28,7 @@ export class Repetitions {
   readonly #members: Members;
   /** Those that may be in the log. */
   readonly #entries = new Set<Entry>();
+  readonly #doubt: NonNullable<Call["doubt"]> = {};
   /** The next sequence, as of the last 412. */
   #next = Infinity;
 
@@ -39,7 +40,7 @@ export class Repetitions {
   /** The client's patience ends the loop. */
   async send(call: Call): Promise<{ status: number; sequence: number }> {
     const parse = (answer: Answer) => ({ status: answer.status, sequence: documentOf<Entry>(answer, "sequence").sequence });
-    const rules: Call = { ...call, doubt: {}, bodyAfter: (error) => this.#bodyAfter(error) };
+    const rules: Call = { ...call, doubt: this.#doubt, bodyAfter: (error) => this.#bodyAfter(error) };
     for (let isInDoubt = false; ; isInDoubt = true) {
       try {
         return await this.#cluster.send("POST", "/messages", { ...rules, body: this.#body(), isInDoubt }, parse);
@@ -49,7 +50,9 @@ export class Repetitions {
       }
       for (const entry of this.#entries) {
         if (entry.sequence >= this.#next) continue;
-        if (await this.#isReplaced(entry, call.signal)) this.#entries.delete(entry);
+        const fate = await this.#fate(entry, call.signal);
+        if (fate === "stored") return { status: 201, sequence: entry.sequence };
+        if (fate === "replaced") this.#entries.delete(entry);
         else await sleep(PAUSE_MS);
       }
     }
@@ -63,21 +66,26 @@ export class Repetitions {
   #bodyAfter(error: ReplogError): string {
     if (isRefusal(error, 504)) {
       const { sequence, epoch } = error.problem;
-      if (typeof sequence === "number" && typeof epoch === "number") this.#entries.add({ sequence, epoch });
+      const isKnown = [...this.#entries].some((one) => one.sequence === sequence && one.epoch === epoch);
+      if (typeof sequence === "number" && typeof epoch === "number" && !isKnown) {
+        this.#entries.add({ sequence, epoch });
+        this.#doubt.elapsedMs = stopwatch(); // the repetitions no longer depend on the key
+      }
     }
     return this.#body();
   }
 
-  /** Returns false while the sequence is not committed. Throws if its entry may be the message. */
-  async #isReplaced({ sequence, epoch }: Entry, signal?: AbortSignal): Promise<boolean> {
+  /** Returns nothing while the sequence is not committed. Throws if its entry leaves the outcome open. */
+  async #fate({ sequence, epoch }: Entry, signal?: AbortSignal): Promise<"stored" | "replaced" | undefined> {
     const call: Call = { query: { from: sequence, limit: 1, concern: "linearizable" }, headers: { Accept: "application/x-ndjson" }, lane: "reads", signal };
     const text = `the outcome is unknown: the master has forgotten the key, and entry ${sequence} may be the message`;
     const parse = ({ body }: Answer) => (body.length > 0 ? fromJson<Entry>(body) : undefined);
     const entry = await this.#cluster.send("GET", "/messages", call, parse).catch((cause: unknown) => {
       throw new OutcomeUnknownError(`${text}: ${textOf(cause)}`, undefined, undefined, { cause });
     });
-    if (entry?.sequence !== sequence) return false;
+    if (entry?.sequence !== sequence) return undefined;
+    if (entry.epoch === epoch && [1, "majority"].includes(this.#members.w)) return "stored";
     if (entry.epoch === epoch || entry.key === `${this.#members.key}`) throw new OutcomeUnknownError(text);
-    return true;
+    return "replaced";
   }
 }

@@ -62,7 +62,7 @@ class Request:
     is_repeatable: bool = True  # also after an attempt that may have succeeded
     is_in_doubt: bool = False  # an attempt of the call may have succeeded
     doubt: Stopwatch | None = None  # since the first such attempt began; a node remembers it only for a while
-    body_after: Callable[[ReplogError], bytes] | None = None  # returns the body for the attempt after a failure
+    body_after: Callable[["Request", ReplogError], bytes] | None = None  # returns the body of the next attempt
     timeout: float = 50  # longer than a node waits for a majority or its archive
     until: float = math.inf  # the deadline
     patience: float | None = None  # in place of the client's
@@ -183,7 +183,7 @@ class Cluster:
             failures += 1
             self._has_reached_node |= result.was_sent
             if request.body_after:
-                request.body = request.body_after(result.error)
+                request.body = request.body_after(request, result.error)
             # a refusal says more than a node's absence
             if result.was_sent or result.is_untrusted or cause is None or not cause.status:
                 cause = result.error

@@ -2,9 +2,9 @@
 
 import json
 import time
-from typing import Any
+from typing import Any, Literal
 
-from ._cluster import Cluster, Request
+from ._cluster import Cluster, Request, Stopwatch
 from ._errors import OutcomeUnknownError, ReplogError, describe, is_from_node
 from ._json import to_json
 
@@ -34,7 +34,10 @@ class Repetitions:
                     raise
                 following = error.problem["nextSequence"]
             for sequence, epoch in sorted(self._entries):
-                if sequence < following and await self._is_replaced(sequence, epoch, request.until):
+                fate = await self._fate(sequence, epoch, request.until) if sequence < following else None
+                if fate == "stored":
+                    return 201, sequence
+                if fate == "replaced":
                     self._entries.remove((sequence, epoch))
             self._expected = min([following, *(sequence for sequence, _ in self._entries)])
             if self._expected < following:
@@ -43,14 +46,16 @@ class Repetitions:
     def _body(self) -> bytes:
         return to_json({**self._members, "expectedSequence": self._expected} if self._entries else self._members)
 
-    def _body_after(self, error: ReplogError) -> bytes:
+    def _body_after(self, request: Request, error: ReplogError) -> bytes:
         if error.status == 504 and is_from_node(error.problem) and {"sequence", "epoch"} <= error.problem.keys():
-            self._entries.add((error.problem["sequence"], error.problem["epoch"]))
+            if (entry := (error.problem["sequence"], error.problem["epoch"])) not in self._entries:
+                self._entries.add(entry)
+                request.doubt = Stopwatch()  # the repetitions no longer depend on the key
             self._expected = min(self._entries)[0]
         return self._body()
 
-    async def _is_replaced(self, sequence: int, epoch: int, end: float) -> bool:
-        """Returns False while the sequence is not committed. Raises if its entry may be the message."""
+    async def _fate(self, sequence: int, epoch: int, end: float) -> Literal["stored", "replaced"] | None:
+        """Returns None while the sequence is not committed. Raises if its entry leaves the outcome open."""
         query: dict[str, str | int] = {"from": sequence, "limit": 1, "concern": "linearizable"}
         request = Request("GET", "/messages", query, {"Accept": "application/x-ndjson"}, until=end)
         text = f"the outcome is unknown: the master has forgotten the key, and entry {sequence} may be the message"
@@ -59,7 +64,9 @@ class Repetitions:
         except Exception as error:  # also of the user's token function
             raise OutcomeUnknownError(f"{text}: {describe(error)}") from error
         if entry.get("sequence") != sequence:
-            return False
+            return None
+        if entry.get("epoch") == epoch and self._members["w"] in (1, "majority"):
+            return "stored"
         if entry.get("epoch") == epoch or entry.get("key") == self._members["key"]:
             raise OutcomeUnknownError(text)
-        return True
+        return "replaced"

@@ -144,7 +144,7 @@ class _Attempt:
         try:
             await result
         except Exception as error:
-            if isinstance(error.__cause__, KeyboardInterrupt | SystemExit):  # the handler has wrapped a signal
+            if isinstance(error.__cause__, KeyboardInterrupt):  # the handler has wrapped a signal
                 raise error.__cause__ from None
             return error
         finally:

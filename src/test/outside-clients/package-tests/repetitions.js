@@ -58,6 +58,14 @@ test("a named entry whose key is forgotten is not stored again", async (t) => {
   assert.deepEqual(await copies(text, sequence), [sequence]);
 });
 
+test("a committed entry meets a majority, also after a wait beyond the patience", async (t) => {
+  let now = Date.now();
+  t.mock.method(Date, "now", () => now);
+  const { sequence, epoch } = await entry("late");
+  const { url } = await relay(t, (_, count) => (count === 1 ? ((now += 130_000), lostRole(sequence, epoch)) : undefined));
+  assert.deepEqual([await connect({ urls: url }).appendMessage("late", { w: "majority" })], await copies("late", sequence));
+});
+
 test("a named entry that is rolled back is stored anew", async (t) => {
   for (const beyondTheEnd of [0, 1, 5]) {
     const { sequence, epoch } = await entry("other");

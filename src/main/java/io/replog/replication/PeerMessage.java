@@ -157,8 +157,10 @@ public sealed interface PeerMessage {
    *
    * @param isRenewal true if a copy that waits at this sequence may go on, so that no part is sent
    *     twice
+   * @param hasReaders whether readers of streams have lately waited on the standby
    */
-  record Subscribe(long fromSequence, boolean isRenewal) implements ToSecondary {
+  record Subscribe(long fromSequence, boolean isRenewal, boolean hasReaders)
+      implements ToSecondary {
     @Override
     public PeerFeature feature() {
       return PeerFeature.SUBSCRIPTION;

@@ -213,7 +213,8 @@ public final class PeerMessageCodec {
           out.type(CONFIGURE).masterEpoch(m.mastership()).membership(m.membership());
       case HashRequest m -> out.type(HASH_REQUEST).number(m.sequence());
       case FetchRequest m -> out.type(FETCH_REQUEST).number(m.fromSequence());
-      case Subscribe m -> out.type(SUBSCRIBE).number(m.fromSequence()).flag(m.isRenewal());
+      case Subscribe m ->
+          out.type(SUBSCRIBE).number(m.fromSequence()).flag(m.isRenewal()).flag(m.hasReaders());
       case StandbyLag m -> out.type(STANDBY_LAG).text(m.node()).number(m.entries());
       case StepDown m -> out.type(STEP_DOWN).masterEpoch(m.mastership());
       case ResetStoreId m ->
@@ -356,7 +357,7 @@ public final class PeerMessageCodec {
       case CONFIGURE -> new Configure(fields.masterEpoch(), fields.membership());
       case HASH_REQUEST -> new HashRequest(fields.number());
       case FETCH_REQUEST -> new FetchRequest(fields.number());
-      case SUBSCRIBE -> new Subscribe(fields.number(), fields.flag());
+      case SUBSCRIBE -> new Subscribe(fields.number(), fields.flag(), fields.flag());
       case STANDBY_LAG -> new StandbyLag(fields.text(), fields.number());
       case STEP_DOWN -> new StepDown(fields.masterEpoch());
       case RESET_STORE_ID -> new ResetStoreId(fields.masterEpoch(), fields.id(), fields.text());

@@ -106,9 +106,10 @@ class DistanceTest {
     for (int i = 0; i < 400; i++) {
       far.run.appendLater(far.master, far.nextMessage(), null);
       far.run.pass(period);
-      if (i > 50) {
+      if (i > 50) { // a round trip, and the source's pause
+
         assertThat(period.multipliedBy(far.master.committed() - far.standby.mirror().last()))
-            .isLessThan(Duration.ofMillis(70));
+            .isLessThan(Duration.ofMillis(70 + 84));
       }
     }
     assertThat(far.bytesTo(far.standby, FetchResponse.class)).isLessThan(480L * MESSAGE_BYTES);
@@ -220,6 +221,23 @@ class DistanceTest {
     assertThat(far.run.becomes(Duration.ofSeconds(15), () -> far.standby.activeEpoch() > 0))
         .isNotEqualTo(keepsRole);
     assertThat(far.master.committed()).isEqualTo(keepsRole ? 2 : 1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 10, 30", "true, 90, 220"})
+  void manySmallAppendsReachAStandbyInFewParts(boolean hasReader, int least, int most) {
+    var far = new DistantCluster(2, 2).start();
+    far.run.keepAppending(Duration.ofMillis(2));
+    var reader = far.standby.node().streams().followClosely();
+    if (!hasReader) {
+      reader.close();
+    }
+    far.run.pass(Duration.ofSeconds(hasReader ? 1 : 11));
+    far.sent.clear();
+
+    far.run.pass(Duration.ofSeconds(1));
+
+    assertThat(far.sentTo(far.standby, FetchResponse.class)).hasSizeBetween(least, most);
   }
 
   @Test

@@ -23,6 +23,7 @@ class StandbyStreamsTest {
   void aStandbyFollowsCloselyBesideADelayedSecondary() {
     scenario.start();
     scenario.converge();
+    var _ = standby.node().streams().followClosely();
     for (SimNode delayed : scenario.cluster().secondaries()) {
       delayed.switchFaults(Records.with(Faults.NONE, "delay", Duration.ofSeconds(1)));
       assertThat(entriesThatArriveSoon(20)).isGreaterThanOrEqualTo(17);

@@ -66,10 +66,11 @@ public final class Standby extends NonLeadingPhase {
    * has no subscription.
    */
   public void pollForReaders() {
-    if (isPolling
-        || phases().phase() != this
-        || !context().localLog().streams().hasReaders()
-        || !catchUp.needsPolling()) {
+    if (phases().phase() != this || !context().localLog().streams().hasReaders()) {
+      return;
+    }
+    catchUp.onReaderWaits();
+    if (isPolling || !catchUp.needsPolling()) {
       return;
     }
     isPolling = true;

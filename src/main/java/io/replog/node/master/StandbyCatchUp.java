@@ -41,6 +41,9 @@ import org.slf4j.LoggerFactory;
 final class StandbyCatchUp {
   private static final Logger LOG = LoggerFactory.getLogger(StandbyCatchUp.class);
 
+  /** A read waits only for a moment, but the next one is likely to follow. */
+  private static final int HEARTBEATS_TO_EXPECT_READERS = 40;
+
   private sealed interface Step {
     record Idle() implements Step {}
 
@@ -72,6 +75,7 @@ final class StandbyCatchUp {
   /** The end of the local log when it asked the source whether a part was lost; else -1. */
   private long probedSequence = -1;
 
+  private int heartbeatsWithReaders;
   private long requestedAtNanos;
   private long partsReceived;
 
@@ -88,6 +92,9 @@ final class StandbyCatchUp {
 
   /** Called at every heartbeat. */
   void tick() {
+    if (heartbeatsWithReaders > 0 && --heartbeatsWithReaders == 0) {
+      renewSubscription();
+    }
     watchSource();
     follow();
     PeerSession source = source();
@@ -95,6 +102,15 @@ final class StandbyCatchUp {
     if (source != null && status != null) {
       long lag = status.committedSequence() - context.localLog().lastSequence();
       source.send(new StandbyLag(context.config().id(), Math.max(0, lag)));
+    }
+  }
+
+  /** Asks the source for shorter pauses. */
+  void onReaderWaits() {
+    boolean isFirst = heartbeatsWithReaders == 0;
+    heartbeatsWithReaders = HEARTBEATS_TO_EXPECT_READERS;
+    if (isFirst) {
+      renewSubscription();
     }
   }
 
@@ -109,7 +125,7 @@ final class StandbyCatchUp {
         && isEqual(status)
         && source.can(Capability.SERVES_SUBSCRIBERS)) {
       // the link or the source's promise may be new
-      source.send(new Subscribe(status.lastSequence() + 1, source == subscription));
+      source.send(subscribe(source == subscription));
       subscription = source;
     }
   }
@@ -151,6 +167,17 @@ final class StandbyCatchUp {
     // The entry before the source's first one is the lowest that can be compared.
     long low = Math.max(floor, status.start().before() - 1);
     compare(source, status, PrefixSearch.fromEnd(low, high, floor));
+  }
+
+  private void renewSubscription() {
+    if (subscription != null) {
+      subscription.send(subscribe(true));
+    }
+  }
+
+  private Subscribe subscribe(boolean isRenewal) {
+    return new Subscribe(
+        context.localLog().lastSequence() + 1, isRenewal, heartbeatsWithReaders > 0);
   }
 
   private void watchSource() {
@@ -356,7 +383,7 @@ final class StandbyCatchUp {
     probedSequence = -1;
     subscription = source.can(Capability.SERVES_SUBSCRIBERS) ? source : null;
     long from = context.localLog().lastSequence() + 1;
-    source.send(subscription == null ? new FetchRequest(from) : new Subscribe(from, false));
+    source.send(subscription == null ? new FetchRequest(from) : subscribe(false));
   }
 
   /** Returns the epoch of the local entry after a sequence. */

@@ -5,6 +5,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.replication.PeerMessage.FetchResponse;
+import io.replog.replication.PeerMessage.Subscribe;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogRead;
@@ -25,11 +26,7 @@ import org.slf4j.LoggerFactory;
 final class LogFeed {
   private static final Logger LOG = LoggerFactory.getLogger(LogFeed.class);
 
-  /**
-   * A subscriber gets news at once, but a stream of small appends only in one part for each pause.
-   * Each part costs it an fsync.
-   */
-  private static final Duration PAUSE = Duration.ofMillis(10);
+  private static final Duration PAUSE_WITH_READERS = Duration.ofMillis(10);
 
   private final NodeConfig config;
   private final NodeLoop loop;
@@ -41,6 +38,7 @@ final class LogFeed {
   private long next;
   private long sentCommitted;
   private boolean isSubscribed;
+  private boolean hasReaders;
 
   private NodeLoop.@Nullable Timer pause;
 
@@ -54,10 +52,16 @@ final class LogFeed {
     this.window = new TransferWindow(config.batchBytes(), config.replication().inFlightBytes());
   }
 
-  void onSubscribe(long from, boolean isRenewal) {
-    if (!(isRenewal && isSubscribed && from == requested)) {
+  void onSubscribe(Subscribe request) {
+    boolean hadReaders = hasReaders;
+    hasReaders = request.hasReaders();
+    if (!(request.isRenewal() && isSubscribed && request.fromSequence() == requested)) {
       isSubscribed = true;
-      beginAt(from);
+      beginAt(request.fromSequence());
+    }
+    if (hasReaders && !hadReaders && pause != null) {
+      pause.cancel();
+      endPause();
     }
   }
 
@@ -143,11 +147,20 @@ final class LogFeed {
       next = read.lastSequence() + 1;
       window.sent(next, frames.remaining(), loop.nanoTime());
       if (isSubscribed && pause == null && !hasEntries()) {
-        pause = loop.schedule(PAUSE, this::endPause);
+        beginPause();
       }
     }
     sentCommitted = localLog.committedSequence();
     role.send(peer, new FetchResponse(from, frames, role.replicaStatus(peer)));
+  }
+
+  /**
+   * A subscriber gets news at once, but a stream of small appends only in one part for each pause.
+   * Each part costs it an fsync.
+   */
+  private void beginPause() {
+    Duration time = hasReaders ? PAUSE_WITH_READERS : config.detection().heartbeat().dividedBy(3);
+    pause = loop.schedule(time, this::endPause);
   }
 
   private void endPause() {

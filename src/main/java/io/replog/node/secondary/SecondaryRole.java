@@ -299,8 +299,7 @@ public final class SecondaryRole {
       case ClockReport report -> localLog.epochClocks().learn(report);
       case HashRequest request -> send(peer, statusReporter.hash(request));
       case FetchRequest request -> feedOf(peer).onFetch(request.fromSequence());
-      case Subscribe request ->
-          feedOf(peer).onSubscribe(request.fromSequence(), request.isRenewal());
+      case Subscribe request -> feedOf(peer).onSubscribe(request);
       case StandbyLag lag -> {
         if (lag.node().equals(peer.node()) && !isOfOtherCluster(peer)) {
           peers.except(peer).forEach(other -> send(other, lag));

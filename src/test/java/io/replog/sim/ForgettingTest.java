@@ -37,7 +37,7 @@ class ForgettingTest {
   void theInvariantsHoldUnderFaults() {
     Set<String> met = new TreeSet<>();
     List<String> failed = new ArrayList<>();
-    for (int seed = 1; seed <= Integer.getInteger("forgetting.seeds", 5); seed++) {
+    for (int seed = 1; seed <= Integer.getInteger("forgetting.seeds", 9); seed++) {
       ForgettingRun random = new ForgettingRun(seed);
       Violation found = random.run();
       if (found != null) {

@@ -130,7 +130,7 @@ final class KeyedAppend {
       return state;
     } catch (ClientException e) {
       onFailedAttempt.accept(e);
-      if (e.isFinal()) {
+      if (e.isFinal() || retries.isSingleAttempt()) {
         throw e;
       } else if (e instanceof LostAnswerException) {
         retries.putLast(node.url());

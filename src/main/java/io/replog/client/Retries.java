@@ -105,8 +105,13 @@ final class Retries {
     order.putLast(silent);
   }
 
+  /** Returns whether the caller has asked for one attempt, and so for the first failure. */
+  boolean isSingleAttempt() {
+    return failover == null && client.limits().attempts() == 1;
+  }
+
   MasterWatch watch(Transport node, boolean mayRenew) {
-    return new MasterWatch(client, urls, node, mayRenew, keyPatience());
+    return new MasterWatch(client, urls, node, mayRenew && !isSingleAttempt(), keyPatience());
   }
 
   private Duration keyPatience() {

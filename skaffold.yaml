@@ -1,4 +1,4 @@
-# `skaffold dev` runs the working tree in the namespace replog-dev, and follows its changes (docs/operate/kubernetes.md).
+# `skaffold dev` runs the working tree in the namespace replog-dev, and follows its changes (docs/start/kubernetes.md).
 apiVersion: skaffold/v4beta13
 kind: Config
 metadata:

@@ -1,11 +1,10 @@
 """The part `basic`: an installation with the default values, its rights, and its first changes."""
 
-import re
-import socket
 import threading
 import time
 
-from .cluster import CHART, MASTER, RELEASE, SECONDARIES, Broken, Cluster, Failed, Json, Skipped, extract, run, until
+from .cluster import MASTER, RELEASE, SECONDARIES, Broken, Cluster, Failed, Json, Skipped, run, until
+from .first_hour import append_and_look, forwarded
 from .load import Load
 from .shared import new_namespace, nodes
 
@@ -31,18 +30,9 @@ def helm_test(cluster: Cluster, load: Load) -> None:
 
 
 def readme(cluster: Cluster, load: Load, ready: str = "1/1") -> None:
-    """the lines of docs/operate/kubernetes.md happen as printed"""
-    text = (CHART.parent.parent / "docs/operate/kubernetes.md").read_text()
-    block = extract(r"(?ms)^```sh kubernetes\n(.*?)^```$", text)
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = str(free.getsockname()[1])
-    here = block.replace("-n replog", f"-n {cluster.namespace}").replace("localhost:8080", f"localhost:{port}")
-    here = here.replace("8080:8080", f"{port}:8080")
-    seen = run("bash", "-euc", "trap 'kill $(jobs -p) 2>/dev/null' EXIT\n" + here, seconds=180)
-    for expected in ('"satisfied":true', '"hello"', "READ_WRITE", "secondary-1 SECONDARY HEALTHY", "\nhello\n", ready):
-        if expected not in re.sub(" +", " ", seen):  # the gaps of a table depend on the length of the pods' addresses
-            raise Failed(f"{expected!r} is not in what the lines print:\n{seen}")
+    """the README's port-forward, append and read, and the first commands in the pods, happen as printed"""
+    with forwarded(cluster) as paste:
+        append_and_look(paste, ready)
 
 
 def image(cluster: Cluster, load: Load) -> None:

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Optional
 
-from . import basic, disks, machines, operator, platforms, pods, production, recovery
+from . import basic, disks, first_hour, machines, operator, platforms, pods, production, recovery
 from .cluster import Cluster
 from .load import Load
 
@@ -49,6 +49,7 @@ STEPS: dict[Step, list[Step]] = {
     recovery.copied: [],
     operator.operator: [],
     operator.operator_production: [],
+    first_hour.first_hour: [],
     platforms.same_objects: [],
     platforms.wrong_claims: [],
     platforms.quota: [],
@@ -66,7 +67,7 @@ PARTS: dict[str, list[Step]] = {
     "recovery": [recovery.recover_secondary, recovery.copied],
     "operator": [operator.helm4, operator.operator],
     "operator-production": [operator.operator_production],
-    "platforms": [platforms.same_objects, platforms.wrong_claims, platforms.quota, platforms.subchart, platforms.applied],
+    "platforms": [first_hour.first_hour, platforms.same_objects, platforms.wrong_claims, platforms.quota, platforms.subchart, platforms.applied],
 }
 GATE = ("basic", "production")
 # what these steps need of the adapter

@@ -1,5 +1,6 @@
 package io.replog.cli;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -19,6 +20,7 @@ class DocumentedCommandsTest {
   private static final Pattern REPLOG =
       Pattern.compile("(?m)^[ $]*(?:\\w+=\\S+ )*\\./replog ([^#|&;<>\\\\\n]+)");
   private static final Pattern WORD = Pattern.compile("'[^']*'|\"[^\"]*\"|\\S+");
+  private static final Path FIRST_HOUR = Path.of("docs/start/kubernetes.md");
 
   @Test
   void theProgramAcceptsEveryCommand() throws IOException {
@@ -56,6 +58,39 @@ class DocumentedCommandsTest {
         assertThat(table).contains(page.getFileName() + ")");
       }
     }
+  }
+
+  @Test
+  void theReadmeInstallsWithTheLinesOfTheFirstHour() throws IOException {
+    String readme = Files.readString(Path.of("README.md"));
+    String page = Files.readString(FIRST_HOUR);
+    assertThat(block(readme, "kubernetes"))
+        .isEqualTo(
+            Stream.of("image", "kind", "install", "forward", "append")
+                .map(name -> block(page, name))
+                .collect(joining()));
+    assertThat(readme).contains("minikube", "Skaffold", "](docs/start/kubernetes.md)");
+  }
+
+  @Test
+  void theStepOnKubernetesNamesEveryBlockOfTheFirstHourWithHelmKubectlOrCurl() throws IOException {
+    String step = Files.readString(Path.of("k8s/steps/first_hour.py"));
+    assertThat(BLOCK.matcher(Files.readString(FIRST_HOUR)).results().map(MatchResult::group))
+        .filteredOn(block -> block.matches("(?s).*\\b(helm|kubectl|curl) .*"))
+        .map(block -> block.substring(0, block.indexOf('\n')).replace("```sh ", ""))
+        .isNotEmpty()
+        .doesNotHaveDuplicates()
+        .allSatisfy(
+            name -> assertThat(step).containsPattern("(paste\\(|PAGE, )\"(sh )?" + name + "\""));
+  }
+
+  private static String block(String page, String name) {
+    return Pattern.compile("(?ms)^```sh " + name + "\n(.*?)^```$")
+        .matcher(page)
+        .results()
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("no block has the name " + name))
+        .group(1);
   }
 
   private static String code(Path page) throws IOException {

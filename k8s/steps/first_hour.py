@@ -61,7 +61,7 @@ def forwarded(cluster: Cluster) -> Iterator[Paste]:
 
 
 def append_and_look(paste: Paste, ready: str) -> None:
-    expect(paste("append"), '"w":3,.*"satisfied":true', r'"messages":\[.*"hello"\]')
+    expect(paste("append"), '"w":"all",.*"satisfied":true(.*"stored":true){3}', r'"messages":\[.*"hello"\]')
     expect(paste("look"), f"replog-secondary-1 +{ready} ", "READ_WRITE", "secondary-1 +SECONDARY +HEALTHY", "\nhello\n")
 
 

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from harness import HOME, Cluster, java
+from harness import HOME, Cluster, java, view
 from turns import Figures
 
 MESSAGE = "########".ljust(100, "x")
@@ -86,6 +86,21 @@ class Replog(System):
         command = [java(), "-cp", f"{self.home}/target/replog.jar", f"{HOME}/bench/Produce.java"]
         return self.stack.enter_context(subprocess.Popen(
             [*command, f"http://127.0.0.1:{self.ports[0]}"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+
+
+class WithStandby(Replog):
+    def __init__(self, stack: contextlib.ExitStack, client: Path, home: Path) -> None:
+        super().__init__(stack, client, home)
+        self.standby = Cluster(stack, size=1).ports[0]
+        self.spawn(home / "replog", "master", "--id", "master-1", "--port", self.standby, "--data", self.data / "standby",
+                   "--secondaries", ",".join(f"http://127.0.0.1:{port}" for port in self.ports[1:]))
+        self.wait_for("the standby", lambda: view(self.standby)["role"] == "STANDBY")
+
+    def run(self, load: str, seconds: float) -> Any:
+        """Waits for the standby's copy, so that the processor time includes all of it."""
+        result, last = super().run(load, seconds), view(self.ports[0])["lastSequence"]
+        self.wait_for("the standby", lambda: view(self.standby)["lastSequence"] >= last, 0.05)
+        return result
 
 
 class Redis(System):

@@ -23,9 +23,12 @@ def written_bytes(directory: Path) -> int:
     return 512 * int(statistics.read_text().split()[6])
 
 
-def mount(stack: contextlib.ExitStack) -> Path:
+def mount(stack: contextlib.ExitStack, in_memory: bool = False) -> Path:
     """Returns an empty ext4 with a journal, which ends with the stack."""
     home = scratch(stack)
+    if in_memory:
+        run("mount", "-t", "tmpfs", "-o", "size=2G,mode=700", "tmpfs", home)
+        stack.callback(run, "umount", "--lazy", home)  # the kernel frees the loop device a little later
     image, directory = home / "image", home / "mounted"
     directory.mkdir()
     run("truncate", "-s", "64G", image)

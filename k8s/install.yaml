@@ -319,6 +319,7 @@ metadata:
     app.kubernetes.io/component: master
 spec:
   replicas: 1
+  progressDeadlineSeconds: 14400
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -333,7 +334,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "48833f5eea"
+        replog.io/template: "9e6cb1edda"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -449,7 +450,7 @@ spec:
               port: http
             periodSeconds: 1
             timeoutSeconds: 5
-            failureThreshold: 600
+            failureThreshold: 10800
           livenessProbe:
             httpGet:
               path: /health/liveness
@@ -615,7 +616,7 @@ spec:
               port: http
             periodSeconds: 1
             timeoutSeconds: 5
-            failureThreshold: 600
+            failureThreshold: 10800
           livenessProbe:
             httpGet:
               path: /health/liveness

@@ -5,7 +5,7 @@ nameOverride: ""
 # -- Replaces the release and chart name in the names of all objects. The chart cuts either prefix to 40 characters
 fullnameOverride: ""
 
-# -- Stop all pods and scheduled jobs, remove the autoscaler and the alerts, and keep every claim. `false` resumes with at least as many secondaries as ran
+# -- Stop all pods and scheduled jobs, remove the autoscaler and the alerts, and keep every claim. `false` resumes with at least as many secondaries as ran. **Under Argo CD and `helm template`, nothing refuses a pause that loses the only copy of the log**, and your values alone decide that number: see "Argo CD and `helm template`" in docs/operate/kubernetes.md
 paused: false
 
 image:
@@ -25,6 +25,8 @@ master:
   replicaCount: 1
   # -- Artificial latency before the master assigns a sequence to an append, in ms. For experiments
   delayMs: 0
+  # -- Time for a new master's pod to become ready, in s. It may have to repair or copy the whole log. After this time, Kubernetes reports the rollout as failed, but lets the pod go on
+  progressDeadlineSeconds: 14400
   persistence:
     # -- Store the log of a single master on a PersistentVolumeClaim. `false`: use a disk that ends with the pod
     enabled: true
@@ -335,8 +337,8 @@ metrics:
 terminationGracePeriodSeconds: 60
 
 startupProbe:
-  # -- Time limit for reading the log when a pod starts, in s. Kubernetes restarts the pod after it
-  failureThreshold: 600
+  # -- Time limit for checking and repairing the log when a pod starts, in s. Kubernetes restarts the pod after it
+  failureThreshold: 10800
 
 # -- Omit `runAsUser`, `runAsGroup` and `fsGroup`, which OpenShift assigns
 openShift: false

@@ -535,7 +535,7 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 {{- end -}}
 
 {{/*
-Startup: the node has read its log and responds. Liveness: the node's own threads work; peers do not
+Startup: the node has opened its log and responds. Liveness: the node's own threads work; peers do not
 matter. Readiness: a secondary has caught up since its start; a master has the log, and has led or
 known the active master since its start, or has waited 10 s for one.
 */}}

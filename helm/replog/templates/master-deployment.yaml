@@ -17,6 +17,7 @@ metadata:
   {{- end }}
 spec:
   replicas: {{ include "replog.master.replicas" . }}
+  progressDeadlineSeconds: {{ int (.Values.master.progressDeadlineSeconds | default 14400) }}
   strategy:
     {{- if and $single (not $claim) }}
     # two pods must not share the node id: stop the old pod before the new one starts

@@ -36,6 +36,30 @@ class ChartUpgradeTest {
     }
   }
 
+  /** A repair reads the log up to three times. A copy is slower than one read. */
+  @Test
+  void theDefaultsLeaveTimeToRepairOrCopy90GbAtAQuarterOfAVolumesSpeed() throws IOException {
+    int seconds = 3 * 90_000 / (125 / 4);
+    List<Manifest> fresh = Chart.objects(Map.of());
+    for (Manifest nodes :
+        List.of(
+            Chart.one(fresh, "Deployment", "replog-master"),
+            Chart.one(fresh, "StatefulSet", "replog-secondary"))) {
+      Manifest probe =
+          nodes.podSpecs().getFirst().parts("containers").getFirst().part("startupProbe");
+      assertThat((int) probe.at("periodSeconds") * (int) probe.at("failureThreshold"))
+          .isGreaterThan(seconds);
+    }
+    for (var objects :
+        List.of(fresh, withReusedValues("0.7.0", Chart.HOME.resolve("ci/standbys-values.yaml")))) {
+      assertThat(
+              (int)
+                  Chart.one(objects, "Deployment", "replog-master")
+                      .at("spec.progressDeadlineSeconds"))
+          .isGreaterThan(seconds);
+    }
+  }
+
   /** GKE rejects a route with timeouts, and Envoy cuts live reads without them. */
   @ParameterizedTest
   @CsvSource({"0.3.0, false", "0.4.0, true", "0.5.0, true", "0.6.0, true", "0.7.0, true"})

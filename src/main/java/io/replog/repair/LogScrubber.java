@@ -1,34 +1,29 @@
 package io.replog.repair;
 
-import io.replog.config.NodeSettings;
-import io.replog.core.NodeState;
 import io.replog.node.api.Node;
-import io.replog.replication.http.PeerHttp;
-import io.replog.storage.disk.Disk;
-import io.replog.storage.disk.StorageException;
+import io.replog.storage.DataDirectory;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.SealedSegments;
-import io.replog.storage.recovery.LogRepair;
+import io.replog.storage.recovery.OldSegments;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks and repairs the log of a running node on a thread of its own. It reads the closed segments
- * and the kept files again and again at a limited rate, and repairs damage that it or another
- * reader finds.
+ * Checks and repairs the log of a running node on a thread of its own. It first reads the segments
+ * that the start has skipped. Then it reads the closed segments and the kept files again and again
+ * at a limited rate, and repairs damage that it or another reader finds.
  *
  * <p>While damage is being repaired, the node has withdrawn from all quorums, as if it had stopped;
  * the undamaged part of its log can still be read. Damage that cannot be repaired while the node
@@ -39,44 +34,63 @@ import org.slf4j.LoggerFactory;
 public final class LogScrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogScrubber.class);
   private static final int MAX_REPORTS = 64;
-  private static final Duration NODE_TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
   private static final Duration REPORT_RETRY_PAUSE = Duration.ofSeconds(5);
+  private static final Duration READY_POLL = Duration.ofMillis(250);
+
+  /** A node that cannot become ready must still find its damage. */
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
+
   private static final double NANOS = 1e9;
 
   private final Node node;
-  private final Disk disk;
-  private final PeerHttp peerHttp;
-  private final NodeSettings settings;
-  private final BiConsumer<DamagedLogException, String> giveUp;
+  private final DataDirectory directory;
+  private final RepairEnvironment environment;
+  private final RepairSettings settings;
+  private final BiConsumer<DamagedLogException, String> stopNode;
   private final SealedSegments sealedSegments;
   private final BlockingQueue<DamagedLogException> reports = new ArrayBlockingQueue<>(MAX_REPORTS);
-  private final Thread thread;
+  private final Semaphore wakeUps = new Semaphore(0);
+
+  /** The first sequences of the segments that nothing has checked since the start. */
+  private final Deque<Long> skipped = new ArrayDeque<>();
+
+  /** The segments that the present round has yet to check; null between rounds. */
+  private @Nullable Deque<Long> round;
+
+  private @Nullable KeptScrubber kept;
+  private @Nullable SegmentRepair repair;
+  private boolean awaitsReadiness;
+  private long dueNanos;
   private volatile boolean closed;
 
   /**
-   * @param giveUp stops the node and logs the reason; called at most once
+   * Takes the node's reports of damage from now on.
+   *
+   * @param stopNode stops the node and logs the reason; called at most once
    */
   public LogScrubber(
       Node node,
-      Disk disk,
-      PeerHttp peerHttp,
-      NodeSettings settings,
-      BiConsumer<DamagedLogException, String> giveUp) {
+      DataDirectory directory,
+      RepairEnvironment environment,
+      RepairSettings settings,
+      BiConsumer<DamagedLogException, String> stopNode) {
     this.node = node;
-    this.disk = disk;
-    this.peerHttp = peerHttp;
+    this.directory = directory;
+    this.environment = environment;
     this.settings = settings;
-    this.giveUp = giveUp;
+    this.stopNode = stopNode;
     this.sealedSegments = node.log().sealedSegments();
-    // this thread must not be interrupted, since that would close the files that it reads
-    this.thread = Thread.ofPlatform().name("log-care").daemon(true).unstarted(this::run);
+    sealedSegments.firstSequences().stream()
+        .filter(first -> first <= directory.skippedUpTo())
+        .forEach(skipped::add);
+    this.awaitsReadiness = !skipped.isEmpty();
+    pauseFor(awaitsReadiness ? READY_TIMEOUT : settings.rounds().pause());
+    node.onDamage(this::report);
   }
 
   public void start() {
-    // a report that does not fit into the queue is repeated by the next reader or the next round
-    node.onDamage(reports::offer);
-    thread.start();
+    // this thread must not be interrupted, since that would close the files that it reads
+    Thread.ofPlatform().name("log-care").daemon(true).start(this::run);
   }
 
   /** Ends the thread after its current step. */
@@ -87,56 +101,92 @@ public final class LogScrubber implements AutoCloseable {
 
   private void run() {
     try {
-      // the start has just read the whole log, so the first round can wait
-      boolean startNow = false;
       while (!closed) {
-        DamagedLogException report =
-            nextReport(startNow ? Duration.ZERO : settings.storage().scrubPause());
-        startNow = false;
-        if (report != null) {
-          startNow = onReport(report);
-        } else if (settings.storage().scrubBytesPerSecond() > 0) {
-          scrubAll();
-        }
+        var _ = wakeUps.tryAcquire(step().toNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private @Nullable DamagedLogException nextReport(Duration time) throws InterruptedException {
-    return reports.poll(time.toNanos(), TimeUnit.NANOSECONDS);
+  /**
+   * Checks one file, or advances a repair. The simulator calls this method instead of {@link
+   * #start}.
+   *
+   * @return the time until the next step is due; an earlier call does no harm
+   */
+  public Duration step() {
+    if (repair != null && !repair.isRepaired()) {
+      return repair.step();
+    }
+    DamagedLogException report = reports.poll();
+    long waitNanos = dueNanos - environment.nanoTime();
+    if (report != null) {
+      onReport(report);
+    } else if (awaitsReadiness) {
+      if (waitNanos > 0 && !node.isReady()) {
+        return READY_POLL;
+      }
+      awaitsReadiness = false;
+      pauseFor(settings.skipped().pause());
+    } else if (waitNanos > 0) {
+      return Duration.ofNanos(waitNanos);
+    } else if (!skipped.isEmpty()) {
+      checkSkipped();
+    } else if (settings.rounds().bytesPerSecond() > 0) {
+      continueRound();
+    } else {
+      pauseFor(settings.rounds().pause());
+    }
+    return Duration.ZERO;
+  }
+
+  private void pauseFor(Duration time) {
+    dueNanos = environment.nanoTime() + time.toNanos();
   }
 
   // ---- checking
 
-  private void scrubAll() throws InterruptedException {
-    for (long first : sealedSegments.firstSequences()) {
-      boolean read = false;
-      while (!read && !closed) {
-        try {
-          read = sealedSegments.check(first, this::pace);
-        } catch (DamagedLogException damage) {
-          read = repair(damage);
-        } catch (IOException e) {
-          LOG.warn(
-              "cannot check a segment, the next round retries: {} node={}", describe(e), node.id());
-          read = true;
-        }
-        takeReport();
-      }
+  private void checkSkipped() {
+    checkNext(skipped, settings.skipped());
+    if (skipped.isEmpty()) {
+      LOG.info(
+          "checked the segments that the start skipped node={} to={}",
+          node.id(),
+          directory.skippedUpTo());
+      pauseFor(settings.rounds().pause());
     }
-    KeptScrubber kept = new KeptScrubber(node.kept(), this::pace);
-    while (!closed && kept.checkNext()) {
-      takeReport();
-    }
-    sealedSegments.recordRound(System.currentTimeMillis());
   }
 
-  private void takeReport() throws InterruptedException {
-    DamagedLogException report = reports.poll();
-    if (report != null) {
-      onReport(report);
+  private void continueRound() {
+    if (round == null) {
+      round = new ArrayDeque<>(sealedSegments.firstSequences());
+    } else if (!round.isEmpty()) {
+      checkNext(round, settings.rounds());
+    } else if (kept == null) {
+      kept = new KeptScrubber(node.kept(), bytes -> keep(settings.rounds(), bytes));
+    } else if (!kept.checkNext()) {
+      sealedSegments.recordRound(System.currentTimeMillis());
+      round = null;
+      kept = null;
+      pauseFor(settings.rounds().pause());
+    }
+  }
+
+  /** A damaged segment stays in the queue, so that its replacement is checked too. */
+  private void checkNext(Deque<Long> segments, RepairSettings.Pace pace) {
+    try {
+      if (sealedSegments.check(segments.getFirst(), bytes -> keep(pace, bytes))) {
+        segments.removeFirst();
+      }
+    } catch (DamagedLogException damage) {
+      beginRepair(damage);
+    } catch (IOException e) {
+      LOG.warn(
+          "cannot check a segment, the next round retries: {} node={}",
+          SegmentRepair.describe(e),
+          node.id());
+      segments.removeFirst();
     }
   }
 
@@ -144,166 +194,55 @@ public final class LogScrubber implements AutoCloseable {
    * Sleeps to keep the rate limit after {@code bytes} were read. Returns false if the check has to
    * end, since a report of damage is waiting or this scrubber is closed.
    */
-  private boolean pace(int bytes) {
-    try {
-      TimeUnit.NANOSECONDS.sleep((long) (bytes * NANOS / settings.storage().scrubBytesPerSecond()));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+  private boolean keep(RepairSettings.Pace pace, int bytes) {
+    environment.sleep(Duration.ofNanos((long) (bytes * NANOS / pace.bytesPerSecond())));
     return !closed && reports.isEmpty();
   }
 
   // ---- repairing
 
-  /**
-   * Handles a report of damage from another reader.
-   *
-   * @return whether damage was repaired, so that the other segments should be checked now
-   */
-  private boolean onReport(DamagedLogException report) throws InterruptedException {
+  /** The next reader or the next round repeats a report that does not fit into the queue. */
+  private void report(DamagedLogException damage) {
+    if (reports.offer(damage)) {
+      wakeUps.release();
+    }
+  }
+
+  private void onReport(DamagedLogException report) {
     if (sealedSegments.isActiveOrUnsynced(report.sequence())) {
-      withdraw();
-      giveUp(report, "the segment that is being written cannot be repaired while the node runs");
-      return false;
+      beginRepair(report);
+      return;
     }
     try {
       sealedSegments.check(report.sequence(), bytes -> !closed);
       sealedSegments.reopen(report.sequence());
-    } catch (DamagedLogException damage) {
-      return repair(damage);
-    } catch (IOException e) {
-      LOG.warn("cannot check a report of damage yet: {} node={}", describe(e), node.id());
-      Thread.sleep(REPORT_RETRY_PAUSE);
-      reports.offer(report);
-      return false;
-    }
-    // the damage was repaired, truncated or trimmed meanwhile, or was a single failed read
-    node.rejoin(() -> true);
-    return false;
-  }
-
-  private boolean repair(DamagedLogException damage) throws InterruptedException {
-    NodeState state = LogRepair.state(disk);
-    Set<URI> urls = new OtherReplicas(settings).urls(state);
-    LOG.error(
-        "damage found file={} offset={} sequence={} node={} asking={}",
-        damage.file(),
-        damage.offset(),
-        damage.sequence(),
-        node.id(),
-        urls);
-    if (!withdraw()) {
-      giveUp(damage, "the node did not withdraw from its quorums in time");
-      return false;
-    }
-    String why = "no other node is known";
-    long deadline = System.nanoTime() + settings.storage().repairTimeout().toNanos();
-    boolean gone = isGone(damage);
-    while (!gone && !closed && !urls.isEmpty() && System.nanoTime() < deadline) {
-      for (URI url : urls) {
-        String failure = repairFrom(damage, url);
-        if (failure == null) {
-          return true;
-        }
-        why = failure;
-      }
-      Thread.sleep(RETRY_PAUSE);
-      gone = isGone(damage);
-    }
-    if (gone) {
-      LOG.info("damage removed with its segment file={} node={}", damage.file(), node.id());
+      // the damage was repaired, truncated or trimmed meanwhile, or was a single failed read
       node.rejoin(() -> true);
-      return true;
-    }
-    giveUp(damage, why);
-    return false;
-  }
-
-  /** Returns whether the damaged entry has been truncated or trimmed. */
-  private boolean isGone(DamagedLogException damage) {
-    long sequence = damage.sequence();
-    return sequence < node.log().firstSequence() || sequence > node.log().lastSequence();
-  }
-
-  /**
-   * Repairs the damage with the frames of one other node. Returns null on success, else the reason
-   * of the failure.
-   */
-  private @Nullable String repairFrom(DamagedLogException damage, URI url)
-      throws InterruptedException {
-    SealedSegments.Rebuilt rebuilt;
-    try {
-      PeerRepairSource frames = new PeerRepairSource(url, peerHttp);
-      rebuilt = sealedSegments.rebuild(damage.sequence(), frames);
-    } catch (IOException | StorageException e) {
-      return url + ": " + describe(e);
-    }
-    String failure = changeAndRejoin(() -> sealedSegments.install(rebuilt));
-    if (failure == null) {
+    } catch (DamagedLogException damage) {
+      beginRepair(damage);
+    } catch (IOException e) {
       LOG.warn(
-          "damage repaired file={} frames={} from={} node={}",
-          damage.file(),
-          rebuilt.frames(),
-          url,
-          node.id());
+          "cannot check a report of damage yet: {} node={}", SegmentRepair.describe(e), node.id());
+      environment.sleep(REPORT_RETRY_PAUSE);
+      report(report);
     }
-    return failure;
   }
 
-  private static String describe(Exception e) {
-    return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+  private void beginRepair(DamagedLogException damage) {
+    Set<URI> replicas = environment.replicas(directory.state());
+    repair =
+        new SegmentRepair(
+            node, environment, damage, replicas, settings.timeout(), why -> giveUp(damage, why));
+    // other segments may be damaged too
+    awaitsReadiness = false;
+    pauseFor(Duration.ZERO);
   }
 
   private void giveUp(DamagedLogException damage, String why) {
     if (!closed) {
       closed = true;
-      giveUp.accept(damage, why);
-    }
-  }
-
-  // ---- the node
-
-  private boolean withdraw() throws InterruptedException {
-    CompletableFuture<Boolean> out = new CompletableFuture<>();
-    node.withdraw(() -> out.complete(true));
-    return Boolean.TRUE.equals(getOrElse(out, () -> false));
-  }
-
-  /** A change to the log, which runs on the node's thread. */
-  private interface Change {
-    boolean make() throws IOException;
-  }
-
-  /**
-   * Changes the log and lets the node take part in the cluster again. Returns null on success, else
-   * the reason of the failure.
-   */
-  private @Nullable String changeAndRejoin(Change change) throws InterruptedException {
-    CompletableFuture<String> result = new CompletableFuture<>();
-    node.rejoin(
-        () -> {
-          try {
-            change.make();
-            result.complete("");
-            return true;
-          } catch (IOException e) {
-            result.complete(describe(e));
-            return false;
-          }
-        });
-    String failure = getOrElse(result, () -> "the node's thread does not answer");
-    return failure.isEmpty() ? null : failure;
-  }
-
-  private static <T> T getOrElse(CompletableFuture<T> future, Supplier<T> otherwise)
-      throws InterruptedException {
-    try {
-      return future.get(NODE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException e) {
-      return otherwise.get();
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e);
+      OldSegments.distrust(directory.disk(), damage);
+      stopNode.accept(damage, why);
     }
   }
 }

@@ -1,41 +1,91 @@
 package io.replog.repair;
 
 import io.replog.config.NodeKind;
-import io.replog.config.NodeSettings;
+import io.replog.core.Configuration;
 import io.replog.core.NodeState;
-import io.replog.replication.http.PeerHttp;
+import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
+import io.replog.storage.log.RepairSource;
 import io.replog.storage.recovery.LogRepair;
+import io.replog.storage.recovery.OldSegments;
+import io.replog.storage.recovery.StateFile;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs a log whose damage was found when the node started. Before the node joins the cluster, it
- * asks the other nodes for the damaged frames. If none of them has these frames within {@code
- * replog.repair.timeout}, the start fails.
+ * Opens the data directory of a starting node, and repairs the damage that this finds. Before the
+ * node joins the cluster, it asks the other nodes for the damaged frames. If none of them has these
+ * frames within {@code replog.repair.timeout}, the start fails.
  */
 public final class StartupRepair {
   private static final Logger LOG = LoggerFactory.getLogger(StartupRepair.class);
-  private static final long RETRY_PAUSE_MILLIS = 250;
 
-  private final NodeSettings settings;
-  private final PeerHttp peerHttp;
+  private final NodeKind kind;
+  private final RepairSettings settings;
+  private final RepairEnvironment environment;
   private final Disk disk;
   private final LogOptions options;
 
-  public StartupRepair(NodeSettings settings, PeerHttp peerHttp, Disk disk, LogOptions options) {
+  public StartupRepair(
+      NodeKind kind,
+      RepairSettings settings,
+      RepairEnvironment environment,
+      Disk disk,
+      LogOptions options) {
+    this.kind = kind;
     this.settings = settings;
-    this.peerHttp = peerHttp;
+    this.environment = environment;
     this.disk = disk;
     this.options = options;
+  }
+
+  /**
+   * Opens the directory. The caller must run a {@link LogScrubber}, which checks what the start
+   * skips.
+   *
+   * @throws DamagedLogException if the repair has failed
+   */
+  public DataDirectory open(Function<LogOptions, DataDirectory> opener) {
+    LogOptions chosen = maySkip() ? options.withScannedBytes(settings.scannedBytes()) : options;
+    try {
+      return opener.apply(chosen);
+    } catch (DamagedLogException damage) {
+      if (!repair(damage)) {
+        OldSegments.distrust(disk, damage);
+        throw damage;
+      }
+    }
+    return opener.apply(chosen);
+  }
+
+  /** A node with the only copy would acknowledge appends, and then stop for good. */
+  private boolean maySkip() {
+    NodeState state;
+    try {
+      state = new StateFile(disk).read().orElse(null);
+    } catch (IOException | StorageException e) {
+      return false; // opening the directory reports this
+    }
+    return state != null
+        && settings.skipped().bytesPerSecond() > 0
+        && !leadsAlone(state)
+        && !environment.replicas(state).isEmpty();
+  }
+
+  /** Such a master may still know URLs: its own former one, or that of an empty secondary. */
+  private static boolean leadsAlone(NodeState state) {
+    Configuration known = state.membership().committed();
+    // a standby that has never led knows no configuration
+    return (state.incumbentEpoch() > 0 || known.version() > 0)
+        && known.seats().stream().allMatch(seat -> seat.store() == null);
   }
 
   /**
@@ -43,9 +93,9 @@ public final class StartupRepair {
    *
    * @return whether the log is intact again
    */
-  public boolean repair(DamagedLogException damage) {
+  private boolean repair(DamagedLogException damage) {
     NodeState state = LogRepair.state(disk);
-    Set<URI> peers = new OtherReplicas(settings).urls(state);
+    Set<URI> peers = environment.replicas(state);
     LOG.error(
         "damage found file={} offset={} sequence={} node={} asking={}",
         damage.file(),
@@ -53,9 +103,9 @@ public final class StartupRepair {
         damage.sequence(),
         state == null ? "-" : state.node(),
         peers);
-    long deadline = System.nanoTime() + settings.storage().repairTimeout().toNanos();
+    long deadline = environment.nanoTime() + settings.timeout().toNanos();
     String why = "no other node is known";
-    while (!peers.isEmpty() && System.nanoTime() < deadline) {
+    while (!peers.isEmpty() && environment.nanoTime() < deadline) {
       for (URI peer : peers) {
         String failure = repairFrom(damage, peer);
         if (failure == null) {
@@ -63,7 +113,7 @@ public final class StartupRepair {
         }
         why = failure;
       }
-      pause();
+      environment.sleep(SegmentRepair.RETRY_PAUSE);
     }
     LOG.error(
         "damage not repaired file={} offset={} why={}. If another node has moved, start this one"
@@ -71,7 +121,7 @@ public final class StartupRepair {
         damage.file(),
         damage.offset(),
         why,
-        settings.kind() == NodeKind.MASTER ? "--secondaries" : "--master");
+        kind == NodeKind.MASTER ? "--secondaries" : "--master");
     return false;
   }
 
@@ -81,7 +131,7 @@ public final class StartupRepair {
    */
   private @Nullable String repairFrom(DamagedLogException damage, URI peer) {
     try {
-      PeerRepairSource frames = new PeerRepairSource(peer, peerHttp);
+      RepairSource frames = environment.framesOf(peer);
       // ask the peer first, since the repair reads the whole log to find the missing frames
       frames.frames(Math.max(1, damage.sequence()), damage.sequence());
       LogRepair.Repaired repaired = LogRepair.repair(disk, options, frames);
@@ -89,15 +139,7 @@ public final class StartupRepair {
           "damage repaired files={} frames={} from={}", repaired.files(), repaired.frames(), peer);
       return null;
     } catch (IOException | StorageException e) {
-      return peer + ": " + (e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage());
-    }
-  }
-
-  private static void pause() {
-    try {
-      TimeUnit.MILLISECONDS.sleep(RETRY_PAUSE_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      return peer + ": " + SegmentRepair.describe(e);
     }
   }
 }

@@ -20,8 +20,11 @@ import io.replog.node.local.BootstrapMode;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeThread;
 import io.replog.observability.LogLines;
+import io.replog.repair.HttpRepairEnvironment;
 import io.replog.repair.LogScrubber;
 import io.replog.repair.OtherReplicas;
+import io.replog.repair.RepairEnvironment;
+import io.replog.repair.RepairSettings;
 import io.replog.repair.StartupRepair;
 import io.replog.replication.http.HttpPeerTransport;
 import io.replog.replication.http.ReplicationEndpoint;
@@ -31,6 +34,7 @@ import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
+import io.replog.storage.recovery.OldSegments;
 import io.replog.trust.BadTrustFileException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -70,6 +74,7 @@ public final class NodeServer {
   private static final int USAGE = 2;
 
   private final NodeSettings settings;
+  private final RepairSettings repairSettings;
   private final Disk disk;
   private final CountDownLatch ended = new CountDownLatch(1);
   private final AtomicBoolean stopping = new AtomicBoolean();
@@ -82,7 +87,9 @@ public final class NodeServer {
 
   private volatile boolean damaged;
 
-  private NodeServer(NodeSettings settings, NodeTrust trust, Disk disk) {
+  private NodeServer(
+      NodeSettings settings, RepairSettings repairSettings, NodeTrust trust, Disk disk) {
+    this.repairSettings = repairSettings;
     this.settings = settings;
     this.trust = trust;
     this.disk = disk;
@@ -111,7 +118,8 @@ public final class NodeServer {
       System.err.println(e.getMessage());
       return USAGE;
     }
-    return new NodeServer(settings, trust, disks.apply(settings.data())).run();
+    RepairSettings repairs = RepairSettings.of(all, settings.storage());
+    return new NodeServer(settings, repairs, trust, disks.apply(settings.data())).run();
   }
 
   private int run() {
@@ -178,11 +186,12 @@ public final class NodeServer {
       return FAILED;
     }
     LogScrubber scrubber =
-        new LogScrubber(node, disk, trust.peers(), settings, this::stopForDamage);
+        new LogScrubber(node, directory, repairEnvironment(), repairSettings, this::stopForDamage);
     Node.Cancellable masterSubscription = node.onClusterChange(() -> noteMaster(node));
     trust.onStarted(settings); // its markers are durable before the node stores an entry
     // start the node only now: a node that cannot listen must not create a cluster or take over
     thread.start();
+    thread.execute(() -> CopyProgress.watch(node, thread));
     scrubber.start();
     lifecycle.onStarted(context, node, knowsMembers);
     Runtime.getRuntime()
@@ -235,14 +244,12 @@ public final class NodeServer {
     NodeRole role = settings.kind() == NodeKind.MASTER ? NodeRole.MASTER : NodeRole.SECONDARY;
     LogOptions options =
         LogOptions.DEFAULT.withSegmentBytes(Math.toIntExact(settings.segmentBytes()));
-    try {
-      return DataDirectory.open(disk, wanted, role, UUID::randomUUID, options);
-    } catch (DamagedLogException damage) {
-      if (!new StartupRepair(settings, trust.peers(), disk, options).repair(damage)) {
-        throw damage;
-      }
-    }
-    return DataDirectory.open(disk, wanted, role, UUID::randomUUID, options);
+    return new StartupRepair(settings.kind(), repairSettings, repairEnvironment(), disk, options)
+        .open(chosen -> DataDirectory.open(disk, wanted, role, UUID::randomUUID, chosen));
+  }
+
+  private RepairEnvironment repairEnvironment() {
+    return new HttpRepairEnvironment(settings, trust.peers());
   }
 
   /** Stores the active master's URL for a later start that finds damage. */
@@ -366,6 +373,7 @@ public final class NodeServer {
     }
     if (cause instanceof DamagedLogException damage) {
       LOG.error("the node stops: {}. The next start repairs the log", damage.getMessage());
+      OldSegments.distrust(disk, damage);
       Runtime.getRuntime().halt(FAILED);
     }
     String why = cause instanceof OutOfMemoryError ? cause.getMessage() : "an invariant is broken";

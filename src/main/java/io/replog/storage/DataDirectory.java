@@ -57,6 +57,7 @@ public final class DataDirectory implements Closeable {
   private final SegmentedLog log;
   private final KeptLog kept;
   private final @Nullable LostTail lostTail;
+  private final long skippedUpTo;
   private volatile NodeState state;
   private @Nullable GroupCommit groupCommit;
   private boolean closed;
@@ -69,7 +70,7 @@ public final class DataDirectory implements Closeable {
       NodeState state,
       SegmentedLog log,
       KeptDirectory keptFiles,
-      @Nullable LostTail lost) {
+      LogRecovery recovery) {
     this.kept = new KeptLog(keptFiles, log::firstSequence);
     this.disk = disk;
     this.lock = lock;
@@ -77,7 +78,8 @@ public final class DataDirectory implements Closeable {
     this.reserve = reserve;
     this.state = state;
     this.log = log;
-    this.lostTail = lost;
+    this.lostTail = recovery.lost();
+    this.skippedUpTo = recovery.skippedUpTo();
   }
 
   /**
@@ -158,7 +160,7 @@ public final class DataDirectory implements Closeable {
     checkRole(disk, state, role);
     // if the process died between rename and fsync, the state is readable but not durable yet
     disk.syncDirectory("");
-    LogRecovery recovery = LogRecovery.scan(disk);
+    LogRecovery recovery = LogRecovery.scan(disk, options.scannedBytes());
     Hash origin = state.clusterId() == null ? null : HashChain.origin(state.clusterId());
     checkOrigin(disk, recovery, origin);
     LostTail lost = recovery.lost();
@@ -193,7 +195,7 @@ public final class DataDirectory implements Closeable {
         state.store(),
         log.firstSequence(),
         log.lastSequence());
-    return new DataDirectory(disk, lock, stateFile, reserve, state, log, kept, lost);
+    return new DataDirectory(disk, lock, stateFile, reserve, state, log, kept, recovery);
   }
 
   private static void checkRole(Disk disk, NodeState state, @Nullable NodeRole role) {
@@ -375,6 +377,11 @@ public final class DataDirectory implements Closeable {
   /** Returns the acknowledged entries that the log had lost when it was opened, or null if none. */
   public @Nullable LostTail lostTail() {
     return lostTail;
+  }
+
+  /** Returns the last sequence of the segments that recovery has not read, or 0 if it read all. */
+  public long skippedUpTo() {
+    return skippedUpTo;
   }
 
   /**

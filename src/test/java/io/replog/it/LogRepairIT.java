@@ -137,6 +137,62 @@ class LogRepairIT {
     assertThat(master.process().output()).contains("the node stops: " + file + " is damaged at");
   }
 
+  @Test
+  void damageThatAStartSkipsIsRepairedAlsoByTheLastRelease() throws IOException {
+    TestCluster cluster =
+        TestCluster.with(processes)
+            .setting("REPLOG_SEGMENT_SIZE", "1MiB")
+            .setting("REPLOG_DEDUPLICATION_WINDOW_ENTRIES", "10")
+            .make()
+            .start();
+    for (int i = 0; i < 150; i++) {
+      cluster.api().append(Append.of(TEXT.repeat(250)).w("all")).expect(201);
+    }
+    TestNode master = cluster.master();
+    Path file = SegmentFiles.of(master).get(1);
+    byte[] intact = Files.readAllBytes(file);
+
+    master.process().kill();
+    SegmentFiles.flip(file, EARLY);
+    master.start();
+    Wait.until(
+        "the check ends",
+        TestNode.TO_LOAD,
+        master.process(),
+        () -> master.process().output().contains("checked the segments that the start skipped"));
+    assertThat(master.process().output())
+        .containsSubsequence("listening node=", "damage found file=" + file, "damage repaired");
+    assertThat(file).hasBinaryContent(intact);
+    cluster.awaitWhole();
+
+    TestNode secondary = cluster.secondary(0);
+    stopForSkippedDamage(secondary);
+    assertRepairsAtItsStart(secondary, cluster);
+    stopForSkippedDamage(secondary);
+    secondary.process().setJar(ReleasedJar.of("0.7.0", processes).path());
+    assertRepairsAtItsStart(secondary, cluster);
+  }
+
+  private static void stopForSkippedDamage(TestNode node) {
+    node.process().stop();
+    SegmentFiles.flip(SegmentFiles.of(node).get(1), EARLY);
+    node.process().setVariable("REPLOG_SCRUB_PAUSE", "300ms");
+    node.process().setVariable("REPLOG_REPAIR_TIMEOUT", "0");
+    node.process().start();
+    assertThat(node.process().awaitExit(TestNode.TO_LOAD)).isEqualTo(1);
+    assertThat(node.process().output()).containsSubsequence("listening node=", "the node stops");
+    node.process().removeVariable("REPLOG_REPAIR_TIMEOUT");
+  }
+
+  private static void assertRepairsAtItsStart(TestNode node, TestCluster cluster) {
+    node.start();
+    cluster.awaitWhole();
+    assertThat(node.process().output()).containsSubsequence("damage repaired", "listening node=");
+    cluster.api().append(Append.of("goes on").w("all")).expect(201);
+    assertThat(SegmentFiles.of(node).get(1))
+        .hasSameBinaryContentAs(SegmentFiles.of(cluster.master()).get(1));
+  }
+
   /** Returns the cluster that several tests share. Each of them leaves it repaired. */
   private static TestCluster withoutScrubbing() {
     if (shared == null) {

@@ -63,7 +63,7 @@ final class LostDisks extends RecurringFault {
 
   @Override
   void act() {
-    SimNode active = activeMasterOfIntactCluster();
+    SimNode active = activeMasterOfIntactCluster(cluster());
     if (active == null) {
       seen.clear();
       return;
@@ -89,12 +89,12 @@ final class LostDisks extends RecurringFault {
    * empty; otherwise null. An empty master could begin a second log with an empty secondary, which
    * is one lost disk too many, and a master that is down does not know of a later epoch.
    */
-  private @Nullable SimNode activeMasterOfIntactCluster() {
-    List<SimNode> leading = cluster().masters().stream().filter(m -> m.activeEpoch() > 0).toList();
+  static @Nullable SimNode activeMasterOfIntactCluster(SimCluster cluster) {
+    List<SimNode> leading = cluster.masters().stream().filter(m -> m.activeEpoch() > 0).toList();
     if (leading.size() != 1
-        || cluster().nodes().stream().anyMatch(SimNode::harmed)
-        || cluster().nodes().stream().anyMatch(LostDisks::lacksKeptFiles)
-        || !cluster().masters().stream().allMatch(LostDisks::belongsToCluster)) {
+        || cluster.nodes().stream().anyMatch(SimNode::harmed)
+        || cluster.nodes().stream().anyMatch(LostDisks::lacksKeptFiles)
+        || !cluster.masters().stream().allMatch(LostDisks::belongsToCluster)) {
       return null;
     }
     SimNode active = leading.getFirst();
@@ -103,9 +103,10 @@ final class LostDisks extends RecurringFault {
         membership.proposed() == null
             && membership.committed().version() > 0
             && membership.committed().seats().stream().allMatch(seat -> seat.store() != null)
-            && Set.copyOf(seated(membership.committed()))
-                .equals(Set.copyOf(cluster().expectedMembers()))
-            && seated(membership.committed()).stream().allMatch(node -> holdsAll(node, active));
+            && Set.copyOf(seated(cluster, membership.committed()))
+                .equals(Set.copyOf(cluster.expectedMembers()))
+            && seated(cluster, membership.committed()).stream()
+                .allMatch(node -> holdsAll(node, active));
     return intact ? active : null;
   }
 
@@ -131,8 +132,8 @@ final class LostDisks extends RecurringFault {
     return master.up() && master.state().clusterId() != null;
   }
 
-  private List<SimNode> seated(Configuration configuration) {
-    return configuration.seats().stream().map(Seat::node).map(cluster()::node).toList();
+  private static List<SimNode> seated(SimCluster cluster, Configuration configuration) {
+    return configuration.seats().stream().map(Seat::node).map(cluster::node).toList();
   }
 
   private static boolean holdsAll(SimNode node, SimNode active) {
@@ -149,7 +150,7 @@ final class LostDisks extends RecurringFault {
   /** Chooses nodes that may all lose their disks at once; perhaps none. */
   private List<SimNode> victims(SimNode active, int atMost) {
     Configuration configuration = active.state().membership().committed();
-    List<SimNode> secondaries = new ArrayList<>(seated(configuration));
+    List<SimNode> secondaries = new ArrayList<>(seated(cluster(), configuration));
     List<SimNode> victims = new ArrayList<>();
     int keep = QuorumOracle.besideMaster(secondaries.size());
     if (cluster().masters().size() > 1 && !secondaries.isEmpty() && random().nextInt(3) == 0) {
@@ -265,7 +266,7 @@ final class LostDisks extends RecurringFault {
     Configuration configuration = active.state().membership().committed();
     int seats = configuration.seats().size();
     boolean enough = seats > QuorumOracle.besideMaster(seats);
-    for (SimNode node : enough ? seated(configuration) : List.<SimNode>of()) {
+    for (SimNode node : enough ? seated(cluster(), configuration) : List.<SimNode>of()) {
       Copy copy = copies.get(node.id());
       if (copy != null && isQuiet() && mustBeNoticed(node, copy, active)) {
         copies.remove(node.id());

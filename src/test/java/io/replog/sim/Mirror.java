@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +27,19 @@ final class Mirror {
   private static final int READ_BYTES = 4096;
 
   private final String node;
+  private final LongSupplier damagedUpTo;
   private final List<Entry> entries = new ArrayList<>();
   private final Map<String, Long> positions = new HashMap<>();
   private List<Entry> removed = List.of();
   private long generation = -1;
   private boolean reread;
 
-  Mirror(String node) {
+  /**
+   * @param damagedUpTo the mirror takes the entries up to here from the committed log, because a
+   *     read would show the node its damage
+   */
+  Mirror(String node, LongSupplier damagedUpTo) {
+    this.damagedUpTo = damagedUpTo;
     this.node = node;
   }
 
@@ -93,6 +100,9 @@ final class Mirror {
     entries.clear();
     positions.clear();
     checkStart(log.start(), committed);
+    for (long upTo = Math.min(damagedUpTo.getAsLong(), log.lastSequence()); last() < upTo; ) {
+      add(committed.at(last() + 1));
+    }
     read(log, cluster);
     int same = 0;
     while (same < before.size()

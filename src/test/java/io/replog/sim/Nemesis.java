@@ -89,6 +89,9 @@ final class Nemesis {
           new Absences(
               clock, cluster, trace, dice.split(), this::start, profile.has(Hazard.MEMBERS)));
     }
+    if (profile.has(Hazard.OLD_DAMAGE)) {
+      chosen.add(new OldDamage(clock, cluster, trace, dice.split(), this::start));
+    }
     return chosen;
   }
 

@@ -81,6 +81,19 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .flatMap(plain -> Stream.of(plain.withStreams(), plain.withCompaction()))
           .toList();
 
+  /** Only in these profiles do starts skip segments, and nodes repair them ({@link OldDamage}). */
+  static final List<Profile> WITH_OLD_DAMAGE =
+      Stream.of(
+              new Profile("old-damage", 3, 3, Set.of(Hazard.OLD_DAMAGE), LENGTH),
+              new Profile(
+                  "old-damage+faults",
+                  3,
+                  4,
+                  Set.of(Hazard.OLD_DAMAGE, FAULTS, STOPS, TRIMS),
+                  Duration.ofSeconds(25)))
+          .flatMap(plain -> Stream.of(plain, plain.withStreams(), plain.withCompaction()))
+          .toList();
+
   /** Only a core is healed after the random faults, and it must serve ({@link LivenessPhase}). */
   static final List<Profile> LIVENESS =
       Stream.of(
@@ -121,7 +134,8 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .toList();
 
   static Profile named(String name) {
-    return Stream.of(ALL, WITH_COMPACTION, WITH_ABSENCES, LIVENESS, OPERATORS, TIME)
+    return Stream.of(
+            ALL, WITH_COMPACTION, WITH_ABSENCES, WITH_OLD_DAMAGE, LIVENESS, OPERATORS, TIME)
         .flatMap(List::stream)
         .filter(profile -> profile.name().equals(name))
         .findFirst()

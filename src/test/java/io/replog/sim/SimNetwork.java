@@ -185,7 +185,7 @@ final class SimNetwork {
     }
   }
 
-  private boolean blocked(String from, String to) {
+  boolean blocked(String from, String to) {
     return cut.contains(new Direction(from, to));
   }
 

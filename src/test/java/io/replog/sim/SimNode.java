@@ -24,8 +24,10 @@ import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +99,7 @@ final class SimNode {
   private @Nullable Node node;
   private @Nullable Mirror mirror;
   private @Nullable SimReads reads;
+  private @Nullable SimRepairs repairs;
 
   SimNode(
       NodeConfig config,
@@ -171,6 +174,15 @@ final class SimNode {
   /** Takes effect at the next start. No batch is longer than a segment. */
   void setSegmentBytes(int bytes) {
     logOptions = SMALL.withSegmentBytes(bytes);
+  }
+
+  /** Lets the node skip old segments at its next starts, and check and repair them. */
+  void setRepairs(SimRepairs own) {
+    repairs = own;
+  }
+
+  SimRepairs repairs() {
+    return Objects.requireNonNull(repairs);
   }
 
   NodeConfig config() {
@@ -255,7 +267,15 @@ final class SimNode {
   void read(Runnable reading) {
     SimLoop mine = loop;
     if (mine != null) {
-      mine.guarded(reading);
+      mine.guarded(repairs == null ? reading : () -> readUpToDamage(reading));
+    }
+  }
+
+  private void readUpToDamage(Runnable reading) {
+    try {
+      reading.run();
+    } catch (DamagedLogException damage) {
+      repairs().onFound(damage);
     }
   }
 
@@ -282,6 +302,8 @@ final class SimNode {
     } catch (SimulatedCrash crash) {
       down(true, "in recovery: " + crash.getMessage());
       watcher.crashed(this);
+    } catch (SimRepairs.GaveUp stop) {
+      died(stop);
     } catch (DamagedLogException | DamagedFileException damaged) {
       damaged(damaged);
     } catch (StorageException failed) {
@@ -294,8 +316,10 @@ final class SimNode {
   }
 
   private void open(SimLoop mine) {
-    DataDirectory opened =
-        DataDirectory.open(disk, id(), this::uuid, interleaved ? TINY : logOptions);
+    LogOptions options = interleaved ? TINY : logOptions;
+    Function<LogOptions, DataDirectory> opener =
+        chosen -> DataDirectory.open(disk, id(), this::uuid, chosen);
+    DataDirectory opened = repairs == null ? opener.apply(options) : repairs.open(options, opener);
     directory = opened;
     if (opened.lostTail() != null && !diskHarmed) {
       throw new Violation(
@@ -332,7 +356,10 @@ final class SimNode {
                 dice,
                 Faults.NONE,
                 keys);
-    mirror = new Mirror(id());
+    if (repairs != null) {
+      repairs.startScrubber(mine);
+    }
+    mirror = new Mirror(id(), repairs == null ? () -> 0 : repairs::damagedUpTo);
     reads = SimReads.of(node, mine, network.callsOf(this));
     diskHarmed &= !disk.isRoomy();
     trace.note(id() + " started: " + opened.state());
@@ -484,6 +511,7 @@ final class SimNode {
   private void died(Throwable escaped) {
     switch (escaped) {
       case SimulatedCrash crash -> down(true, String.valueOf(crash.getMessage()));
+      case SimRepairs.GaveUp stop -> down(random.nextBoolean(), stop.getMessage());
       case StorageException storage when diskHarmed ->
           down(false, "gave up: " + storage.getMessage());
       case DirectoryLockLostException lost when diskHarmed ->

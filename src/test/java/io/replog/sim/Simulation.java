@@ -76,14 +76,17 @@ final class Simulation {
     SplittableGenerator shapes = random.split();
     boolean small = shapes.nextBoolean() && !profile.has(Hazard.MEMBERS);
     int most = profile.secondaries();
-    int fewest = profile.has(Hazard.ABSENCES) ? 2 : 1;
+    int fewest = profile.has(Hazard.ABSENCES) || profile.has(Hazard.OLD_DAMAGE) ? 2 : 1;
     int secondaries =
         profile.has(Hazard.CHURN) ? most : small ? 2 : fewest + shapes.nextInt(most - fewest + 1);
     int masters = profile.masters() == 1 ? 1 : 2 + shapes.nextInt(profile.masters() - 1);
     boolean declared =
         profile.has(Hazard.MEMBERS) ? shapes.nextInt(3) == 0 : masters > 1 || shapes.nextInt(3) > 0;
     boolean repeats =
-        profile.has(Hazard.CLOCKS) || profile.has(Hazard.COMPACTION) || profile.has(Hazard.TRIMS);
+        profile.has(Hazard.CLOCKS)
+            || profile.has(Hazard.COMPACTION)
+            || profile.has(Hazard.TRIMS)
+            || (profile.has(Hazard.OLD_DAMAGE) && shapes.nextBoolean());
     var shape =
         new SimCluster.Shape(
             masters,
@@ -135,6 +138,9 @@ final class Simulation {
         checksLiveness
             ? new LivenessPhase(profile, clock, cluster, invariants, trace, random.split())
             : null;
+    if (profile.has(Hazard.OLD_DAMAGE)) {
+      OldDamage.equip(cluster, shapes, streams.counts());
+    }
     trace.note("seed " + seed + " profile " + profile.name() + " " + shape);
   }
 
@@ -276,6 +282,10 @@ final class Simulation {
       until(clock.nowNanos() + AFTERMATH.toNanos() / 9);
       Linearizability.check(history, invariants.log());
       return;
+    }
+    if (profile.has(Hazard.OLD_DAMAGE)
+        && !clock.until(AFTERMATH, () -> OldDamage.isRepaired(cluster))) {
+      throw new Violation("7", "damage stays in a log that nobody reads");
     }
     settle();
     if (steady && invariants.log().activations() != 1) {

@@ -33,6 +33,7 @@ final class SimulatorMain {
           case "all" -> Profile.ALL;
           case "compaction" -> Profile.WITH_COMPACTION;
           case "absences" -> Profile.WITH_ABSENCES;
+          case "damage" -> Profile.WITH_OLD_DAMAGE;
           case "liveness" -> Profile.LIVENESS;
           case "time" -> Profile.TIME;
           default -> List.of(Profile.named(name));

@@ -103,6 +103,21 @@ class SimulatorTest {
     }
   }
 
+  @Tag("slow")
+  @Tag("simulated")
+  @Test
+  void repairsDamageInSegmentsThatAStartHasSkipped() {
+    Set<String> met = new TreeSet<>();
+    for (Profile profile : Profile.WITH_OLD_DAMAGE) {
+      for (long seed = 1; seed <= 5; seed++) {
+        met.addAll(runWithoutViolation(seed, profile).streams().keySet());
+      }
+    }
+    assertThat(met)
+        .contains("skipped damage", "empty master", "stop for damage", "failed start")
+        .contains("repair at a start", "fetch by a running master", "fetch by a running secondary");
+  }
+
   /** Each of these seeds has once revealed a bug of the nodes or of the checks. */
   @Tag("slow")
   @Tag("simulated")

@@ -74,7 +74,8 @@ final class CrashWorkload {
             512,
             1024,
             LARGE_WRITE_BYTES.get(Math.floorMod(seed, LARGE_WRITE_BYTES.size())),
-            2);
+            2,
+            LogOptions.WHOLE_LOG);
     this.random = new SplittableRandom(seed);
     SplittableRandom idSource = new SplittableRandom(seed + 1);
     this.ids = () -> new UUID(idSource.nextLong(), idSource.nextLong());

@@ -47,6 +47,7 @@ public final class SimDisk implements Disk {
   private long capacity = Long.MAX_VALUE;
   private boolean failNextForce;
   private long forces;
+  private long bytesRead;
   private long failForceAt = Long.MAX_VALUE;
   private long operations;
   private long crashAt = Long.MAX_VALUE;
@@ -116,6 +117,10 @@ public final class SimDisk implements Disk {
    */
   public void failForce(long k) {
     failForceAt = forces + k;
+  }
+
+  public long bytesRead() {
+    return bytesRead;
   }
 
   public long forces() {
@@ -448,7 +453,9 @@ public final class SimDisk implements Disk {
     public int read(ByteBuffer into, long position) throws IOException {
       synchronized (SimDisk.this) {
         check(false);
-        return file.read(into, position);
+        int bytes = file.read(into, position);
+        bytesRead += bytes;
+        return bytes;
       }
     }
 

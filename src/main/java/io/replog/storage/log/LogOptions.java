@@ -12,9 +12,18 @@ package io.replog.storage.log;
  * @param largeWriteBytes writes of this size get no preallocation, which would make the disk write
  *     each of their bytes twice
  * @param openSegments maximum number of sealed segments that {@link SealedSegmentCache} keeps open
+ * @param scannedBytes recovery reads at least this much of the log's end. {@link #WHOLE_LOG} unless
+ *     the caller checks the rest later
  */
 public record LogOptions(
-    int segmentBytes, int firstChunkBytes, int chunkBytes, int largeWriteBytes, int openSegments) {
+    int segmentBytes,
+    int firstChunkBytes,
+    int chunkBytes,
+    int largeWriteBytes,
+    int openSegments,
+    long scannedBytes) {
+  public static final long WHOLE_LOG = Long.MAX_VALUE;
+
   /** The next fsync has to write a whole chunk of zeros, and all appends wait for it. */
   public static final LogOptions DEFAULT = new LogOptions(64 << 20, 256 << 10, 256 << 10, 16);
 
@@ -41,16 +50,22 @@ public record LogOptions(
 
   /** Creates options with the usual size of a large write. */
   public LogOptions(int segmentBytes, int firstChunkBytes, int chunkBytes, int openSegments) {
-    this(segmentBytes, firstChunkBytes, chunkBytes, LARGE_WRITE_BYTES, openSegments);
+    this(segmentBytes, firstChunkBytes, chunkBytes, LARGE_WRITE_BYTES, openSegments, WHOLE_LOG);
   }
 
   /** Returns these options for a writer that rarely fsyncs, and so gains nothing from zeros. */
   public LogOptions withoutPreallocation() {
-    return new LogOptions(segmentBytes, 0, 0, largeWriteBytes, openSegments);
+    return new LogOptions(segmentBytes, 0, 0, largeWriteBytes, openSegments, scannedBytes);
   }
 
   /** Returns these options with another segment size in bytes. */
   public LogOptions withSegmentBytes(int bytes) {
-    return new LogOptions(bytes, firstChunkBytes, chunkBytes, largeWriteBytes, openSegments);
+    return new LogOptions(
+        bytes, firstChunkBytes, chunkBytes, largeWriteBytes, openSegments, scannedBytes);
+  }
+
+  public LogOptions withScannedBytes(long bytes) {
+    return new LogOptions(
+        segmentBytes, firstChunkBytes, chunkBytes, largeWriteBytes, openSegments, bytes);
   }
 }

@@ -1,6 +1,8 @@
 package io.replog.storage.log;
 
 import io.replog.core.Hash;
+import io.replog.storage.disk.DiskFile;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -128,18 +130,8 @@ public final class SparseIndex {
         || in.getInt(length - Integer.BYTES) != Checksum.of(bytes, 0, length - Integer.BYTES)) {
       return null;
     }
-    byte[] magic = new byte[MAGIC.length];
-    in.get(magic);
-    int version = in.getInt();
-    int n = in.getInt();
-    if (!Arrays.equals(magic, MAGIC)
-        || version != VERSION
-        || in.getLong() != segment.first()
-        || in.getLong() != segment.last()
-        || in.getInt() != segment.end()
-        || !Hash.read(in).equals(segment.lastHash())
-        || n < 0
-        || in.remaining() - Integer.BYTES != (long) n * SLOT_BYTES) {
+    int n = slotsIn(in, length, segment);
+    if (n < 0) {
       return null;
     }
     SparseIndex index = new SparseIndex(segment.first());
@@ -149,6 +141,30 @@ public final class SparseIndex {
     }
     index.count = n;
     return index;
+  }
+
+  /** Returns whether the header of an index file describes this segment. Reads no slot. */
+  public static boolean describes(DiskFile file, SealedSegment segment) throws IOException {
+    ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+    return file.read(header, 0) == HEADER_BYTES
+        && slotsIn(header.flip(), file.size(), segment) >= 0;
+  }
+
+  /** Reads a header. The result is negative unless it fits the segment and the file's length. */
+  private static int slotsIn(ByteBuffer in, long fileBytes, SealedSegment segment) {
+    byte[] magic = new byte[MAGIC.length];
+    in.get(magic);
+    int version = in.getInt();
+    int n = in.getInt();
+    boolean fits =
+        Arrays.equals(magic, MAGIC)
+            && version == VERSION
+            && in.getLong() == segment.first()
+            && in.getLong() == segment.last()
+            && in.getInt() == segment.end()
+            && Hash.read(in).equals(segment.lastHash())
+            && fileBytes == HEADER_BYTES + (long) n * SLOT_BYTES + Integer.BYTES;
+    return fits ? n : -1;
   }
 
   @Override

@@ -20,6 +20,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,13 +95,34 @@ public final class LogRecovery {
    * @throws DamagedLogException if the middle of the log is damaged
    */
   public static LogRecovery scan(Disk disk) throws IOException {
+    return scan(disk, LogOptions.WHOLE_LOG);
+  }
+
+  /**
+   * Skips the {@link OldSegments} before this many bytes at the log's end. If anything but a torn
+   * tail is wrong, a scan of the whole log decides what it means.
+   */
+  public static LogRecovery scan(Disk disk, long scannedBytes) throws IOException {
     Optional<Mark> mark = MarkFile.read(disk);
     List<Long> all = LogFiles.segments(disk);
     Mark fallback = mark.isPresent() ? Mark.EMPTY : Mark.emptyAt(LogScan.start(disk, all));
     long first = mark.orElse(fallback).firstSequence();
     List<Long> segmentStarts = all.stream().filter(f -> f >= first).toList();
-    LogScan scan = new LogScan(disk, segmentStarts, mark.orElse(fallback), mark.isPresent());
-    scan.run();
+    LogScan scan =
+        new LogScan(disk, segmentStarts, mark.orElse(fallback), mark.isPresent(), scannedBytes);
+    LostTail lost;
+    try {
+      scan.run();
+      lost = findLostTail(disk, mark, segmentStarts, scan);
+    } catch (DamagedLogException damage) {
+      if (scan.skippedUpTo() == 0) {
+        throw damage;
+      }
+      return scanAgain(disk, String.valueOf(damage.getMessage()));
+    }
+    if (lost != null && scan.skippedUpTo() > 0) {
+      return scanAgain(disk, lost.cause());
+    }
     return new LogRecovery(
         disk,
         mark,
@@ -106,7 +130,12 @@ public final class LogRecovery {
         all.stream().filter(f -> f < first).toList(),
         segmentStarts,
         scan,
-        findLostTail(disk, mark, segmentStarts, scan));
+        lost);
+  }
+
+  private static LogRecovery scanAgain(Disk disk, String why) throws IOException {
+    LOG.info("checking the whole log why={}", why);
+    return scan(disk);
   }
 
   /**
@@ -163,6 +192,11 @@ public final class LogRecovery {
       LogScan scan, LogScan.Break broken, long sequence, String more) {
     return new DamagedLogException(
         scan.path(broken.segment()), broken.offset(), sequence, broken.what() + more);
+  }
+
+  /** Returns the last sequence of the newest segment that the scan took unread, or 0. */
+  public long skippedUpTo() {
+    return scan.skippedUpTo();
   }
 
   /** Returns the acknowledged entries that are lost, or null if none are. */
@@ -225,7 +259,22 @@ public final class LogRecovery {
     if (mark.isEmpty()) {
       disk.syncDirectory("");
     }
-    return new SegmentedLog(disk, options, durable, view(lastHash, next.start()));
+    SegmentedLog log = new SegmentedLog(disk, options, durable, view(lastHash, next.start()));
+    if (options.scannedBytes() != LogOptions.WHOLE_LOG) {
+      rebuildIndexes(log);
+    }
+    return log;
+  }
+
+  /** A lookup writes a missing index. Without one, each start would read the segment again. */
+  private void rebuildIndexes(SegmentedLog log) {
+    sealed()
+        .filter(segment -> !segment.indexFits())
+        .forEach(segment -> log.frameAt(segment.last()));
+  }
+
+  private Stream<LogScan.Segment> sealed() {
+    return scan.segments().stream().limit(Math.max(0, scan.segments().size() - 1));
   }
 
   private void truncateTail() throws IOException {
@@ -255,12 +304,13 @@ public final class LogRecovery {
   }
 
   private void deleteStaleIndexes() throws IOException {
+    Set<Long> fitting =
+        sealed()
+            .filter(LogScan.Segment::indexFits)
+            .map(segment -> segment.header().first())
+            .collect(Collectors.toSet());
     for (long first : LogFiles.indexes(disk)) {
-      boolean matches =
-          scan.segments().stream()
-              .limit(Math.max(0, scan.segments().size() - 1))
-              .anyMatch(segment -> segment.header().first() == first && segment.indexFits());
-      if (!matches) {
+      if (!fitting.contains(first)) {
         disk.delete(LogFiles.index(first));
       }
     }

@@ -59,6 +59,7 @@ public final class LogRepair {
   private final SegmentRebuild rebuild;
   private final TreeSet<Long> files;
   private final Map<Long, Long> rebuilt = new LinkedHashMap<>();
+  private final ScanProgress progress;
   private FrameChecker chainEnd;
 
   private LogRepair(
@@ -69,6 +70,7 @@ public final class LogRepair {
     List<Long> all = LogFiles.segments(disk);
     this.mark = mark == null ? Mark.emptyAt(LogScan.start(disk, all)) : mark;
     this.rebuild = new SegmentRebuild(disk, source, options.segmentBytes(), this.mark);
+    this.progress = new ScanProgress("repairing", this.mark.durableSequence());
     LogStart start = this.mark.start();
     this.files = new TreeSet<>(all.stream().filter(f -> f >= start.sequence()).toList());
     this.chainEnd =
@@ -189,6 +191,7 @@ public final class LogRepair {
         return null;
       }
       long size = file.size();
+      progress.beforeSegment(first, size);
       SegmentScanner scanner =
           new SegmentScanner(file, SegmentHeader.BYTES, size, SegmentScanner.LARGE);
       while (scanner.next() == SegmentScanner.Step.FRAME) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Scans all segments once, up to the first place that is not valid. Checks headers, framing, CRCs,
  * the hash at the durable mark, that sequences have no gaps, that epochs do not decrease, and that
  * timestamps do not decrease within an epoch. Changes nothing. {@link LogRecovery} decides what an
- * invalid place means.
+ * invalid place means. Of the {@link OldSegments}, the scan checks only the headers.
  */
 final class LogScan {
   /**
@@ -56,6 +56,9 @@ final class LogScan {
   private final boolean markKnown;
   private final List<Segment> segments = new ArrayList<>();
   private SparseIndex index = new SparseIndex(1);
+  private final OldSegments old;
+  private final ScanProgress progress;
+  private long skippedUpTo;
   private long last;
   private @Nullable Hash lastHash;
   private long epoch;
@@ -74,7 +77,10 @@ final class LogScan {
    * @param mark the durable mark. The scan checks its first sequence and its hash
    * @param markKnown whether the mark was read from disk; false if it is a fallback
    */
-  LogScan(Disk disk, List<Long> files, Mark mark, boolean markKnown) {
+  LogScan(Disk disk, List<Long> files, Mark mark, boolean markKnown, long scannedBytes)
+      throws IOException {
+    this.old = new OldSegments(disk, files, mark, scannedBytes);
+    this.progress = new ScanProgress("checking", mark.durableSequence());
     this.disk = disk;
     this.files = files;
     this.mark = mark;
@@ -111,6 +117,15 @@ final class LogScan {
       broken = new Break(fileIndex, 0, "the segment header does not continue the previous segment");
       return;
     }
+    SealedSegment unread = old.unread(fileIndex, header, file.size());
+    if (unread != null) {
+      last = unread.last();
+      lastHash = unread.lastHash();
+      skippedUpTo = last;
+      segments.add(new Segment(header, last, unread.end(), lastHash, true));
+      return;
+    }
+    progress.beforeSegment(first, file.size());
     lastHash = header.hashBefore();
     index = new SparseIndex(first);
     if (last <= mark.durableSequence()) {
@@ -227,6 +242,10 @@ final class LogScan {
   /** Returns where the log stops being valid, or null if all of it is valid. */
   @Nullable Break broken() {
     return broken;
+  }
+
+  long skippedUpTo() {
+    return skippedUpTo;
   }
 
   long last() {

@@ -1,0 +1,227 @@
+package io.replog.repair;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.replog.Records;
+import io.replog.config.NodeKind;
+import io.replog.config.Settings;
+import io.replog.core.Configuration;
+import io.replog.core.Membership;
+import io.replog.core.NodeState;
+import io.replog.core.Seat;
+import io.replog.repair.RepairSettings.Pace;
+import io.replog.storage.DataDirectory;
+import io.replog.storage.FrameSource;
+import io.replog.storage.SimDisk;
+import io.replog.storage.log.DamagedLogException;
+import io.replog.storage.log.LogFiles;
+import io.replog.storage.log.LogOptions;
+import io.replog.storage.log.Mark;
+import io.replog.storage.log.MarkFile;
+import io.replog.storage.log.RepairSource;
+import io.replog.storage.recovery.OldSegments;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a start skips, and what makes it read more. */
+class StartupRepairTest implements RepairEnvironment {
+  private static final LogOptions OPTIONS = new LogOptions(1000, 0, 0, 2);
+  private static final Pace PACE = new Pace(Duration.ofSeconds(1), 1);
+  private static final int ENTRIES = 60;
+
+  /** Each segment has three entries. */
+  private static final String OLD = LogFiles.segment(7);
+
+  private final FrameSource source = new FrameSource();
+  private SimDisk disk = new SimDisk("data");
+  private RepairSettings settings = new RepairSettings(2000, PACE, PACE, Duration.ofSeconds(1));
+  private Set<URI> replicas = Set.of(URI.create("http://peer"));
+  private boolean peerAnswers;
+  private long nanos;
+
+  @BeforeEach
+  void writeLog() throws IOException {
+    try (DataDirectory directory = open(OPTIONS)) {
+      directory.saveState(directory.state().withCluster(FrameSource.CLUSTER));
+      for (int i = 0; i < ENTRIES; i++) {
+        directory.log().append(source.next("x".repeat(250)));
+      }
+    }
+    mark(ENTRIES, ENTRIES);
+    disk = disk.copy("data"); // the system has written the indexes back
+  }
+
+  @Test
+  void readsTheEndAndAllThatIsNotBothDurableAndCommitted() throws IOException {
+    assertThat(skippedByAStart()).isEqualTo(51);
+    mark(ENTRIES, 30);
+    assertThat(skippedByAStart()).isEqualTo(27);
+    mark(19, ENTRIES);
+    assertThat(skippedByAStart()).isEqualTo(18);
+  }
+
+  @Test
+  void readsAllWithoutABackgroundCheck() {
+    settings = Records.with(settings, "skipped", new Pace(Duration.ofSeconds(1), 0));
+    assertThat(skippedByAStart()).isZero();
+  }
+
+  @Test
+  void readsAllOfTheOnlyCopyEvenIfItKnowsAUrl() {
+    leadWith(List.of());
+    assertThat(skippedByAStart()).isZero();
+    leadWith(List.of(new Seat("s", null, "http://peer")));
+    assertThat(skippedByAStart()).isZero();
+    leadWith(List.of(new Seat("s", UUID.randomUUID(), "http://peer")));
+    assertThat(skippedByAStart()).isPositive();
+    replicas = Set.of();
+    assertThat(skippedByAStart()).isZero();
+  }
+
+  @Test
+  void eachDoubtLeadsToAWholeScan() {
+    disk.damage(OLD, 500, 1);
+    assertThat(skippedByAStart()).isPositive();
+    SimDisk before = disk;
+    String other = LogFiles.segment(22);
+    for (Runnable doubt :
+        List.<Runnable>of(
+            () -> disk.remove(LogFiles.MARK),
+            () -> disk.remove(other),
+            () -> disk.remove(LogFiles.segment(58)),
+            () -> disk.damage(other, 30, 1),
+            () -> disk.damage(LogFiles.segment(55), 500, 1),
+            () -> disk.overwrite(other, Arrays.copyOf(disk.content(other), 500)))) {
+      disk = before.copy("data");
+      doubt.run();
+      assertThatThrownBy(this::start)
+          .isInstanceOf(DamagedLogException.class)
+          .hasMessageContaining(OLD);
+    }
+  }
+
+  @Test
+  void aTornTailIsNoDoubt() throws IOException {
+    mark(59, 59);
+    disk.damage(LogFiles.segment(58), 900, 1);
+    try (DataDirectory directory = start()) {
+      assertThat(directory.skippedUpTo()).isEqualTo(51);
+      assertThat(directory.log().lastSequence()).isEqualTo(59);
+    }
+  }
+
+  @Test
+  void anyDamageOfAnIndexCostsNoEntry() {
+    String path = LogFiles.index(7);
+    byte[] index = disk.content(path);
+    disk.remove(path);
+    assertThat(skippedByAStart()).isEqualTo(51);
+    for (int at = 0; at < index.length; at++) {
+      assertThat(disk.content(path)).isEqualTo(index);
+      disk.damage(path, at, 0x80);
+      try (DataDirectory directory = start()) {
+        assertThat(directory.log().hashAt(8)).contains(source.hashAt(8));
+      }
+    }
+  }
+
+  @Test
+  void anExitForDamageOnAFullDiskKeepsTheNodeFromStartingUntilItIsRepaired() {
+    byte[] intact = disk.content(OLD);
+    disk.damage(OLD, 500, 1);
+    DataDirectory running = start();
+    disk.setCapacity(0);
+    assertThatThrownBy(() -> running.log().entryAt(8))
+        .isInstanceOfSatisfying(
+            DamagedLogException.class, damage -> OldSegments.distrust(disk, damage));
+    for (int i = 0; i < 2; i++) {
+      disk = disk.afterPowerFailure();
+      assertThatThrownBy(this::start).hasMessageContaining(OLD);
+    }
+
+    peerAnswers = true;
+    assertThat(skippedByAStart()).isEqualTo(51);
+    assertThat(disk.content(OLD)).isEqualTo(intact);
+  }
+
+  @Test
+  void anExplicitPauseOrRateAlsoAppliesAfterAStart() {
+    assertThat(paceWith(Map.of())).isEqualTo(new Pace(Duration.ofSeconds(10), 16 << 20));
+    assertThat(paceWith(Map.of("replog.scrub.rate", "1MiB")))
+        .isEqualTo(new Pace(Duration.ofSeconds(10), 1 << 20));
+    assertThat(paceWith(Map.of("replog.scrub.pause", "1h")))
+        .isEqualTo(new Pace(Duration.ofHours(1), 16 << 20));
+  }
+
+  private static Pace paceWith(Map<String, String> byName) {
+    byName.forEach(System::setProperty);
+    try {
+      Settings all = Settings.of(NodeKind.SECONDARY, Map.of());
+      return RepairSettings.of(all, all.node().storage()).skipped();
+    } finally {
+      byName.keySet().forEach(System::clearProperty);
+    }
+  }
+
+  private void leadWith(List<Seat> seats) {
+    try (DataDirectory directory = open(OPTIONS)) {
+      directory.saveState(
+          directory.state().withMembership(new Membership(new Configuration(1, 1, seats), null)));
+    }
+  }
+
+  private void mark(long durable, long committed) throws IOException {
+    MarkFile file = MarkFile.open(disk, Mark.EMPTY);
+    file.write(
+        Mark.EMPTY
+            .endingAt(durable, source.hashAt(durable))
+            .withCommitted(committed, source.hashAt(committed)));
+    file.close();
+  }
+
+  private long skippedByAStart() {
+    try (DataDirectory directory = start()) {
+      assertThat(directory.log().lastHash()).isEqualTo(source.lastHash());
+      return directory.skippedUpTo();
+    }
+  }
+
+  private DataDirectory start() {
+    return new StartupRepair(NodeKind.MASTER, settings, this, disk, OPTIONS).open(this::open);
+  }
+
+  private DataDirectory open(LogOptions options) {
+    return DataDirectory.open(disk, "node", UUID::randomUUID, options);
+  }
+
+  @Override
+  public Set<URI> replicas(NodeState state) {
+    return replicas;
+  }
+
+  @Override
+  public RepairSource framesOf(URI replica) {
+    return (from, _) ->
+        peerAnswers ? source.frames().get((int) from - 1).bytes() : ByteBuffer.allocate(0);
+  }
+
+  @Override
+  public long nanoTime() {
+    return nanos;
+  }
+
+  @Override
+  public void sleep(Duration time) {
+    nanos += time.toNanos();
+  }
+}

@@ -1,0 +1,125 @@
+package io.replog.sim;
+
+import io.replog.repair.RepairSettings;
+import io.replog.storage.log.LogFiles;
+import io.replog.storage.log.Mark;
+import io.replog.storage.log.SealedSegment;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ObjLongConsumer;
+import java.util.random.RandomGenerator;
+
+/**
+ * Damages old segments of a stopped node, whose next start skips most of them. Often a master fails
+ * or loses its disk at the same time, so that the damaged node votes, leads or feeds that master.
+ * Only one node is damaged at a time, and another secondary has the frames.
+ */
+final class OldDamage extends RecurringFault {
+  private final Trace trace;
+  private final ObjLongConsumer<SimNode> starter;
+
+  OldDamage(
+      SimClock clock,
+      SimCluster cluster,
+      Trace trace,
+      RandomGenerator random,
+      ObjLongConsumer<SimNode> starter) {
+    super(clock, cluster, random, 500_000_000L, 3_000_000_000L);
+    this.trace = trace;
+    this.starter = starter;
+  }
+
+  /** No regular round begins within a run, so the check after a start must find all damage. */
+  static void equip(SimCluster cluster, RandomGenerator random, Map<String, Long> counts) {
+    RepairSettings settings =
+        new RepairSettings(
+            1L << random.nextInt(12),
+            new RepairSettings.Pace(Duration.ofMillis(random.nextInt(5000)), 20_000),
+            new RepairSettings.Pace(Duration.ofDays(1), 20_000),
+            Duration.ofMillis(100 + random.nextInt(2000)));
+    cluster
+        .nodes()
+        .forEach(node -> node.setRepairs(new SimRepairs(node, cluster, settings, counts)));
+  }
+
+  static boolean isRepaired(SimCluster cluster) {
+    return cluster.nodes().stream().allMatch(node -> node.repairs().damagedUpTo() == 0);
+  }
+
+  @Override
+  void act() {
+    SimNode victim = anyOf(cluster().nodes());
+    List<SealedSegment> old = oldSegments(victim);
+    if (old.isEmpty() || !isRepaired(cluster())) {
+      return;
+    }
+    SimNode active = LostDisks.activeMasterOfIntactCluster(cluster());
+    switch (random().nextInt(4)) {
+      case 0 -> victim.powerFailure();
+      case 1 -> victim.stop();
+      default -> {}
+    }
+    victim.kill();
+    for (int i = random().nextInt(3); i >= 0; i--) {
+      damage(victim, anyOf(old));
+    }
+    starter.accept(victim, random().nextLong(300_000_000L));
+    if (active != null && active != victim && random().nextBoolean()) {
+      active.powerFailure();
+      if (cluster().masters().size() > 1 && random().nextInt(3) > 0) {
+        victim.repairs().count("empty master");
+        active.loseDisk();
+      }
+      starter.accept(active, random().nextLong(2_000_000_000L));
+    }
+  }
+
+  /** No client reads this last damage. */
+  @Override
+  void stop() {
+    super.stop();
+    act();
+  }
+
+  private List<SealedSegment> oldSegments(SimNode node) {
+    if (!node.up()) {
+      return List.of();
+    }
+    long elsewhere =
+        cluster().secondaries().stream()
+            .filter(other -> other != node && other.up())
+            .mapToLong(OldDamage::settled)
+            .max()
+            .orElse(0);
+    return node.directory().log().view().sealed().stream()
+        .filter(segment -> segment.last() < Math.min(settled(node), elsewhere))
+        .toList();
+  }
+
+  private static long settled(SimNode node) {
+    Mark mark = node.directory().log().savedMark();
+    return Math.min(mark.durableSequence(), mark.committedSequence());
+  }
+
+  private void damage(SimNode node, SealedSegment segment) {
+    String path = LogFiles.segment(segment.first());
+    if (!node.disk().exists(path)) {
+      return;
+    }
+    trace.note(node.id() + " gets damage in " + path);
+    node.repairs().expectDamage(segment);
+    byte[] content = node.disk().content(path);
+    int at = random().nextInt(content.length);
+    if (random().nextInt(10) == 0) {
+      node.disk().overwrite(path, Arrays.copyOf(content, Math.max(1, at)));
+    } else {
+      node.disk().damage(path, at, 1 << random().nextInt(8));
+    }
+  }
+
+  private <T> T anyOf(List<T> all) {
+    return all.get(random().nextInt(all.size()));
+  }
+}

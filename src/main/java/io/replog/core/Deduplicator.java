@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the earlier append that a retried append repeats. An append is identified by its
@@ -23,14 +24,36 @@ public final class Deduplicator {
    * An earlier append: everything needed to compare a retry with it and to answer the retry,
    * without reading the log.
    *
-   * @param content {@link HashChain#ofContent} of the messages
+   * @param content {@link HashChain#ofContent} of the messages; with a {@code start}, the hash of
+   *     the last entry
    */
-  public record Earlier(long firstSequence, long lastSequence, long epoch, Hash content) {
-    /** Returns whether this append had the same messages. */
-    public boolean hasMessages(List<byte[]> payloads) {
-      return content.equals(HashChain.ofContent(payloads));
+  public record Earlier(
+      long firstSequence, long lastSequence, long epoch, Hash content, @Nullable ChainStart start) {
+    public Earlier(long firstSequence, long lastSequence, long epoch, Hash content) {
+      this(firstSequence, lastSequence, epoch, content, null);
+    }
+
+    /** Returns whether this append, which was found by a key, had the same messages. */
+    public boolean hasMessages(String key, List<byte[]> payloads) {
+      if (start == null) {
+        return content.equals(HashChain.ofContent(payloads));
+      }
+      HashChain chain = new HashChain();
+      Hash hash = start.hashBefore();
+      long sequence = firstSequence;
+      for (byte[] payload : payloads) {
+        byte[] entryKey = sequence == firstSequence ? key.getBytes(StandardCharsets.UTF_8) : null;
+        hash = chain.next(hash, sequence++, epoch, start.timestamp(), entryKey, payload);
+      }
+      return content.equals(hash);
     }
   }
+
+  /**
+   * Where an append has continued the {@link HashChain}. From there, only the same key and messages
+   * lead to the hash of its last entry. So a standby need not hash the messages a second time.
+   */
+  public record ChainStart(Hash hashBefore, long timestamp) {}
 
   private record Remembered(String identity, Earlier append, long millis, long logBytes) {
     long sequence() {

@@ -35,15 +35,15 @@ class RulesTest {
       Earlier one = new Earlier(5, 5, 1, HashChain.ofContent(List.of(both)));
       Earlier two = new Earlier(5, 6, 1, HashChain.ofContent(List.of(a, b)));
 
-      assertThat(one.hasMessages(List.of(both))).isTrue();
-      assertThat(one.hasMessages(List.of(a))).isFalse();
-      assertThat(one.hasMessages(List.of(a, b))).isFalse();
-      assertThat(two.hasMessages(List.of(a, b))).isTrue();
-      assertThat(two.hasMessages(List.of(b, a))).isFalse();
-      assertThat(two.hasMessages(List.of(both, new byte[0]))).isFalse();
+      assertThat(one.hasMessages("key", List.of(both))).isTrue();
+      assertThat(one.hasMessages("key", List.of(a))).isFalse();
+      assertThat(one.hasMessages("key", List.of(a, b))).isFalse();
+      assertThat(two.hasMessages("key", List.of(a, b))).isTrue();
+      assertThat(two.hasMessages("key", List.of(b, a))).isFalse();
+      assertThat(two.hasMessages("key", List.of(both, new byte[0]))).isFalse();
       // a message with the same bytes that the hash of the batch uses
       byte[] framed = {0, 0, 0, 1, 'a', 0, 0, 0, 1, 'b'};
-      assertThat(two.hasMessages(List.of(framed))).isFalse();
+      assertThat(two.hasMessages("key", List.of(framed))).isFalse();
     }
 
     @Test

@@ -57,6 +57,12 @@ public final class Compactor {
   /** Every step waits briefly for other nodes, which is no news for operators. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
+  /** With a long log, a new master first serves the appends that have waited for its takeover. */
+  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+
+  /** A shorter log is likely to be in the page cache. */
+  private static final long LONG_LOG_BYTES = 16 << 20;
+
   private final MasterContext context;
   private final Mastership mastership;
   private final MasterLog log;
@@ -68,6 +74,7 @@ public final class Compactor {
   private final StepSearch search;
   private final Erasures erasures;
   private final BackgroundJob rebuild;
+  private final long pauseEndNanos;
   private @Nullable CatalogEntry lastKept;
   private boolean hasStarted;
   private boolean isFenceWanted;
@@ -101,6 +108,8 @@ public final class Compactor {
     this.erasures = new Erasures(context, mastership.epoch(), holders, anchors, erasing, retention);
     this.appendedNanos = context.loop().nanoTime();
     this.freeNanos = appendedNanos;
+    boolean isLong = context.localLog().space().segmentBytesAfter(0) > LONG_LOG_BYTES;
+    this.pauseEndNanos = appendedNanos + (isLong ? FIRST_PAUSE.toNanos() : 0);
   }
 
   /** Called when the master becomes active. */
@@ -309,6 +318,9 @@ public final class Compactor {
     if (!own.isSettled()) {
       String problem = own.problem();
       return problem == null ? Obstacle.Plain.REPLAY : new Obstacle.Reported(problem);
+    }
+    if (context.loop().nanoTime() - pauseEndNanos < 0) {
+      return null; // all that follows may read old segments
     }
     CatalogEntry entry = saved();
     if (entry != null

@@ -33,6 +33,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,6 +73,8 @@ public final class LocalLog {
   private final EpochClocks epochClocks;
   private final List<Runnable> durableListeners = new ArrayList<>();
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
+  private BiConsumer<Hash, List<Frame>> onAppended = (_, _) -> {};
+  private Runnable onRemoved = () -> {};
   private List<Frame> lastFrames = List.of();
   private LogRead.@Nullable Frames lastFramesJoined;
   private long committed;
@@ -193,6 +196,17 @@ public final class LocalLog {
     durableListeners.add(listener);
   }
 
+  /**
+   * Sets the listeners that run within each change of the log.
+   *
+   * @param appended takes the hash before the new frames, and these frames
+   * @param removed runs whenever frames may have left the log, at either end
+   */
+  public void watchFrames(BiConsumer<Hash, List<Frame>> appended, Runnable removed) {
+    onAppended = appended;
+    onRemoved = removed;
+  }
+
   /** Calls {@code changed} after each change of the watermarks, until closed. */
   public Node.Cancellable subscribe(Runnable changed) {
     subscribers.add(changed);
@@ -268,6 +282,7 @@ public final class LocalLog {
       throw new DiskFullException("data directory", new IOException("disk full by injected fault"));
     }
     long epochBefore = log().lastEpoch();
+    Hash hashBefore = lastHash();
     try {
       catalogEntries.beforeAppend(frames);
       log().append(frames);
@@ -286,6 +301,7 @@ public final class LocalLog {
     wasAppendRefused = false;
     epochEnds.onAppended(epochBefore, frames);
     streams.onAppended(frames);
+    onAppended.accept(hashBefore, frames);
     lastFrames = frames;
     lastFramesJoined = null;
     groupCommit.request();
@@ -405,6 +421,7 @@ public final class LocalLog {
     try {
       log().truncateAfter(sequence);
     } finally {
+      onRemoved.run();
       streams.onTruncated();
     }
     rolledBack.addAndGet(last - sequence);
@@ -437,6 +454,8 @@ public final class LocalLog {
         return log().trimBefore(limit);
       } catch (StorageException e) {
         LOG.warn("not trimmed node={} why={}", state().node(), e.getMessage());
+      } finally {
+        onRemoved.run();
       }
     }
     return log().firstSequence();
@@ -489,6 +508,7 @@ public final class LocalLog {
     try {
       log().restartAt(start);
     } finally {
+      onRemoved.run();
       streams.restart();
     }
     committed = start.before();

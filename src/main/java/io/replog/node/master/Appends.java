@@ -259,7 +259,7 @@ final class Appends {
     if (earlier.firstSequence() > localLog.lastSequence()) {
       return null;
     }
-    if (key != null && byKey != null && !byKey.hasMessages(request.payloads())) {
+    if (key != null && byKey != null && !byKey.hasMessages(key, request.payloads())) {
       return Admission.reject(new Refusal.KeyReused(key, byKey.firstSequence()));
     }
     if (earlier.lastSequence() < keepFrom && request.concern() instanceof WriteConcern.Certified) {
@@ -282,7 +282,9 @@ final class Appends {
             .unsatisfiedKeys()
             .find(Objects.requireNonNullElse(token, ""), identity, loop.nanoTime());
     // outside the window, the key is free for other messages
-    return unsatisfied != null && unsatisfied.hasMessages(request.payloads()) ? unsatisfied : null;
+    return unsatisfied != null && unsatisfied.hasMessages(key, request.payloads())
+        ? unsatisfied
+        : null;
   }
 
   /** Answers a duplicate once the earlier append meets the write concern of this request. */

@@ -370,7 +370,7 @@ public final class BootstrapPhase extends NonLeadingPhase {
         new Mastership(mine.clusterId(), mine.epoch(), context().state().store());
     var window = new DeduplicationWindow(context().config(), context().localLog());
     while (!window.isLoaded()) { // a new cluster has no other master that could take over
-      window.loadPart();
+      window.loadPart(phases().summaries());
     }
     phases().become(new ActiveMaster(phases(), mastership, context().newReplicators(), window));
   }

@@ -1,31 +1,32 @@
 package io.replog.node.master;
 
+import io.replog.config.NodeSettings;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Deduplicator;
 import io.replog.core.Deduplicator.Earlier;
 import io.replog.core.ElapsedTime;
-import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.core.SlewedClock;
 import io.replog.core.TokenKeys;
-import io.replog.core.stream.CatalogEntry;
-import io.replog.core.stream.StreamEntry;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.membership.MasterContext;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
+import io.replog.storage.log.SealedSegment;
 import io.replog.storage.log.SegmentHeader;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills a {@link Deduplicator} from the log and from new frames. The window may cover hundreds of
- * megabytes, so a {@link Takeover} loads it in parts and sends heartbeats in between. The log must
- * not change until the window is loaded. After an erasure, the window may begin before the log, and
- * {@link KeptKeys} adds that part. On the node's thread only.
+ * Fills a {@link Deduplicator} from the log and from new frames. It reads only those frames of the
+ * log that {@link FrameSummaries} lacks. The window may cover hundreds of megabytes, so a {@link
+ * Takeover} loads it in parts and sends heartbeats in between. The log must not change until the
+ * window is loaded. After an erasure, the window may begin before the log, and {@link KeptKeys}
+ * adds that part. On the node's thread only.
  */
 final class DeduplicationWindow {
   private static final int PART_BYTES = 1 << 20;
@@ -36,7 +37,6 @@ final class DeduplicationWindow {
   private final LocalLog localLog;
   private final boolean byContent;
   private final Deduplicator deduplicator;
-  private final LogCursor cursor;
   private final long lastSequence;
   private final LogStart start;
 
@@ -46,6 +46,7 @@ final class DeduplicationWindow {
   private final ElapsedTime fromFirstEntry;
   private final TokenKeys tokenKeys;
   private final TokenKeys unsatisfiedKeys;
+  private LogCursor cursor;
   private @Nullable Hash lastHashAtEnd;
   private long newestSeal;
   private @Nullable KeptKeys keptKeys;
@@ -64,15 +65,17 @@ final class DeduplicationWindow {
     this.tokenKeys = new TokenKeys(MAX_TOKEN_KEYS, config.appends().deduplicationAge());
     this.unsatisfiedKeys = new TokenKeys(MAX_TOKEN_KEYS, config.appends().deduplicationAge());
     deduplicator.committed(lastSequence);
-    // the window counts only frames, and each entry may have a segment with a header of its own
-    long fileBytes =
-        config.appends().deduplicationBytes()
-            + (long) config.appends().deduplicationEntries() * SegmentHeader.BYTES;
+    long fileBytes = fileBytes(config.appends());
     long from =
         Math.max(localLog.log().startKeeping(fileBytes), deduplicator.windowStart(lastSequence));
     this.start = localLog.log().start();
     this.isWholeLog = from <= start.sequence();
     this.cursor = localLog.log().cursor(Math.max(from, start.sequence()));
+  }
+
+  /** The window counts only frames, and each entry may have a segment with a header of its own. */
+  static long fileBytes(NodeSettings.Appends limits) {
+    return limits.deduplicationBytes() + (long) limits.deduplicationEntries() * SegmentHeader.BYTES;
   }
 
   Deduplicator deduplicator() {
@@ -100,15 +103,22 @@ final class DeduplicationWindow {
     return cursor.nextSequence() > lastSequence;
   }
 
-  /** Reads the next part of the log. Must not be called after the window is loaded. */
-  void loadPart() {
-    if (!(cursor.next(PART_BYTES, lastSequence) instanceof LogRead.Frames read)) {
-      throw new IllegalStateException("the log has changed during a takeover");
-    }
-    try {
-      FrameCodec.decodeAll(read.bytes()).forEach(this::load);
-    } catch (DamagedFrameException e) {
-      throw new IllegalStateException("the log returned a damaged frame", e);
+  /** Loads the next part of one segment. Must not be called after the window is loaded. */
+  void loadPart(FrameSummaries summaries) {
+    long end = endOfSegment(cursor.nextSequence());
+    long bytes = 0;
+    while (cursor.nextSequence() <= end && bytes < PART_BYTES / 2) {
+      long next = cursor.nextSequence();
+      List<FrameSummary> frames = summaries.read(next, end);
+      if (frames.isEmpty()) {
+        frames = readLog(Math.min(end, summaries.endOfGap(next)));
+      } else {
+        cursor = localLog.log().cursor(frames.getLast().last() + 1);
+      }
+      for (FrameSummary frame : frames) {
+        load(frame);
+        bytes += frame.bytes();
+      }
     }
   }
 
@@ -141,32 +151,56 @@ final class DeduplicationWindow {
 
   /** Adds the newest frame. Returns the frame's append if it has an identity, otherwise null. */
   @Nullable Earlier remember(Frame frame) {
-    Entry first = frame.first();
-    deduplicator.addBytes(frame.size());
-    FrameIdentities keys = FrameIdentities.of(frame, byContent);
-    if (keys != null) {
-      for (String identity : keys.identities()) {
-        deduplicator.remember(identity, keys.append(), first.timestamp());
+    return add(summaryOf(frame));
+  }
+
+  private long endOfSegment(long sequence) {
+    for (SealedSegment segment : localLog.log().view().sealed()) {
+      if (segment.last() >= sequence) {
+        return segment.last();
       }
     }
-    if (StreamEntry.isClockRecord(frame)) {
-      deduplicator.advanceWithoutAging(frame.last().sequence(), first.epoch(), first.timestamp());
+    return lastSequence;
+  }
+
+  private List<FrameSummary> readLog(long upTo) {
+    if (!(cursor.next(PART_BYTES, upTo) instanceof LogRead.Frames read)) {
+      throw new IllegalStateException("the log has changed during a takeover");
+    }
+    try {
+      return FrameCodec.decodeAll(read.bytes()).stream().map(this::summaryOf).toList();
+    } catch (DamagedFrameException e) {
+      throw new IllegalStateException("the log returned a damaged frame", e);
+    }
+  }
+
+  private FrameSummary summaryOf(Frame frame) {
+    return FrameSummary.of(
+        frame, FrameIdentities.of(frame, byContent), localLog.state().clusterId());
+  }
+
+  private void load(FrameSummary frame) {
+    if (frame.first() == start.sequence()) {
+      fromFirstEntry.upTo(frame.epoch(), frame.timestamp());
+    }
+    newestSeal = Math.max(newestSeal, frame.seal());
+    var _ = add(frame);
+  }
+
+  private @Nullable Earlier add(FrameSummary frame) {
+    deduplicator.addBytes(frame.bytes());
+    FrameIdentities keys = frame.keys();
+    if (keys != null) {
+      for (String identity : keys.identities()) {
+        deduplicator.remember(identity, keys.append(), frame.timestamp());
+      }
+    }
+    if (frame.isClockRecord()) {
+      deduplicator.advanceWithoutAging(frame.last(), frame.epoch(), frame.timestamp());
     } else {
-      deduplicator.advance(frame.last().sequence(), first.epoch(), first.timestamp());
+      deduplicator.advance(frame.last(), frame.epoch(), frame.timestamp());
     }
     deduplicator.committed(localLog.committedSequence());
     return keys == null ? null : keys.append();
-  }
-
-  private void load(Frame frame) {
-    Entry first = frame.first();
-    if (first.sequence() == start.sequence()) {
-      fromFirstEntry.upTo(first.epoch(), first.timestamp());
-    }
-    CatalogEntry entry = CatalogEntry.of(frame, localLog.state().clusterId());
-    if (entry != null) {
-      newestSeal = Math.max(newestSeal, entry.erasure().requested());
-    }
-    var _ = remember(frame);
   }
 }

@@ -1,6 +1,7 @@
 package io.replog.node.master;
 
 import io.replog.core.Deduplicator;
+import io.replog.core.Deduplicator.ChainStart;
 import io.replog.core.Deduplicator.Earlier;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
@@ -30,5 +31,19 @@ record FrameIdentities(Earlier append, List<String> identities) {
     }
     return new FrameIdentities(
         new Earlier(first.sequence(), frame.last().sequence(), first.epoch(), content), identities);
+  }
+
+  /** Like {@link #of} for deduplication by key alone, but hashes no message. */
+  static @Nullable FrameIdentities ofKey(Frame frame, Hash hashBefore) {
+    Entry first = frame.first();
+    String key = first.key();
+    if (key == null || StreamEntry.isStreamFrame(frame)) {
+      return null;
+    }
+    Entry last = frame.last();
+    ChainStart start = new ChainStart(hashBefore, first.timestamp());
+    return new FrameIdentities(
+        new Earlier(first.sequence(), last.sequence(), first.epoch(), last.hash(), start),
+        List.of(Deduplicator.identityOf(key)));
   }
 }

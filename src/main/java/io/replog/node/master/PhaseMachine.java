@@ -1,6 +1,9 @@
 package io.replog.node.master;
 
+import io.replog.core.Frame;
+import io.replog.core.Hash;
 import io.replog.node.membership.MasterContext;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +49,7 @@ public final class PhaseMachine {
   private final MasterContext context;
   private final FailedAttempts attempts;
   private final RequestQueue requests;
+  private final FrameSummaries summaries;
   private @Nullable Phase phase;
   private long takeovers;
   private boolean isRetired;
@@ -54,6 +58,8 @@ public final class PhaseMachine {
     this.context = context;
     this.attempts = new FailedAttempts(context.loop());
     this.requests = new RequestQueue(this, context);
+    this.summaries = new FrameSummaries(context);
+    context.localLog().watchFrames(this::onAppended, summaries::dropRemoved);
   }
 
   MasterContext context() {
@@ -62,6 +68,10 @@ public final class PhaseMachine {
 
   FailedAttempts attempts() {
     return attempts;
+  }
+
+  FrameSummaries summaries() {
+    return summaries;
   }
 
   public RequestQueue requests() {
@@ -101,6 +111,7 @@ public final class PhaseMachine {
     if (next instanceof ActiveMaster) {
       takeovers++;
       attempts.reset();
+      summaries.clear();
     }
     next.enter();
   }
@@ -120,5 +131,11 @@ public final class PhaseMachine {
    */
   public long takeovers() {
     return takeovers;
+  }
+
+  private void onAppended(Hash hashBefore, List<Frame> frames) {
+    if (!(phase instanceof ActiveMaster)) {
+      summaries.add(hashBefore, frames);
+    }
   }
 }

@@ -33,6 +33,7 @@ public final class Standby extends NonLeadingPhase {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private final StandbyCatchUp catchUp;
+  private final SummaryBackfill backfill;
   private final long createdNanos;
   private boolean isPolling;
   private NodeLoop.@Nullable Timer attemptTimer;
@@ -51,6 +52,7 @@ public final class Standby extends NonLeadingPhase {
     super(phases);
     this.eager = eager;
     this.catchUp = new StandbyCatchUp(context());
+    this.backfill = new SummaryBackfill(context(), phases.summaries());
     this.createdNanos = context().loop().nanoTime();
   }
 
@@ -87,6 +89,7 @@ public final class Standby extends NonLeadingPhase {
 
   @Override
   public void leave() {
+    backfill.end();
     if (attemptTimer != null) {
       attemptTimer.cancel();
     }
@@ -97,6 +100,7 @@ public final class Standby extends NonLeadingPhase {
     context().secondaries().all().forEach(PeerSession::requestStatus);
     context().localLog().saveMark();
     catchUp.tick();
+    backfill.advance();
     pollForReaders();
     tryEagerly();
   }

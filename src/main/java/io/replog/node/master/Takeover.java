@@ -493,7 +493,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
       return;
     }
     if (!loading.isLoaded()) {
-      loading.loadPart();
+      loading.loadPart(phases().summaries());
       extendDeadline();
     }
     if (loading.isLoaded()) {

@@ -8,6 +8,8 @@ package io.replog.core;
  * <p>Not thread-safe.
  */
 public final class SequenceTimes {
+  private static final int NEWEST = 4;
+
   private final long[] sequences;
   private final long[] times;
   private long count;
@@ -50,6 +52,10 @@ public final class SequenceTimes {
     long high = count;
     if (low > 0 && sequences[slot(low)] >= sequence) {
       return -1;
+    }
+    // each response to an append asks, and for one of the newest pairs
+    if (high - NEWEST > low && sequences[slot(high - NEWEST)] < sequence) {
+      low = high - NEWEST + 1;
     }
     while (low < high) {
       long middle = (low + high) >>> 1;

@@ -13,23 +13,28 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A real disk on which a test can let one fsync fail. The test writes the beginning of a path to
  * the file {@code DIR-fails} beside the data directory, and the next fsync of such a path fails.
  * The disk writes {@code failed PATH} to the file {@code DIR-forces}, and then {@code again PATH}
  * for each further fsync of that file, which the node must not attempt.
+ *
+ * <p>A read waits while the file {@code DIR-holds} lists its path.
  */
 final class FailingDisk implements Disk {
   private final Disk disk;
   private final Path order;
   private final Path record;
+  private final Path holds;
   private final Set<String> failed = ConcurrentHashMap.newKeySet();
 
   FailingDisk(Disk disk, Path data) {
     this.disk = disk;
     this.order = data.resolveSibling(data.getFileName() + "-fails");
     this.record = data.resolveSibling(data.getFileName() + "-forces");
+    this.holds = data.resolveSibling(data.getFileName() + "-holds");
   }
 
   private void forced(String path) throws IOException {
@@ -58,6 +63,9 @@ final class FailingDisk implements Disk {
     return new DiskFile() {
       @Override
       public int read(ByteBuffer into, long position) throws IOException {
+        while (Files.exists(holds) && Files.readAllLines(holds).contains(path)) {
+          LockSupport.parkNanos(50_000_000);
+        }
         return file.read(into, position);
       }
 

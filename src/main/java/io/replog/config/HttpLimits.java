@@ -43,13 +43,6 @@ public record HttpLimits(
 
   private static final int MAX_DEFAULT_STREAMS = 100_000;
 
-  /** The part of the heap that does not count for streams. */
-  private static final long RESERVED_HEAP_BYTES = 128 << 20;
-
-  // The heap size also bounds the buffers outside the heap, so these figures cover both.
-  private static final int HEAP_BYTES_PER_STREAM = 24 << 10;
-  private static final int HEAP_BYTES_PER_TLS_STREAM = 60 << 10;
-
   /** Memory beside the heap that does not count for streams. */
   private static final long RESERVED_OTHER_BYTES = 256 << 20;
 
@@ -59,7 +52,7 @@ public record HttpLimits(
 
   /** Returns the default of {@link #connections} for the memory and file limit of this process. */
   static int defaultConnections(boolean hasTls) {
-    long heapBytes = Runtime.getRuntime().maxMemory();
+    long heapBytes = HeapShares.OF_PROCESS.heapBytes();
     return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
         ? defaultConnections(
             heapBytes, unix.getTotalMemorySize(), unix.getMaxFileDescriptorCount(), hasTls)
@@ -70,9 +63,7 @@ public record HttpLimits(
    * @param totalBytes memory of the machine or of the container
    */
   static int defaultConnections(long heapBytes, long totalBytes, long openFiles, boolean hasTls) {
-    long inHeap =
-        (heapBytes - RESERVED_HEAP_BYTES)
-            / (hasTls ? HEAP_BYTES_PER_TLS_STREAM : HEAP_BYTES_PER_STREAM);
+    long inHeap = new HeapShares(heapBytes).followers(hasTls);
     long besideHeap =
         (totalBytes - heapBytes - RESERVED_OTHER_BYTES)
             / (hasTls ? OTHER_BYTES_PER_TLS_STREAM : OTHER_BYTES_PER_STREAM);

@@ -149,7 +149,7 @@ public record NodeSettings(
           Duration longPoll) {
     /** Returns {@link #memory} or its default. */
     public long memoryBytes() {
-      return memory != null ? memory : Runtime.getRuntime().maxMemory() / 3;
+      return memory != null ? memory : HeapShares.OF_PROCESS.table();
     }
   }
 

@@ -19,6 +19,8 @@ import io.replog.storage.log.LogRead;
 import io.replog.storage.log.PayloadLookup;
 import io.replog.storage.log.SegmentedLog;
 import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +63,12 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
   private final KeptLookup kept;
   private final Reach reach;
   private final @Nullable Catalog fixed;
+
+  /** Earlier entries are out of reach. */
+  private final long reachesFrom;
+
+  private @Nullable BooleanSupplier deadline;
+  private LongConsumer memory = _ -> {};
   private final EntryCursor entry = new EntryCursor();
 
   /** The last frames of a cursor or of the packs. The parts of a long append share one frame. */
@@ -74,6 +82,39 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
     this.kept = kept.lookup(reach.mayUseArchive());
     this.reach = reach;
     this.fixed = fixed;
+    this.reachesFrom = reach.mayReadOld() ? 0 : log.recentFrom();
+  }
+
+  /** Sets the {@link #deadline}. */
+  public EntryLookup until(BooleanSupplier hasPassed) {
+    deadline = hasPassed;
+    return this;
+  }
+
+  /** Sets who learns the length of a long append before its read, and may refuse. */
+  public EntryLookup reserving(LongConsumer bytes) {
+    memory = bytes;
+    return this;
+  }
+
+  @Override
+  public @Nullable BooleanSupplier deadline() {
+    return deadline;
+  }
+
+  @Override
+  public void reserveFor(long sequence) {
+    if (reach.isLong()
+        && sequence >= reachesFrom
+        && log.cursor(sequence).next(1, SHORT_FRAME_BYTES, Long.MAX_VALUE)
+            instanceof LogRead.TooLong(int bytes)) {
+      reserve(bytes);
+    }
+  }
+
+  @Override
+  public void reserve(long bytes) {
+    memory.accept(bytes);
   }
 
   public Result<byte[]> find(long sequence) {
@@ -124,6 +165,9 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
 
   /** Serves nearly all entries of a replay, and allocates nothing but the payload. */
   private byte @Nullable [] atHand(long sequence) {
+    if (sequence < reachesFrom) {
+      return null;
+    }
     if (last != null && last.firstSequence() <= sequence && sequence <= last.lastSequence()) {
       return isBeforeSegments(sequence) && isKept(sequence) ? null : payloadIn(last, sequence);
     }
@@ -141,8 +185,12 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
   }
 
   private Result<byte[]> fromSegments(long sequence) {
+    if (sequence < reachesFrom) {
+      return new NeedsSlowerThread<>(reach.withOldData());
+    }
     return switch (log.cursor(sequence).next(1, maxFrameBytes(), Long.MAX_VALUE)) {
       case LogRead.Frames frames -> found(frames, sequence);
+
       case LogRead.TooLong _ -> new NeedsSlowerThread<>(reach.withLongFrames());
       case LogRead.Trimmed _ -> fromHistory(sequence); // a trim has overtaken this read
       case LogRead.AtEnd _, LogRead.Truncated _ ->
@@ -155,6 +203,9 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
   }
 
   private Result<byte[]> fromKeptFile(long sequence) {
+    if (!reach.mayReadOld()) {
+      return new NeedsSlowerThread<>(reach.withOldData());
+    }
     byte[] payload;
     try {
       payload = fixed != null && fixed.fileOf(sequence) == null ? null : kept.payloadAt(sequence);

@@ -153,6 +153,11 @@ public final class EntryReader {
     return isInHistory && whole != null ? whole.archiveReaders() : null;
   }
 
+  /** Returns whether the next read belongs on the threads for {@linkplain Reach old data}. */
+  public boolean readsOldData() {
+    return isInHistory || log.isOld(sequence());
+  }
+
   /** Skips the entries before the first one whose timestamp is at least {@code millis}. */
   public void skipUntil(long millis) {
     notBeforeMillis = millis;
@@ -259,6 +264,9 @@ public final class EntryReader {
   /** Returns a search that ends before the next message, or after the last visible entry. */
   public Search toNextMessage(long visibleUpTo) {
     return reach -> {
+      if (readsOldData() && !reach.mayReadOld()) {
+        return reach();
+      }
       allowLongReads(reach.isLong());
       hasFoundMessage = hasFoundMessage || next(visibleUpTo) != null;
       releaseBuffer(hasFoundMessage);
@@ -281,7 +289,8 @@ public final class EntryReader {
     if (executor() != null) {
       return Reach.LONG_ARCHIVE;
     }
-    return isInHistory || needsLongRead ? Reach.LONG : Reach.SHORT;
+    Reach recent = isInHistory || needsLongRead ? Reach.LONG : Reach.SHORT;
+    return readsOldData() ? recent.withOldData() : recent;
   }
 
   long firstSkipped() {
@@ -352,7 +361,7 @@ public final class EntryReader {
         && result instanceof LogRead.Trimmed(long first)
         && (executor() != null || whole.isCompacted())) {
       if (!mayReadHistory) {
-        result = new LogRead.TooLong();
+        result = new LogRead.TooLong(0);
       } else if (cursor.nextSequence() > visibleUpTo) {
         result = new LogRead.AtEnd();
       } else {

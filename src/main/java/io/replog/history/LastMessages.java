@@ -66,6 +66,8 @@ public final class LastMessages implements Search {
     EntryReader reader = range;
     if (reader == null) {
       return wanted == 0 ? null : beginRange(reach);
+    } else if (reader.readsOldData() && !reach.mayReadOld()) {
+      return reader.reach();
     }
     try {
       reader.allowLongReads(reach.isLong());
@@ -99,7 +101,7 @@ public final class LastMessages implements Search {
     logFirst = log.firstSequence();
     long first = logFirst;
     if (rangeEnd <= first && first > 1) {
-      Reach needed = whole.archiveReaders() == null ? Reach.LONG : Reach.LONG_ARCHIVE;
+      Reach needed = whole.archiveReaders() == null ? Reach.LONG_OLD : Reach.LONG_ARCHIVE;
       if (reach != needed) {
         return needed;
       }

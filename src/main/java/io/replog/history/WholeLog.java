@@ -79,6 +79,15 @@ public final class WholeLog {
     return kept.isExpected();
   }
 
+  /** Returns whether an entry lies in the range of {@linkplain Reach old data}. */
+  public boolean isOld(long sequence) {
+    return sequence < log.recentFrom() && sequence >= firstKeptSequence();
+  }
+
+  public long firstSegmentSequence() {
+    return log.firstSequence();
+  }
+
   /** Returns the first sequence of the segments or of a kept file. */
   public long firstKeptSequence() {
     return kept.firstSequence();

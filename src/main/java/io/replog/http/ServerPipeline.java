@@ -14,6 +14,7 @@ import io.netty.channel.WriteBufferWaterMark;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.flush.FlushConsolidationHandler;
+import io.replog.config.HeapShares;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.append.AppendEndpoint;
@@ -23,6 +24,7 @@ import io.replog.http.connection.HeaderLimit;
 import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.connection.TlsDetector;
 import io.replog.http.request.RequestBody;
+import io.replog.http.response.HeapUse;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.Timeouts;
 import io.replog.http.stream.StreamReads;
@@ -58,6 +60,7 @@ public final class ServerPipeline
   private final BeanProvider<StreamReads> reads;
   private final ConnectionLimit connections;
   private final ConnectionDrain drain;
+  private final HeapUse heap;
 
   /**
    * @param appends needs the node, which does not exist yet
@@ -71,7 +74,9 @@ public final class ServerPipeline
       RequestBody bodies,
       BeanProvider<AppendEndpoint> appends,
       BeanProvider<StreamReads> reads,
-      ConnectionDrain drain) {
+      ConnectionDrain drain,
+      HeapUse heap) {
+    this.heap = heap;
     this.drain = drain;
     this.settings = settings;
     this.timeouts = timeouts;
@@ -118,6 +123,8 @@ public final class ServerPipeline
             settings.limits(), timeouts.halfClosed(), router, connections.admit(channel));
     pipeline.addAfter(codec, "replog-pipelining", handler);
     drain.add(channel, handler);
+    heap.add(HeapShares.CONNECTION_BYTES);
+    channel.closeFuture().addListener(_ -> heap.remove(HeapShares.CONNECTION_BYTES));
   }
 
   /**

@@ -5,6 +5,7 @@ import io.replog.archive.ArchiveNote;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.evidence.Equivocation;
+import io.replog.history.ReadExecutor;
 import io.replog.history.WholeLog;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Faults;
@@ -273,7 +274,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
       Consumer<StreamOutcome> onResult,
       Executor via,
       Runnable onTaken,
-      Executor readers);
+      ReadExecutor readers);
 
   /** Answers {@link StreamApi#renew}. */
   void renew(String name) {}

@@ -12,6 +12,7 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.Signed;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Faults;
@@ -497,7 +498,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
       Consumer<StreamOutcome> onResult,
       Executor via,
       Runnable onTaken,
-      Executor readers) {
+      ReadExecutor readers) {
     // such a request keeps its body in memory while it waits
     boolean mayWait = request.mayReadLog();
     Consumer<StreamOutcome> answer =

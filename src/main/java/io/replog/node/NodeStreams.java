@@ -4,6 +4,7 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
 import io.replog.node.local.DeferredCancellation;
@@ -20,7 +21,7 @@ record NodeStreams(LocalNode node) implements StreamApi {
       Consumer<StreamOutcome> onResult,
       Executor via,
       Runnable onTaken,
-      Executor readers) {
+      ReadExecutor readers) {
     return node.write(request, onResult, via, onTaken, readers);
   }
 
@@ -53,6 +54,11 @@ record NodeStreams(LocalNode node) implements StreamApi {
   @Override
   public Stats stats() {
     return applier().stats(node.config.streams().memoryBytes(), node.localLog.space().disks());
+  }
+
+  @Override
+  public long memoryBytes() {
+    return applier().memoryBytes();
   }
 
   @Override

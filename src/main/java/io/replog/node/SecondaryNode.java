@@ -6,6 +6,7 @@ import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Faults;
@@ -231,7 +232,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
       Consumer<StreamOutcome> onResult,
       Executor via,
       Runnable onTaken,
-      Executor readers) {
+      ReadExecutor readers) {
     onTaken.run();
     onResult.accept(StreamOutcome.refused(new Refusal.NotMaster(notMaster().active())));
     return () -> {};

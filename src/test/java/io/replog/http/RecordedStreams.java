@@ -4,6 +4,7 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
 import java.util.List;
@@ -35,7 +36,7 @@ final class RecordedStreams implements StreamApi {
       Consumer<StreamOutcome> onResult,
       Executor via,
       Runnable onTaken,
-      Executor readers) {
+      ReadExecutor readers) {
     // a test that has the answer finds the request, and one that finds it may choose the next
     // outcome
     CompletableFuture<StreamOutcome> chosen = outcome;

@@ -16,6 +16,7 @@ import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
 import io.replog.core.stream.StreamTable;
 import io.replog.core.stream.StreamTable.Applied;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
 import java.util.List;
@@ -26,6 +27,8 @@ import java.util.function.Consumer;
 
 /** The streams of a {@link FakeNode} for tests of reads. The test writes them to the log itself. */
 final class ScriptedStreams implements StreamApi {
+  volatile long tableBytes;
+
   record Waiting(String name, long atLeast, Consumer<Lookup> onResult) {}
 
   final List<String> renewed = new CopyOnWriteArrayList<>();
@@ -135,7 +138,7 @@ final class ScriptedStreams implements StreamApi {
 
   @Override
   public Stats stats() {
-    return new Stats(0, 0, 1 << 20, null, List.of());
+    return new Stats(0, tableBytes, 1 << 20, null, List.of());
   }
 
   @Override
@@ -182,7 +185,7 @@ final class ScriptedStreams implements StreamApi {
       Consumer<StreamOutcome> onResult,
       Executor via,
       Runnable onTaken,
-      Executor readers) {
+      ReadExecutor readers) {
     if (!storesPositions || !(request.action() instanceof StreamRequest.StoreReader position)) {
       throw new AssertionError("a read has written " + request);
     }

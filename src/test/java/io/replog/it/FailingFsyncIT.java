@@ -2,16 +2,11 @@ package io.replog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,20 +23,6 @@ class FailingFsyncIT {
 
   @TempDir static Path classes;
   @RegisterExtension final Processes processes = Processes.ofOneTest();
-
-  /** Copies only these two classes: the other test classes would add beans to the node. */
-  @BeforeAll
-  static void copyClasses() throws IOException {
-    Path from = Path.of("target", "test-classes", "io", "replog");
-    Path to = Files.createDirectories(classes.resolve("io").resolve("replog"));
-    try (Stream<Path> files = Files.list(from)) {
-      for (Path file : files.toList()) {
-        if (file.getFileName().toString().startsWith("FailingDisk")) {
-          Files.copy(file, to.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
-        }
-      }
-    }
-  }
 
   @Test
   void aSecondaryStopsAcknowledgingAndDelaysNoOtherNode() throws IOException {
@@ -121,13 +102,8 @@ class FailingFsyncIT {
     cluster.otherMaster(failing).api().append(Append.of("goes on").w("majority")).expect(201);
   }
 
-  private TestCluster cluster(int masters) {
-    List<String> jvm = new ArrayList<>(ReplogProcess.SMALL);
-    jvm.addAll(
-        List.of(
-            "-cp",
-            ReplogProcess.jar() + File.pathSeparator + classes,
-            "io.replog.FailingDiskNode"));
+  private TestCluster cluster(int masters) throws IOException {
+    List<String> jvm = FailingDisks.jvm(classes);
     TestCluster cluster = TestCluster.with(processes).masters(masters).jvm(jvm).make().start();
     cluster.active().api().append(Append.of("before").w("all")).expect(201);
     return cluster;

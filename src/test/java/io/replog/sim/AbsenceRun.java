@@ -210,7 +210,7 @@ final class AbsenceRun {
   private void checkStream(SimNode node) {
     long committed = run.active().committed();
     StreamApi.Lookup old = run.answer(then -> node.node().streams().lookUp("old", committed, then));
-    var lookup = node.node().wholeLog().lookup(Reach.LONG);
+    var lookup = node.node().wholeLog().lookup(Reach.LONG_OLD);
     try {
       Links.Page page = Links.page(old.row(), Offset.BEGINNING, 1000, Links.PAGE_BYTES, lookup);
       List<String> found = page.appends().stream().map(body -> new String(body, UTF_8)).toList();

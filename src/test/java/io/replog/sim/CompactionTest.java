@@ -602,7 +602,7 @@ class CompactionTest {
               Offset.BEGINNING,
               1000,
               Links.PAGE_BYTES,
-              node.node().wholeLog().lookup(Reach.LONG))
+              node.node().wholeLog().lookup(Reach.LONG_OLD))
           .appends()
           .stream()
           .map(body -> new String(body, UTF_8))

@@ -130,7 +130,8 @@ record ForgettingChecks(ForgettingModel model, MemoryStore store, SplittableRand
           .at(last)
           .forEach(
               (name, stream) ->
-                  checkReads(table.get(name), stream, new ReadCache(0, () -> 1), wholeLog(data)));
+                  checkReads(
+                      table.get(name), stream, new ReadCache(() -> 0, () -> 1), wholeLog(data)));
       MessageHistory withoutPacks = WholeLog.of(data.log(), kept, null).messages();
       for (Entry entry : model.committed.subList(0, (int) data.log().firstSequence() - 1)) {
         if (entry.payload()[0] != 0x1e

@@ -111,7 +111,7 @@ final class ForgettingRun implements SimNode.Watcher {
 
   @Override
   public void started(SimNode node) {
-    ReadCache cache = new ReadCache(1 << 20, node.node().log()::firstSequence);
+    ReadCache cache = new ReadCache(() -> 1 << 20, node.node().log()::firstSequence);
     caches.put(node, cache);
     node.node()
         .streams()
@@ -345,7 +345,7 @@ final class ForgettingRun implements SimNode.Watcher {
             _ -> {},
             Runnable::run,
             () -> {},
-            thread(node));
+            thread(node)::execute);
   }
 
   private String body() {

@@ -85,7 +85,7 @@ final class StreamInvariants {
               Offset.parse(offset),
               maxAppends,
               Links.PAGE_BYTES,
-              node.node().wholeLog().lookup(Reach.LONG));
+              node.node().wholeLog().lookup(Reach.LONG_OLD));
       List<String> found = page.appends().stream().map(b -> new String(b, ISO_8859_1)).toList();
       if (from < 0) {
         throw new Violation("S4", read + ", which belongs to other data: " + found);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,11 @@ public final class Links<E extends Exception> {
   /** A page may have this many appends however far apart they lie. */
   private static final int FAR_APPENDS = 32;
 
+  /** A deadline discards the work for at most this many appends. */
+  private static final int MAX_RUN_APPENDS = 512;
+
+  private static final int APPENDS_PER_LOOK_AT_CLOCK = 8;
+
   private static final String GONE = "the log no longer has this part of the stream";
   static final String FORGOTTEN = "the stream has a cap or was cut, and no longer has this part";
 
@@ -44,6 +50,17 @@ public final class Links<E extends Exception> {
     default long nearUpTo(long sequence) throws E {
       return Long.MAX_VALUE;
     }
+
+    /** Returns what tells that a page has taken long enough; null if it may take any time. */
+    default @Nullable BooleanSupplier deadline() {
+      return null;
+    }
+
+    /** Called before a read that holds this many bytes. Throws if there is no room for them. */
+    default void reserve(long bytes) {}
+
+    /** Like {@link #reserve}, for an entry that the log can only read together with its parts. */
+    default void reserveFor(long sequence) throws E {}
   }
 
   /**
@@ -54,13 +71,15 @@ public final class Links<E extends Exception> {
    * @param bytesUpToNext the length of all appends of the stream before that offset
    * @param ends the offset after each append
    * @param firstSequence the first entry of the first append; 0 if there is none
+   * @param lastSequence the last entry of the last append; 0 if there is none
    */
   public record Page(
       List<byte[]> appends,
       Offset next,
       long bytesUpToNext,
       List<Offset> ends,
-      long firstSequence) {}
+      long firstSequence,
+      long lastSequence) {}
 
   /**
    * What a fork takes from its source.
@@ -76,6 +95,9 @@ public final class Links<E extends Exception> {
   private record Header(long bytes, List<Long> links) {}
 
   private record Loaded(Append append, StreamBody body) {}
+
+  /** Consecutive appends, the newest first. */
+  private record Run(List<byte[]> appends, List<Offset> ends) {}
 
   private final StreamRow row;
   private final Floor floor;
@@ -152,7 +174,7 @@ public final class Links<E extends Exception> {
   private Page page(@Nullable Loaded first, int maxAppends, long maxBytes)
       throws UnreadableStreamException, E {
     if (first == null) {
-      return new Page(List.of(), row.end(), row.tail().bytes(), List.of(), 0);
+      return new Page(List.of(), row.end(), row.tail().bytes(), List.of(), 0, 0);
     }
     int count = maxAppends;
     while (true) {
@@ -180,21 +202,50 @@ public final class Links<E extends Exception> {
     while (count > 1 && bytesUpTo(before + count) > limit) {
       count /= 2;
     }
-    List<byte[]> appends = new ArrayList<>();
-    List<Offset> ends = new ArrayList<>();
-    Append last = first.append();
-    long sequence = count == 1 ? 0 : find(before + count);
-    for (long n = before + count; n > before + 1; n--) {
-      Loaded loaded = load(sequence, n);
-      last = appends.isEmpty() ? loaded.append() : last;
-      appends.add(loaded.body().data());
-      ends.add(loaded.append().end());
+    List<byte[]> appends = new ArrayList<>(List.of(first.body().data()));
+    List<Offset> ends = new ArrayList<>(List.of(first.append().end()));
+    BooleanSupplier deadline = log.deadline();
+    long reached = before + 1;
+    // Links lead backwards, so a page that may end early grows in runs. Its first run always ends.
+    long width = deadline == null ? count : FAR_APPENDS;
+    while (reached < before + count) {
+      long to = Math.min(reached + width, before + count);
+      Run run = run(reached, to, reached == before + 1 ? null : deadline);
+      if (run == null) {
+        break;
+      }
+      appends.addAll(run.appends().reversed());
+      ends.addAll(run.ends().reversed());
+      reached = to;
+      width = Math.min(2 * width, MAX_RUN_APPENDS);
+    }
+    long bytes = reached == before + 1 ? first.append().bytes() : bytesUpTo(reached);
+    long firstSequence = find(before + 1) - first.append().parts();
+    return new Page(appends, ends.getLast(), bytes, ends, firstSequence, find(reached));
+  }
+
+  /**
+   * Reads the appends after {@code before}, up to {@code last}. Returns null after the deadline.
+   */
+  private @Nullable Run run(long before, long last, @Nullable BooleanSupplier deadline)
+      throws UnreadableStreamException, E {
+    Run run = new Run(new ArrayList<>(), new ArrayList<>());
+    long sequence = 0;
+    for (long n = last; n > before; n--) {
+      if (deadline != null
+          && (last - n) % APPENDS_PER_LOOK_AT_CLOCK == 0
+          && deadline.getAsBoolean()) {
+        return null;
+      }
+      Loaded loaded = load(n == last ? find(last) : sequence, n);
+      if (n == last) {
+        headers.put(n, new Header(loaded.append().bytes(), loaded.append().links()));
+      }
+      run.appends().add(loaded.body().data());
+      run.ends().add(loaded.append().end());
       sequence = loaded.append().links().getFirst();
     }
-    appends.add(first.body().data());
-    ends.add(first.append().end());
-    long firstSequence = find(before + 1) - first.append().parts();
-    return new Page(appends.reversed(), last.end(), last.bytes(), ends.reversed(), firstSequence);
+    return run;
   }
 
   /** Returns how many appends after {@code before} are cheap to read. Searches from near to far. */
@@ -236,7 +287,7 @@ public final class Links<E extends Exception> {
           Reason.WRONG_OFFSET, "the offset " + offset + " is beyond the stream's end " + row.end());
     }
     long n = offset.n() + 1;
-    Loaded next = n > row.end().n() ? null : load(find(n), n);
+    Loaded next = n > row.end().n() ? null : loadFirst(n);
     boolean matches =
         next == null
             ? offset.equals(row.end())
@@ -256,7 +307,7 @@ public final class Links<E extends Exception> {
   private @Nullable Loaded oldestFrom(long n) throws UnreadableStreamException, E {
     for (long tried = Math.max(n, floor.n() + 1); tried <= row.end().n(); tried = lastTried + 1) {
       try {
-        return load(find(tried), tried);
+        return loadFirst(tried);
       } catch (UnreadableStreamException e) {
         if (e.reason() != Reason.TRIMMED) {
           throw e;
@@ -310,8 +361,23 @@ public final class Links<E extends Exception> {
     return header;
   }
 
-  private Loaded load(long sequence, long n) throws UnreadableStreamException, E {
+  /** Only the first append can exceed the limit of a page, so it needs room beforehand. */
+  private Loaded loadFirst(long n) throws UnreadableStreamException, E {
+    long sequence = find(n);
+    if (n > floor.n()) {
+      log.reserveFor(sequence);
+    }
     Append append = append(sequence, n);
+    log.reserve((long) append.parts() * StreamBody.MAX_PART_BYTES);
+    return withParts(append, sequence, n);
+  }
+
+  private Loaded load(long sequence, long n) throws UnreadableStreamException, E {
+    return withParts(append(sequence, n), sequence, n);
+  }
+
+  private Loaded withParts(Append append, long sequence, long n)
+      throws UnreadableStreamException, E {
     List<ByteBuffer> parts = new ArrayList<>(1);
     for (long at = sequence - append.parts(); at < sequence; at++) {
       if (!(entry(at) instanceof StreamEntry.Part part)) {

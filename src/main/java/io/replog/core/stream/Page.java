@@ -8,12 +8,13 @@ import java.util.List;
  * @param body the appends as a response has them; readers share the array
  * @param next the offset after them
  * @param bytesUpToNext the length of all appends of the stream before that offset
+ * @param reached a sequence at or before that of the last append
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
-public record Page(byte[] body, int appends, Offset next, long bytesUpToNext) {
+public record Page(byte[] body, int appends, Offset next, long bytesUpToNext, long reached) {
   /** Returns the empty page at the end of a stream. */
   public static Page atEnd(StreamRow row) {
-    return new Page(StreamBody.join(List.of(), row.isJson()), 0, row.end(), row.tail().bytes());
+    return new Page(StreamBody.join(List.of(), row.isJson()), 0, row.end(), row.tail().bytes(), 0);
   }
 
   public boolean isEmpty() {

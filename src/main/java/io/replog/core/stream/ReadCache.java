@@ -36,6 +36,15 @@ public final class ReadCache {
           : Math.max(row.floor().n(), from == null ? row.end().n() - last : 0);
     }
 
+    /** Returns an early one of the entries that the page needs, as far as the row names them. */
+    public long neededSequence() {
+      long before = before();
+      if (before >= row.end().n()) {
+        return Long.MAX_VALUE;
+      }
+      return before == 0 ? row.tail().first() : row.tail().frontier().getFirst();
+    }
+
     /** Returns the offset whose sum must match the stream, or null. */
     @Nullable Offset checked() {
       return Offset.BEGINNING.equals(from) ? null : from;
@@ -45,7 +54,7 @@ public final class ReadCache {
   /** Hits and misses count the pages that have data. */
   public record Stats(long bytes, long limitBytes, long hits, long misses) {}
 
-  private final long limitBytes;
+  private final LongSupplier limitBytes;
   private final LongSupplier firstSequence;
   private final RecentMisses turnedAway;
 
@@ -59,13 +68,14 @@ public final class ReadCache {
   private int resets;
 
   /**
+   * @param limitBytes may change; the cache then shrinks with its next change, or at {@link #evict}
    * @param firstSequence returns the first sequence that the local log still serves, without
    *     waiting
    */
-  public ReadCache(long limitBytes, LongSupplier firstSequence) {
+  public ReadCache(LongSupplier limitBytes, LongSupplier firstSequence) {
     this.limitBytes = limitBytes;
     this.firstSequence = firstSequence;
-    this.turnedAway = new RecentMisses(limitBytes);
+    this.turnedAway = new RecentMisses();
   }
 
   /**
@@ -122,11 +132,13 @@ public final class ReadCache {
         offer(request, page, body.length, logStart);
       }
     }
-    return new Page(body, page.appends().size(), page.next(), page.bytesUpToNext());
+    return new Page(
+        body, page.appends().size(), page.next(), page.bytesUpToNext(), page.lastSequence());
   }
 
   /** Takes each change of the table, before any reader learns of it. */
   public synchronized void changed(StreamTable.Applied change) {
+    evict(); // the table may have grown
     StreamRow before = change.before();
     StreamRow after = change.after();
     StreamBody body = change.appended();
@@ -155,7 +167,7 @@ public final class ReadCache {
   }
 
   public synchronized Stats stats() {
-    return new Stats(bytes, limitBytes, hits, misses);
+    return new Stats(bytes, limitBytes.getAsLong(), hits, misses);
   }
 
   private void dropBelowFloor(StreamRow row) {
@@ -204,7 +216,7 @@ public final class ReadCache {
       body[at] = ']';
     }
     CachedRun last = found.getLast();
-    return new Page(body, count, requireNonNull(last.offset(to)), last.bytesUpTo(to));
+    return new Page(body, count, requireNonNull(last.offset(to)), last.bytesUpTo(to), 0);
   }
 
   /**
@@ -214,11 +226,12 @@ public final class ReadCache {
   private void offer(Request request, Links.Page page, int length, long logStart) {
     StreamRow row = request.row();
     boolean isKept = page.firstSequence() >= logStart || !row.settings().trimmedWithLog();
+    long limit = limitBytes.getAsLong();
     // with half of the cache free, a page evicts nothing
     if (isKept
-        && length <= Math.min(MAX_PAGE_BYTES, limitBytes / 4)
-        && (bytes <= limitBytes / 2
-            || turnedAway.repeats(Place.of(row, request.before()), length))) {
+        && length <= Math.min(MAX_PAGE_BYTES, limit / 4)
+        && (bytes <= limit / 2
+            || turnedAway.repeats(Place.of(row, request.before()), length, limit))) {
       store(row, request.checked(), page, Math.max(page.firstSequence(), logStart));
     }
     if (page.next().equals(row.end())) {
@@ -327,8 +340,9 @@ public final class ReadCache {
     byLastRead.addLast(run);
   }
 
-  private void evict() {
-    while (bytes > limitBytes) {
+  /** Shrinks the cache to its limit. */
+  public synchronized void evict() {
+    while (bytes > 0 && bytes > limitBytes.getAsLong()) {
       remove(byLastRead.getFirst());
     }
   }

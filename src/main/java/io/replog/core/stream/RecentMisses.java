@@ -8,20 +8,16 @@ package io.replog.core.stream;
 final class RecentMisses {
   private static final int SLOT_BITS = 14;
 
-  private final long windowBytes;
   private final int[] hashes = new int[1 << SLOT_BITS];
   private final long[] missedAt = new long[1 << SLOT_BITS];
   private long missedBytes;
 
   /**
+   * Records a miss, and returns whether the page has had a recent one.
+   *
    * @param windowBytes a miss is recent until other misses of this size have followed
    */
-  RecentMisses(long windowBytes) {
-    this.windowBytes = windowBytes;
-  }
-
-  /** Records a miss, and returns whether the page has had a recent one. */
-  boolean repeats(CachedRun.Place page, long bytes) {
+  boolean repeats(CachedRun.Place page, long bytes, long windowBytes) {
     int hash = page.hashCode();
     int slot = (hash * 0x9e3779b9) >>> (Integer.SIZE - SLOT_BITS);
     boolean isRecent = hashes[slot] == hash && missedBytes - missedAt[slot] <= windowBytes;

@@ -7,6 +7,7 @@ import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.PathVariable;
 import io.replog.evidence.Receipt;
+import io.replog.history.ReadExecutor;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.KeptFileHandler;
 import io.replog.http.problem.Problem;
@@ -28,7 +29,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 
 /** Serves receipts. A receipt proves offline that a quorum has signed an entry. */
 @Controller
@@ -39,14 +39,14 @@ final class ReceiptController {
   private final Node node;
   private final ReadableLog log;
   private final BufferedResponses responses;
-  private final ExecutorService readers;
+  private final ReadExecutor readers;
   private final Permits waiting = new Permits(ReceiptResult.MAX_WAITING);
 
   ReceiptController(
       Node node,
       ReadableLog log,
       BufferedResponses responses,
-      @Named(ReaderThreads.LONG_READERS) ExecutorService readers) {
+      @Named(ReaderThreads.LONG_READERS) ReadExecutor readers) {
     this.responses = responses;
     this.readers = readers;
     this.node = node;
@@ -86,7 +86,9 @@ final class ReceiptController {
                 pending.answerAsync(
                     () ->
                         connection.supply(
-                            outcome instanceof ReceiptResult.Given ? readers : Runnable::run,
+                            outcome instanceof ReceiptResult.Given
+                                ? readers.forData(node.wholeLog().isOld(wanted))
+                                : Runnable::run,
                             () -> response(outcome, wanted, connection)))));
     return pending.response();
   }

@@ -12,6 +12,7 @@ import io.replog.config.Show;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
 import io.replog.history.EntryReader;
+import io.replog.history.ReadExecutor;
 import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.connection.Exchange;
@@ -41,8 +42,6 @@ import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,7 +76,7 @@ public final class AppendEndpoint {
   private final ListResponses lists;
   private final ReadableLog log;
   private final Show listShows;
-  private final Executor readers;
+  private final ReadExecutor readers;
   private final TokenRateLimit rate;
 
   AppendEndpoint(
@@ -92,7 +91,7 @@ public final class AppendEndpoint {
       RequestBody bodies,
       ListResponses lists,
       ReadableLog log,
-      @Named(ReaderThreads.READERS) ExecutorService readers) {
+      @Named(ReaderThreads.READERS) ReadExecutor readers) {
     this.node = node;
     this.appends = settings.appends();
     this.metrics = metrics;

@@ -10,6 +10,7 @@ import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.history.ReadExecutor;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.append.AppendMetrics.Outcome;
 import io.replog.http.forward.ForwardedRequest;
@@ -20,7 +21,6 @@ import io.replog.http.response.ClientConnection;
 import io.replog.node.read.Renewals;
 import io.replog.trust.Caller;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +36,7 @@ final class StreamWrite implements Write<StreamOutcome> {
   private final StreamPath.@Nullable Position position;
 
   private final Caller caller;
-  private final Executor readers;
+  private final ReadExecutor readers;
   private final boolean isFork;
   private final boolean isCut;
   private final boolean isOfProducer;
@@ -58,7 +58,7 @@ final class StreamWrite implements Write<StreamOutcome> {
       HttpHeaders headers,
       Caller caller,
       ClientConnection connection,
-      Executor readers) {
+      ReadExecutor readers) {
     this.method = method;
     this.position = path.startsWith(StreamPath.READERS) ? StreamPath.position(path) : null;
     this.isCut = path.startsWith(StreamPath.STARTS);

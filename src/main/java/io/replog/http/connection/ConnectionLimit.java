@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AttributeKey;
+import io.replog.config.HeapShares;
 import io.replog.http.response.ClientConnection;
 import java.util.Collection;
 import java.util.Comparator;
@@ -25,10 +26,9 @@ public final class ConnectionLimit {
 
   /**
    * Connections beyond this number get small buffers, so that the node survives if all clients stop
-   * reading at once, as in a network partition. It is 1000 up to the default heap.
+   * reading at once, as in a network partition.
    */
-  private static final long WITH_FULL_BUFFERS =
-      Math.max(1000, Runtime.getRuntime().maxMemory() / (400 << 10));
+  private static final long WITH_FULL_BUFFERS = HeapShares.OF_PROCESS.connectionsWithFullBuffers();
 
   private static final AttributeKey<Long> ACCEPTED_NANOS = AttributeKey.valueOf("replog.accepted");
 

@@ -2,6 +2,7 @@ package io.replog.http.follow;
 
 import static java.util.Objects.requireNonNull;
 
+import io.replog.config.HeapShares;
 import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
 import io.replog.core.ReadConcern;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SharedTail {
   private static final Logger LOG = LoggerFactory.getLogger(SharedTail.class);
-  private static final long WINDOW_BYTES = Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 64);
+  private static final long WINDOW_BYTES = HeapShares.OF_PROCESS.sharedTail();
 
   /** A window, the reader that fills it, and the generation of the log for which it is valid. */
   private record Feed(EventWindow window, EntryReader reader, long generation) {}

@@ -156,6 +156,11 @@ final class TailSource implements ChunkSource {
   }
 
   @Override
+  public boolean readsOldData() {
+    return entries != null && entries.readsOldData();
+  }
+
+  @Override
   public void allowLongReads(boolean allowed) {
     longReads = allowed;
     if (entries != null) {
@@ -290,7 +295,7 @@ final class TailSource implements ChunkSource {
     return switch (location.join()) {
       case Location.Found found -> {
         continueAfter(found);
-        yield next();
+        yield readsOldData() ? AGAIN : next();
       }
       case Location.Truncated(Problem problem, Location.Found common) -> {
         if (common == null) {

@@ -4,6 +4,7 @@ import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.ReadConcern;
+import io.replog.history.ReadExecutor;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.CursorLocator;
 import io.replog.http.read.CursorLocator.Location;
@@ -25,7 +26,6 @@ import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +46,8 @@ public final class TailStreams {
   private final MemoryBudget memory;
 
   private final Permits openStreams;
-  private final ExecutorService readers;
-  private final ExecutorService longReaders;
+  private final ReadExecutor readers;
+  private final ReadExecutor longReaders;
   private final SharedTail local;
   private final SharedTail committed;
   private final Map<ScheduledExecutorService, FanOut> fanOutByLoop = new ConcurrentHashMap<>();
@@ -59,8 +59,8 @@ public final class TailStreams {
       OpenResponses openResponses,
       HttpSettings settings,
       MemoryBudget memory,
-      @Named(ReaderThreads.READERS) ExecutorService readers,
-      @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders) {
+      @Named(ReaderThreads.READERS) ReadExecutor readers,
+      @Named(ReaderThreads.LONG_READERS) ReadExecutor longReaders) {
     this.node = node;
     this.log = log;
     this.cursors = cursors;

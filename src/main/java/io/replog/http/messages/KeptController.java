@@ -9,6 +9,7 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
 import io.replog.core.Hash;
 import io.replog.history.KeptFiles;
+import io.replog.history.ReadExecutor;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.ListResponses;
@@ -39,10 +40,10 @@ final class KeptController {
   private final KeptFiles files;
   private final Executor readers;
 
-  KeptController(Node node, @Named(ReaderThreads.LONG_READERS) Executor readers) {
+  KeptController(Node node, @Named(ReaderThreads.LONG_READERS) ReadExecutor readers) {
     this.node = node;
     this.files = node.wholeLog().files();
-    this.readers = readers;
+    this.readers = readers.forOldData();
   }
 
   @Get
@@ -72,7 +73,8 @@ final class KeptController {
           return ListResponses.uncached(HttpResponse.ok())
               .body(
                   new StreamBody(
-                      new ChunkPublisher(chunks.first(), chunks, client, threads, threads)));
+                      new ChunkPublisher(
+                          chunks.first(), chunks, client, threads::execute, threads::execute)));
         });
   }
 

@@ -66,6 +66,11 @@ public final class EntryChunker {
     return entries.executor();
   }
 
+  /** See {@link EntryReader#readsOldData}. */
+  public boolean readsOldData() {
+    return entries.readsOldData();
+  }
+
   /** Begins a chunk. The client has taken the previous one. */
   public Utf8JsonWriter beginChunk() {
     memory.setUsed(entries.bufferedBytes() + format.memoryBytes());

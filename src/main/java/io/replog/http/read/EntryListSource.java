@@ -53,6 +53,11 @@ public final class EntryListSource implements ChunkSource {
   }
 
   @Override
+  public boolean readsOldData() {
+    return entries.readsOldData();
+  }
+
+  @Override
   public void allowLongReads(boolean allowed) {
     entries.allowLongReads(allowed);
   }

@@ -3,6 +3,7 @@ package io.replog.http.read;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.history.LogTruncatedException;
+import io.replog.history.ReadExecutor;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ClientConnection;
@@ -17,7 +18,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
 
 /**
@@ -26,14 +26,14 @@ import java.util.function.Function;
  */
 @Singleton
 public final class ListResponses {
-  private final ExecutorService readers;
-  private final ExecutorService longReaders;
+  private final ReadExecutor readers;
+  private final ReadExecutor longReaders;
   private final BufferedResponses buffered;
   private final ReadableLog log;
 
   ListResponses(
-      @Named(ReaderThreads.READERS) ExecutorService readers,
-      @Named(ReaderThreads.LONG_READERS) ExecutorService longReaders,
+      @Named(ReaderThreads.READERS) ReadExecutor readers,
+      @Named(ReaderThreads.LONG_READERS) ReadExecutor longReaders,
       BufferedResponses buffered,
       ReadableLog log) {
     this.readers = readers;
@@ -59,7 +59,7 @@ public final class ListResponses {
       response.header("Content-Encoding", "gzip").header("Vary", "Accept-Encoding");
     }
     return connection
-        .supply(readers, () -> firstChunk(chunks))
+        .supply(readers.forData(chunks.readsOldData()), () -> firstChunk(chunks))
         .thenApply(first -> response.body(body(first, chunks, connection)));
   }
 

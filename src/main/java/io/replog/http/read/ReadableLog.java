@@ -11,6 +11,7 @@ import io.replog.history.LastMessages;
 import io.replog.history.LogTruncatedException;
 import io.replog.history.MessageHistory;
 import io.replog.history.Reach;
+import io.replog.history.ReadExecutor;
 import io.replog.history.RolledBackException;
 import io.replog.history.Search;
 import io.replog.history.WholeLog;
@@ -35,23 +36,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The log as readers see it: the node's {@link WholeLog}, with responses for its results. Every
- * route that reads asks this class, which chooses the threads. A slow store must delay no read of
- * the local log, so the archive has threads of its own. A read that begins before the log fails
- * with a {@link ProblemException}. Thread-safe.
+ * route that reads asks this class, which chooses the threads. Old data must delay no read of new
+ * data, and a slow store no read of the disk, so both have threads of their own. A read that begins
+ * before the log fails with a {@link ProblemException}. Thread-safe.
  */
 @Singleton
 public final class ReadableLog {
+  /** A page of old data ends after this time, so that the next reader gets the thread. */
+  private static final long OLD_PAGE_NANOS = 100_000_000;
+
   private final Node node;
   private final WholeLog whole;
   private final MessageHistory history;
   private final HistoryProblems problems;
-  private final Executor readers;
-  private final Executor longReaders;
+  private final ReadExecutor readers;
+  private final ReadExecutor longReaders;
 
   public ReadableLog(
       Node node,
-      @Named(ReaderThreads.READERS) Executor readers,
-      @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
+      @Named(ReaderThreads.READERS) ReadExecutor readers,
+      @Named(ReaderThreads.LONG_READERS) ReadExecutor longReaders) {
     this.node = node;
     this.whole = node.wholeLog();
     this.history = whole.messages();
@@ -121,7 +125,9 @@ public final class ReadableLog {
     long since = requireNonNull(query.since());
     // a step or a trim can overtake the search of the log, so the start is checked after it
     return client
-        .supply(longReaders, () -> node.log().firstSince(since))
+        .supply(
+            longReaders.forData(node.log().isOld(node.log().firstSequence())),
+            () -> node.log().firstSince(since))
         .thenCompose(
             found ->
                 history.mayBeginBefore(since, node.log().start())
@@ -220,13 +226,15 @@ public final class ReadableLog {
 
   /**
    * Runs work that looks up committed entries. The work begins again on other threads if it meets a
-   * long frame or the archive, so it must have no effect but its result.
+   * long frame, old data or the archive, so it must have no effect but its result.
    *
+   * @param needed an entry that the work is known to need; it spares a start on the wrong threads
    * @param isWanted false once nobody waits for the result, which then never completes
    */
-  public <T> CompletableFuture<T> walk(Function<EntryLookup, T> work, BooleanSupplier isWanted) {
+  public <T> CompletableFuture<T> walk(
+      long needed, Function<EntryLookup, T> work, BooleanSupplier isWanted) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    walk(Reach.SHORT, work, isWanted, result);
+    walk(whole.isOld(needed) ? Reach.OLD : Reach.SHORT, work, isWanted, result);
     return result;
   }
 
@@ -240,7 +248,7 @@ public final class ReadableLog {
         () -> {
           try {
             if (isWanted.getAsBoolean()) {
-              result.complete(work.apply(whole.lookup(reach)));
+              result.complete(work.apply(lookup(reach)));
             }
           } catch (EntryLookup.OutOfReach e) {
             // the archive's threads take long frames too
@@ -254,12 +262,25 @@ public final class ReadableLog {
         });
   }
 
+  private EntryLookup lookup(Reach reach) {
+    long began = System.nanoTime();
+    return reach.mayReadOld() && !reach.mayUseArchive()
+        ? whole.lookup(reach).until(() -> System.nanoTime() - began > OLD_PAGE_NANOS)
+        : whole.lookup(reach);
+  }
+
   private Executor threads(Reach reach) {
     return switch (reach) {
       case SHORT -> readers;
       case LONG -> longReaders;
+      case OLD -> readers.forOldData();
+      case LONG_OLD -> longReaders.forOldData();
       case ARCHIVE, LONG_ARCHIVE -> requireNonNull(whole.archiveReaders());
     };
+  }
+
+  public boolean isBeforeSegments(long sequence) {
+    return sequence < node.log().firstSequence();
   }
 
   /** Returns the first sequence that this node serves. */
@@ -277,15 +298,16 @@ public final class ReadableLog {
     if (hasNoLocalHash(sequence)) {
       return beforeLocalLog(client, lookup);
     }
+    boolean isOld = node.log().isOld(sequence);
     return client
         .supply(
-            readers,
+            readers.forData(isOld),
             () -> isInLongFrame(sequence) ? Optional.<T>empty() : Optional.of(lookup.get()))
         .thenCompose(
             found ->
                 found
                     .map(CompletableFuture::completedFuture)
-                    .orElseGet(() -> client.supply(longReaders, lookup)));
+                    .orElseGet(() -> client.supply(longReaders.forData(isOld), lookup)));
   }
 
   /**
@@ -304,14 +326,14 @@ public final class ReadableLog {
   /** Runs work that may read the archive, and completes on the client's event loop. */
   private <T> CompletableFuture<T> beforeLocalLog(ClientConnection client, Supplier<T> work) {
     Executor threads = whole.archiveReaders();
-    Executor local = whole.isCompacted() ? longReaders : readers;
+    Executor local = whole.isCompacted() ? longReaders.forOldData() : readers;
     return client
         .supply(threads == null ? local : threads, work)
         .thenApplyAsync(result -> result, client::execute);
   }
 
   private boolean isCompacted(long sequence) {
-    return sequence < node.log().firstSequence() && whole.isCompacted();
+    return isBeforeSegments(sequence) && whole.isCompacted();
   }
 
   private boolean hasNoLocalHash(long sequence) {

@@ -1,13 +1,13 @@
 package io.replog.http.response;
 
 import io.micronaut.http.MutableHttpResponse;
+import io.replog.history.ReadExecutor;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.MemoryBudget.Share;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.Arrays;
-import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 public final class BufferedResponses {
   private final MemoryBudget memory;
 
-  private final ExecutorService readers;
+  private final ReadExecutor readers;
 
-  BufferedResponses(@Named(ReaderThreads.READERS) ExecutorService readers, MemoryBudget memory) {
+  BufferedResponses(@Named(ReaderThreads.READERS) ReadExecutor readers, MemoryBudget memory) {
     this.memory = memory;
     this.readers = readers;
   }

@@ -2,8 +2,8 @@ package io.replog.http.response;
 
 import io.micronaut.core.io.buffer.ReadBuffer;
 import io.micronaut.core.io.buffer.ReadBufferFactory;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.Node;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -40,8 +40,8 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   private static final int BULK_CHUNK_BYTES = 64 << 10;
 
   private final ClientConnection connection;
-  private final Executor executor;
-  private final Executor longReaders;
+  private final ReadExecutor executor;
+  private final ReadExecutor longReaders;
 
   /**
    * Passes chunks to the framework. The framework fails if it gets a chunk after the connection has
@@ -70,7 +70,7 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
   private volatile boolean endRequested;
 
   public ChunkPublisher(ChunkSource source, ClientConnection client, Executor executor) {
-    this(null, source, client, executor, executor);
+    this(null, source, client, executor::execute, executor::execute);
   }
 
   /**
@@ -84,13 +84,13 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
       byte @Nullable [] first,
       ChunkSource source,
       ClientConnection client,
-      Executor executor,
-      Executor longReaders) {
+      ReadExecutor executor,
+      ReadExecutor longReaders) {
     this.connection = client;
     this.first = first;
     this.source = source;
-    this.executor = client.whileOpen(executor);
-    this.longReaders = client.whileOpen(longReaders);
+    this.executor = executor;
+    this.longReaders = longReaders;
 
     this.eventLoop = client.whileOpen(client::execute);
     this.disconnectListener = client.onClose(this::cancel);
@@ -134,11 +134,13 @@ public final class ChunkPublisher implements Publisher<ReadBuffer>, Subscription
 
   private void submit() {
     try {
-      if (needsLongRead) {
-        Objects.requireNonNullElse(source.executor(), longReaders).execute(this::runLongReads);
-      } else {
-        Objects.requireNonNullElse(source.executor(), executor).execute(this::run);
+      Executor threads = source.executor();
+      if (threads == null) {
+        threads =
+            connection.whileOpen(
+                (needsLongRead ? longReaders : executor).forData(source.readsOldData()));
       }
+      threads.execute(needsLongRead ? this::runLongReads : this::run);
     } catch (RejectedExecutionException e) {
       cancel(); // the node is shutting down and closes its connections
     }

@@ -29,6 +29,11 @@ public interface ChunkSource {
     return null;
   }
 
+  /** Returns whether {@link #next} belongs on the reader threads for old data. */
+  default boolean readsOldData() {
+    return false;
+  }
+
   /**
    * Allows or forbids reads of long frames (above 128 KiB), which take much time and memory. While
    * they are allowed, the source may keep a long frame in memory; afterwards only within the {@link

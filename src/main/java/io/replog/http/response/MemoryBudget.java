@@ -5,11 +5,12 @@ import io.replog.http.problem.ProblemException;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
- * The memory that all clients use together, a quarter of the heap: request bodies until the node
- * has taken their messages, and responses until the client has. Streamed responses adapt: their
- * chunks get shorter as the budget fills up. Every other request that does not fit gets 503.
+ * The memory that all clients use together, as much as {@link HeapUse} allows: request bodies until
+ * the node has taken their messages, and responses until the client has. Streamed responses adapt:
+ * their chunks get shorter as the budget fills up. Every other request that does not fit gets 503.
  * Thread-safe.
  */
 @Singleton
@@ -22,22 +23,19 @@ public final class MemoryBudget {
    */
   public static final int MIN_CHUNK_BYTES = 16 << 10;
 
-  /** The longest body fits while it is parsed, whatever the heap is. */
-  private static final long MIN_BYTES = 20 << 20;
-
   /** A chunk takes at most this fraction (1/64) of the memory that is free for streams. */
   private static final int FREE_MEMORY_DIVISOR = 64;
 
-  private final long maxBytes;
+  private final LongSupplier maxBytes;
   private final AtomicLong used = new AtomicLong();
 
   @Inject
-  MemoryBudget() {
-    this(Math.max(MIN_BYTES, Runtime.getRuntime().maxMemory() / 4));
+  MemoryBudget(HeapUse heap) {
+    this.maxBytes = heap::budgetBytes;
   }
 
   public MemoryBudget(long maxBytes) {
-    this.maxBytes = maxBytes;
+    this.maxBytes = () -> maxBytes;
   }
 
   /** Returns how many bytes all shares use now. */
@@ -47,7 +45,7 @@ public final class MemoryBudget {
 
   /** Returns the maximum length of the next chunk. Streams leave half of the budget to others. */
   public int maxChunkBytes() {
-    long free = maxBytes / 2 - used.get();
+    long free = maxBytes.getAsLong() / 2 - used.get();
     return Math.clamp(free / FREE_MEMORY_DIVISOR, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
   }
 
@@ -73,7 +71,7 @@ public final class MemoryBudget {
      * read ahead. If not, the stream must drop that data and read it again later.
      */
     public synchronized boolean mayCache(long bytes) {
-      return !closed && used.get() - own + bytes <= maxBytes / 4;
+      return !closed && used.get() - own + bytes <= maxBytes.getAsLong() / 4;
     }
 
     /** Reserves further bytes if they fit. Always succeeds if no other share uses memory. */
@@ -82,12 +80,17 @@ public final class MemoryBudget {
         return false;
       }
       long before = used.getAndAdd(bytes);
-      if (before > own && before + bytes > maxBytes) {
+      if (before > own && before + bytes > maxBytes.getAsLong()) {
         used.addAndGet(-bytes);
         return false;
       }
       own += bytes;
       return true;
+    }
+
+    /** Reserves what this share lacks of {@code bytes}, if that fits. */
+    public synchronized boolean tryGrowTo(long bytes) {
+      return bytes <= own || tryReserve(bytes - own);
     }
 
     /**
@@ -103,7 +106,7 @@ public final class MemoryBudget {
             new Problem(
                     Problem.Kind.OVERLOADED,
                     "long bodies and responses use all memory for clients, try again")
-                .with("limit", maxBytes));
+                .with("limit", maxBytes.getAsLong()));
       }
     }
 

@@ -3,6 +3,7 @@ package io.replog.http.response;
 import io.micronaut.context.annotation.Bean;
 import io.micronaut.context.annotation.Context;
 import io.micronaut.context.annotation.Factory;
+import io.replog.history.ReadExecutor;
 import jakarta.inject.Named;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -13,6 +14,8 @@ import java.util.concurrent.TimeUnit;
  * bodies and read the dashboard's files. They are platform threads and never interrupted, because
  * an interrupt closes the {@code FileChannel} for all readers. Each stream queues at most one task,
  * so the connection limit bounds the queue.
+ *
+ * <p>Each pool has a twin for old data, which may wait long for the disk. Nothing else runs there.
  *
  * <p>The beans do not have the type {@code ExecutorService}: Micronaut would wrap each task.
  */
@@ -39,28 +42,49 @@ public final class ReaderThreads {
   @Context
   @Named(READERS)
   @Bean(preDestroy = "shutdown")
-  ThreadPoolExecutor readers() {
-    return start(THREADS, "reader-");
+  Pool readers() {
+    return new Pool(THREADS, "reader-");
   }
 
   @Context
   @Named(LONG_READERS)
   @Bean(preDestroy = "shutdown")
-  ThreadPoolExecutor longReaders() {
+  Pool longReaders() {
     int processors = Runtime.getRuntime().availableProcessors();
-    return start(Math.clamp(processors / 2, 1, MAX_LONG_READER_THREADS), "long-reader-");
+    return new Pool(Math.clamp(processors / 2, 1, MAX_LONG_READER_THREADS), "long-reader-");
   }
 
-  private static ThreadPoolExecutor start(int threads, String name) {
-    ThreadPoolExecutor readers =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().name(name, 0).daemon(true).factory());
-    readers.prestartAllCoreThreads();
-    return readers;
+  static class Started extends ThreadPoolExecutor {
+    Started(int threads, String name) {
+      super(
+          threads,
+          threads,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          Thread.ofPlatform().name(name, 0).daemon(true).factory());
+      prestartAllCoreThreads();
+    }
+  }
+
+  /** Some threads, and as many for old data. */
+  public static final class Pool extends Started implements ReadExecutor {
+    private final ThreadPoolExecutor old;
+
+    Pool(int threads, String name) {
+      super(threads, name);
+      old = new Started(threads, "old-" + name);
+    }
+
+    @Override
+    public ThreadPoolExecutor forOldData() {
+      return old;
+    }
+
+    @Override
+    public void shutdown() {
+      super.shutdown();
+      old.shutdown();
+    }
   }
 }

@@ -66,6 +66,11 @@ public final class ServerSentEvents implements ChunkSource {
   }
 
   @Override
+  public boolean readsOldData() {
+    return events.readsOldData();
+  }
+
+  @Override
   public void allowLongReads(boolean allowed) {
     events.allowLongReads(allowed);
   }

@@ -23,8 +23,9 @@ import java.util.function.Supplier;
 
 /**
  * Loads the pages of one response within the {@link MemoryBudget}. A page counts from the moment
- * that it is read until {@link #release}. If it does not fit, the loader drops it, and reads it
- * again once there is room. Any thread may call it, but for one page at a time.
+ * that it is read until {@link #release}. A long append counts before it is read. If a page does
+ * not fit, the loader drops it, and reads it again once there is room. Any thread may call it, but
+ * for one page at a time.
  */
 final class PageLoader implements Cancellable {
   private static final Duration PAUSE = Duration.ofMillis(200);
@@ -35,6 +36,16 @@ final class PageLoader implements Cancellable {
   static final Problem NO_MEMORY =
       new Problem(
           Kind.OVERLOADED, "long bodies and responses use all memory for clients, try again");
+
+  /** Ends a read before a long append. */
+  private static final class NoRoom extends RuntimeException {
+    private final long bytes;
+
+    NoRoom(long bytes) {
+      super(null, null, false, false);
+      this.bytes = bytes;
+    }
+  }
 
   private final StreamPages pages;
   private final Share memory;
@@ -68,12 +79,13 @@ final class PageLoader implements Cancellable {
 
   /** Completes on any thread; perhaps never, once the loader is closed. */
   CompletableFuture<Page> load(StreamRow row, Start from, int maxAppends) {
-    return attempt(() -> pages.read(row, from, maxAppends, maxPageBytes(), () -> !isClosed), 0, 0);
+    return attempt(
+        () -> pages.read(row, from, maxAppends, maxPageBytes(), this::reserve, () -> !isClosed), 0);
   }
 
   /** See {@link StreamPages#readShared}. */
   CompletableFuture<Page> loadShared(StreamRow row, Offset from) {
-    return attempt(() -> pages.readShared(row, from), 0, 0);
+    return attempt(() -> pages.readShared(row, from, this::reserve), 0);
   }
 
   /** Returns the length of the pages since the last {@link #release}. */
@@ -106,21 +118,45 @@ final class PageLoader implements Cancellable {
         : chunk * (Links.PAGE_BYTES / MemoryBudget.MAX_CHUNK_BYTES);
   }
 
-  private CompletableFuture<Page> attempt(
-      Supplier<CompletableFuture<Page>> read, int reservedBytes, int pauses) {
-    return read.get()
+  /** A shared read goes on for the other readers, even if this one has left. */
+  private void reserve(long bytes) {
+    if (!fits(bytes) && !isClosed) {
+      throw new NoRoom(bytes);
+    }
+  }
+
+  /** Reserves room for the next page, unless the loader has it already. */
+  private boolean fits(long bytes) {
+    return memory.tryGrowTo(heldBytes() + bytes);
+  }
+
+  private CompletableFuture<Page> attempt(Supplier<CompletableFuture<Page>> read, int pauses) {
+    CompletableFuture<Page> page = read.get();
+    return page.handle((_, failure) -> failure == null)
         .thenCompose(
-            page -> {
-              int bytes = page.isEmpty() ? 0 : page.body().length;
-              if (bytes <= reservedBytes
-                  || heldBytes() + bytes <= 2 * MemoryBudget.MIN_CHUNK_BYTES
-                  || memory.tryReserve(bytes - reservedBytes)) {
-                memory.setUsed(heldBytes.addAndGet(bytes));
-                return completedFuture(page);
-              }
-              memory.setUsed(heldBytes());
-              return awaitRoom(read, page.appends() == 1 ? bytes : 0, pauses);
-            });
+            isRead ->
+                isRead
+                    ? keep(page.resultNow(), read, pauses)
+                    : afterFailure(page.exceptionNow(), read, pauses));
+  }
+
+  private CompletableFuture<Page> keep(
+      Page page, Supplier<CompletableFuture<Page>> read, int pauses) {
+    int bytes = page.isEmpty() ? 0 : page.body().length;
+    if (bytes == 0 || heldBytes() + bytes <= 2 * MemoryBudget.MIN_CHUNK_BYTES || fits(bytes)) {
+      memory.setUsed(heldBytes.addAndGet(bytes));
+      return completedFuture(page);
+    }
+    memory.setUsed(heldBytes());
+    return awaitRoom(read, page.appends() == 1 ? bytes : 0, pauses);
+  }
+
+  private CompletableFuture<Page> afterFailure(
+      Throwable failure, Supplier<CompletableFuture<Page>> read, int pauses) {
+    memory.setUsed(heldBytes());
+    return failure instanceof NoRoom noRoom
+        ? awaitRoom(read, noRoom.bytes, pauses)
+        : failedFuture(failure);
   }
 
   /**
@@ -129,13 +165,13 @@ final class PageLoader implements Cancellable {
    * @param bytes 0 if the page can shrink instead
    */
   private CompletableFuture<Page> awaitRoom(
-      Supplier<CompletableFuture<Page>> read, int bytes, int pauses) {
+      Supplier<CompletableFuture<Page>> read, long bytes, int pauses) {
     if (isClosed || heldBytes() > 0 || pauses == MAX_PAUSES) {
       return failedFuture(new ProblemException(NO_MEMORY));
     }
     CompletableFuture<Boolean> hasRoom = new CompletableFuture<>();
-    var _ = client.schedule(PAUSE, () -> hasRoom.complete(bytes == 0 || memory.tryReserve(bytes)));
+    var _ = client.schedule(PAUSE, () -> hasRoom.complete(fits(bytes)));
     return hasRoom.thenCompose(
-        fits -> fits ? attempt(read, bytes, pauses + 1) : awaitRoom(read, bytes, pauses + 1));
+        fits -> fits ? attempt(read, pauses + 1) : awaitRoom(read, bytes, pauses + 1));
   }
 }

@@ -7,6 +7,7 @@ import io.micronaut.http.annotation.Consumes;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Post;
 import io.netty.handler.codec.http.HttpVersion;
+import io.replog.config.HeapShares;
 import io.replog.core.stream.Links;
 import io.replog.http.connection.FrameworkExchange;
 import io.replog.http.problem.Problem;
@@ -16,6 +17,7 @@ import io.replog.http.request.ContentType;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.HeapUse;
 import io.replog.http.response.MemoryBudget.Share;
 import io.replog.http.response.Permits;
 import io.replog.http.stream.ReadResult.Refused;
@@ -43,10 +45,15 @@ final class PollController {
   private static final Problem FORBIDDEN =
       new Problem(Kind.FORBIDDEN, "the token may not read this stream");
 
+  private static final Problem NO_HEAP =
+      new Problem(Kind.OVERLOADED, "the streams, connections and polls of this node fill its heap");
+
   private final StreamReads reads;
+  private final HeapUse heap;
   private final Permits polledStreams = new Permits(MAX_POLLED_STREAMS);
 
-  PollController(StreamReads reads) {
+  PollController(StreamReads reads, HeapUse heap) {
+    this.heap = heap;
     this.reads = reads;
   }
 
@@ -73,13 +80,20 @@ final class PollController {
       place.close();
       throw new ProblemException(polledStreams.exceeded("streams in open polls"));
     }
+    long heapBytes = (long) streams * HeapShares.POLLED_STREAM_BYTES;
+    heap.add(heapBytes);
     Share memory = reads.memory().newShare();
     Cancellable admission =
         () -> {
           memory.close();
+          heap.remove(heapBytes);
           polledStreams.release(streams);
           place.close();
         };
+    if (!heap.fits()) {
+      admission.close();
+      throw new ProblemException(NO_HEAP);
+    }
     // the session and the row each have a copy of a name
     int longNames = 2 * (bodyBytes - streams * USUAL_STREAM_BYTES);
     if (longNames > 0 && !memory.tryReserve(longNames)) {

@@ -52,7 +52,10 @@ record Remainder(long skipped, long bytes) {
       return completedFuture(found);
     }
     CompletableFuture<Map<String, Remainder>> result = new CompletableFuture<>();
-    CompletableFuture<Long> first = log.firstSequence(client);
+    CompletableFuture<Long> first =
+        rows.stream().anyMatch(row -> isExact(row) && log.isBeforeSegments(row.tail().first()))
+            ? log.firstSequence(client)
+            : completedFuture(1L);
     CompletableFuture<?> search = first;
     for (StreamRow row : rows) {
       search =
@@ -60,7 +63,8 @@ record Remainder(long skipped, long bytes) {
               _ ->
                   row.tail().first() >= first.resultNow() && isExact(row)
                       ? completedFuture(null)
-                      : log.walk(entries -> of(row, entries), () -> !result.isDone())
+                      : log.walk(
+                              Long.MAX_VALUE, entries -> of(row, entries), () -> !result.isDone())
                           .thenAccept(remainder -> found.put(row.name(), remainder)));
     }
     var _ =

@@ -11,6 +11,7 @@ import io.replog.core.stream.UnreadableStreamException;
 import io.replog.history.EntryLookup;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.ReadableLog;
+import io.replog.http.response.HeapUse;
 import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.Node;
 import jakarta.inject.Singleton;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /**
  * Reads pages of streams from the {@link ReadCache}, or else from the log. A page fails with a 410
@@ -25,8 +27,6 @@ import java.util.function.BooleanSupplier;
  */
 @Singleton
 public final class StreamPages {
-  /** The table of streams may take a third of the heap, and the clients a quarter. */
-  private static final long CACHE_BYTES = Runtime.getRuntime().maxMemory() / 12;
 
   private record Key(String name, int id, Offset from, Floor floor) {}
 
@@ -35,13 +35,14 @@ public final class StreamPages {
   private final Map<Key, CompletableFuture<Page>> reading = new ConcurrentHashMap<>();
   private final ReadCache cache;
 
-  StreamPages(Node node, ReadableLog log, MemoryBudget memory) {
+  StreamPages(Node node, ReadableLog log, MemoryBudget memory, HeapUse heap) {
     this.log = log;
     this.memory = memory;
     this.cache =
         new ReadCache(
-            CACHE_BYTES,
+            heap::readCacheBytes,
             () -> Math.max(node.log().firstSequence(), node.wholeLog().givenUpBefore()));
+    heap.attach(() -> node.streams().memoryBytes(), cache::evict);
   }
 
   /** {@link StreamWaiters} passes the changes of the table to the cache. */
@@ -52,10 +53,16 @@ public final class StreamPages {
   /**
    * Reads a page that ends at or before the row's end. Only a page at that end is empty.
    *
+   * @param reserve see {@link EntryLookup#reserving}
    * @param isWanted false once the client has disconnected; the result then never completes
    */
   CompletableFuture<Page> read(
-      StreamRow row, Start start, int maxAppends, int maxBytes, BooleanSupplier isWanted) {
+      StreamRow row,
+      Start start,
+      int maxAppends,
+      int maxBytes,
+      LongConsumer reserve,
+      BooleanSupplier isWanted) {
     Request request =
         switch (start) {
           case Start.Last(long last) -> new Request(row, null, last, maxAppends, maxBytes);
@@ -63,7 +70,7 @@ public final class StreamPages {
         };
     Page cached = cache.find(request, MemoryBudget.MAX_CHUNK_BYTES);
     return cached == null
-        ? log.walk(entries -> page(request, entries), isWanted)
+        ? walk(request, reserve, isWanted)
         : CompletableFuture.completedFuture(cached);
   }
 
@@ -74,7 +81,7 @@ public final class StreamPages {
    * @param from an offset before the row's end, and not below its floor
    * @return a page that may end before or after the row's end
    */
-  CompletableFuture<Page> readShared(StreamRow row, Offset from) {
+  CompletableFuture<Page> readShared(StreamRow row, Offset from, LongConsumer reserve) {
     Request request = new Request(row, from, 0, Links.PAGE_APPENDS, memory.maxChunkBytes());
     Page cached = cache.find(request, MemoryBudget.MIN_CHUNK_BYTES);
     if (cached != null) {
@@ -82,9 +89,14 @@ public final class StreamPages {
     }
     Key start = new Key(row.name(), row.id(), from, row.floor());
     CompletableFuture<Page> result =
-        reading.computeIfAbsent(
-            start, _ -> log.walk(entries -> page(request, entries), () -> true));
+        reading.computeIfAbsent(start, _ -> walk(request, reserve, () -> true));
     return result.whenComplete((_, _) -> reading.remove(start, result));
+  }
+
+  private CompletableFuture<Page> walk(
+      Request request, LongConsumer reserve, BooleanSupplier isWanted) {
+    return log.walk(
+        request.neededSequence(), entries -> page(request, entries.reserving(reserve)), isWanted);
   }
 
   private Page page(Request request, EntryLookup entries) {

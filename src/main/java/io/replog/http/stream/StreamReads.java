@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.HttpRequest;
+import io.replog.history.ReadExecutor;
 import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
@@ -19,7 +20,6 @@ import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /** Begins the reads of streams on a node, and has what they share. */
 @Singleton
@@ -32,7 +32,7 @@ public record StreamReads(
     TailStreams tails,
     MemoryBudget memory,
     OpenResponses openResponses,
-    @Named(ReaderThreads.READERS) Executor readers) {
+    @Named(ReaderThreads.READERS) ReadExecutor readers) {
 
   /**
    * Answers a {@code GET} or {@code HEAD} whose caller may read the stream. On the event loop only.

@@ -6,6 +6,7 @@ import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
+import io.replog.history.WholeLog;
 import io.replog.http.stream.ReadResult.Data;
 import io.replog.http.stream.ReadResult.Refused;
 import java.time.Duration;
@@ -37,13 +38,13 @@ record WholeRead(StreamRow row, List<Page> pages, boolean upToEnd) {
   }
 
   /**
-   * Extends a read. The headers name its end, so it first loads the pages that may be slow or lost.
+   * Extends a read. The headers name its end, so it first loads the pages that may be slow or lost:
+   * those before the segments.
    *
-   * @param firstLocal the first sequence of the local log
    * @param loop completes the result, unless it is complete at once
    */
   static CompletableFuture<WholeRead> extend(
-      Data first, long firstLocal, PageLoader loader, Executor loop) {
+      Data first, WholeLog log, PageLoader loader, Executor loop) {
     StreamRow row = first.row();
     Page page = first.page();
     WholeRead whole = new WholeRead(row, List.of(page), true);
@@ -51,9 +52,9 @@ record WholeRead(StreamRow row, List<Page> pages, boolean upToEnd) {
     if (whole.length() - commas > MAX_DATA_BYTES || whole.length() > MAX_BODY_BYTES) {
       return completedFuture(only(first));
     }
-    return row.tail().first() >= firstLocal
+    return row.tail().first() >= log.firstSegmentSequence()
         ? completedFuture(whole)
-        : whole.readAhead(System.nanoTime() + MAX_ARCHIVE_TIME.toNanos(), loader, loop);
+        : whole.readAhead(log, System.nanoTime() + MAX_ARCHIVE_TIME.toNanos(), loader, loop);
   }
 
   /** Returns the offset after the body. */
@@ -70,19 +71,21 @@ record WholeRead(StreamRow row, List<Page> pages, boolean upToEnd) {
   }
 
   private CompletableFuture<WholeRead> readAhead(
-      long deadlineNanos, PageLoader loader, Executor loop) {
+      WholeLog log, long deadlineNanos, PageLoader loader, Executor loop) {
     Offset from = pages.getLast().next();
-    if (from.equals(row.end()) || !loader.mayReadAhead()) {
+    if (from.equals(row.end())
+        || pages.getLast().reached() >= log.firstSegmentSequence()
+        || !loader.mayReadAhead()) {
       return completedFuture(this);
     } else if (System.nanoTime() - deadlineNanos > 0) {
-      return completedFuture(new WholeRead(row, pages, false));
+      return completedFuture(new WholeRead(row, pages, log.archiveReaders() == null));
     }
     return loader
         .read(row, new Start.At(from), Links.PAGE_APPENDS)
         .thenComposeAsync(
             result ->
                 switch (result) {
-                  case Data data -> with(data.page()).readAhead(deadlineNanos, loader, loop);
+                  case Data data -> with(data.page()).readAhead(log, deadlineNanos, loader, loop);
                   // the client gets the intact appends, and the error with its next request
                   case Refused _ -> completedFuture(new WholeRead(row, pages, false));
                 },

@@ -4,6 +4,7 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.Node.Cancellable;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -27,7 +28,7 @@ public interface StreamApi {
       Consumer<StreamOutcome> onResult,
       Executor via,
       Runnable onTaken,
-      Executor readers);
+      ReadExecutor readers);
 
   /**
    * Looks a stream up once this node has applied {@code atLeast}. The result is only as new as that
@@ -50,6 +51,11 @@ public interface StreamApi {
 
   /** Returns the figures of this node's table. */
   Stats stats();
+
+  /** Returns the size of the table, more cheaply than {@link #stats}. */
+  default long memoryBytes() {
+    return stats().memoryBytes();
+  }
 
   /** Returns the applied sequence. It grows with the committed sequence, also without streams. */
   long appliedSequence();

@@ -2,8 +2,8 @@ package io.replog.node.claim;
 
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
+import io.replog.history.ReadExecutor;
 import java.time.Duration;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** What a worker or an operator asks of {@link Claims#act}. */
@@ -32,7 +32,7 @@ public sealed interface LeaseAction {
    * @param token name of the client's token, null if clients need none
    * @param readers reads the log to check the new position
    */
-  record Skip(Offset from, Claim.Pages pages, @Nullable String token, Executor readers)
+  record Skip(Offset from, Claim.Pages pages, @Nullable String token, ReadExecutor readers)
       implements LeaseAction {}
 
   /** The end of an action. */

@@ -30,7 +30,7 @@ final class StepLookup implements Links.Lookup<RuntimeException> {
    */
   StepLookup(SegmentedLog log, KeptLog kept, Situation now, @Nullable Archive archive) {
     this.now = now;
-    this.reach = archive == null ? Reach.LONG : Reach.LONG_ARCHIVE;
+    this.reach = archive == null ? Reach.LONG_OLD : Reach.LONG_ARCHIVE;
     this.entries = WholeLog.of(log, kept, archive).lookup(reach, now.catalog());
   }
 

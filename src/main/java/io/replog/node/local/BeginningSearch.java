@@ -71,7 +71,7 @@ final class BeginningSearch {
 
   private StreamHold.Need oldestIn(StreamTable.Snapshot table, long enough, long next) {
     StreamHold.Need oldest = new StreamHold.Need(next, null);
-    EntryLookup entries = WholeLog.of(localLog.log(), kept, null).lookup(Reach.LONG);
+    EntryLookup entries = WholeLog.of(localLog.log(), kept, null).lookup(Reach.LONG_OLD);
     for (var rows = table.rows().iterator(); rows.hasNext(); ) {
       StreamRow row = rows.next();
       long first = StreamHold.beginningOf(row);

@@ -10,6 +10,7 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.Signed;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi.EntryTimeline;
 import io.replog.node.api.MasterApi.ReadPermit;
@@ -52,7 +53,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -345,7 +345,7 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
 
   @Override
   public Cancellable write(
-      StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+      StreamRequest request, Consumer<StreamOutcome> onResult, ReadExecutor readers) {
     return streamWrites.write(request, onResult, readers);
   }
 

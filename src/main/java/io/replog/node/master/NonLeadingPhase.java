@@ -9,6 +9,7 @@ import io.replog.core.Refusal;
 import io.replog.core.ReplicationState;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.NotMaster;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
@@ -159,7 +159,7 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
 
   @Override
   public Cancellable write(
-      StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+      StreamRequest request, Consumer<StreamOutcome> onResult, ReadExecutor readers) {
     onResult.accept(StreamOutcome.refused(refusal()));
     return () -> {};
   }

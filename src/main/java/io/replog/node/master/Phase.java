@@ -4,6 +4,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.Node.Cancellable;
@@ -11,7 +12,6 @@ import io.replog.node.health.Health;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.FromSecondary;
 import io.replog.replication.PeerMessage.ReplicaStatus;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -51,5 +51,5 @@ public interface Phase extends MasterApi {
   Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult);
 
   /** Answers {@link io.replog.node.api.StreamApi#write}. */
-  Cancellable write(StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers);
+  Cancellable write(StreamRequest request, Consumer<StreamOutcome> onResult, ReadExecutor readers);
 }

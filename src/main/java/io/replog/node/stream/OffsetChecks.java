@@ -5,13 +5,13 @@ import io.replog.core.stream.OffsetCheck;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.history.Reach;
+import io.replog.history.ReadExecutor;
 import io.replog.history.WholeLog;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.stream.OffsetReader.Result;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -50,9 +50,9 @@ final class OffsetChecks {
     /** Returns how many checks may have their data in memory at a time. */
     private int places() {
       return switch (reach) {
-        case SHORT -> 16;
+        case SHORT, OLD -> 16;
         case ARCHIVE -> 2;
-        case LONG, LONG_ARCHIVE -> 1;
+        case LONG, LONG_OLD, LONG_ARCHIVE -> 1;
       };
     }
 
@@ -126,7 +126,7 @@ final class OffsetChecks {
   Check prepare(
       StreamRow source,
       StreamRequest.Action action,
-      Executor readers,
+      ReadExecutor readers,
       Listener listener,
       Consumer<Refusal> onFailure) {
     return new Check(

@@ -6,6 +6,7 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.history.EntryLookup;
 import io.replog.history.Reach;
+import io.replog.history.ReadExecutor;
 import io.replog.history.RolledBackException;
 import io.replog.history.WholeLog;
 import io.replog.storage.disk.StorageException;
@@ -15,9 +16,10 @@ import java.util.function.Consumer;
 
 /**
  * Reads one {@link OffsetCheck} for {@link OffsetChecks}, off the node's thread. A read that meets
- * a long frame or the archive ends, and begins again with another {@link Reach}.
+ * a long frame, old data or the archive ends, and begins again with another {@link Reach}.
  */
-record OffsetReader(WholeLog log, StreamRow source, StreamRequest.Action action, Executor readers) {
+record OffsetReader(
+    WholeLog log, StreamRow source, StreamRequest.Action action, ReadExecutor readers) {
   sealed interface Result {
     record Checked(OffsetCheck check) implements Result {}
 
@@ -34,7 +36,8 @@ record OffsetReader(WholeLog log, StreamRow source, StreamRequest.Action action,
   /** Calls back exactly once, on any thread. */
   void start(Reach reach, Consumer<Result> onResult) {
     Executor archive = log.archiveReaders();
-    Executor threads = archive != null && reach.mayUseArchive() ? archive : readers;
+    Executor threads =
+        archive != null && reach.mayUseArchive() ? archive : readers.forData(reach.mayReadOld());
     try {
       threads.execute(() -> read(reach, onResult));
     } catch (RejectedExecutionException busy) {

@@ -12,6 +12,7 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequest.Create;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamRules;
+import io.replog.history.ReadExecutor;
 import io.replog.node.api.MasterApi.NotMaster;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node.Cancellable;
@@ -22,7 +23,6 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -187,7 +187,7 @@ public final class StreamWrites {
   }
 
   public Cancellable write(
-      StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+      StreamRequest request, Consumer<StreamOutcome> onResult, ReadExecutor readers) {
     String name = request.name(); // the callback must not keep the body in memory
     String used =
         switch (request.action()) {
@@ -218,7 +218,7 @@ public final class StreamWrites {
   }
 
   private Cancellable admit(
-      StreamRequest request, Consumer<StreamOutcome> onResult, Executor readers) {
+      StreamRequest request, Consumer<StreamOutcome> onResult, ReadExecutor readers) {
     int limit = context.config().appends().maxWaiting();
     if (!context.config().streams().enabled()) {
       return answerNow(new StreamOutcome.Disabled(), onResult);
@@ -250,7 +250,7 @@ public final class StreamWrites {
       StreamRequest request,
       @Nullable OffsetCheck check,
       Consumer<StreamOutcome> onResult,
-      Executor readers) {
+      ReadExecutor readers) {
     StreamRules.Decision decision = upkeep.rules().decide(request, check);
     if (!(decision instanceof StreamRules.Write)
         && reliedOn(request) > context.localLog().lastSequence()) {
@@ -384,7 +384,7 @@ public final class StreamWrites {
   }
 
   private void decideAgain(
-      StreamRequest request, OffsetCheck check, Wait wait, Executor readers, Runnable onDone) {
+      StreamRequest request, OffsetCheck check, Wait wait, ReadExecutor readers, Runnable onDone) {
     if (!wait.end()) {
       onDone.run();
       return;

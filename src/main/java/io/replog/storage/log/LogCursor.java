@@ -90,7 +90,7 @@ public final class LogCursor {
     }
     if (view.generation() != generation) {
       if (lastReadHash != null && isPreviousFrameTooLong(view, maxFrameBytes)) {
-        return new LogRead.TooLong();
+        return new LogRead.TooLong(0);
       }
       if (lastReadHash != null
           && !Optional.of(lastReadHash).equals(reader.hashAt(nextSequence - 1))) {
@@ -141,7 +141,7 @@ public final class LogCursor {
       int size = FrameCodec.frameSize(bytes);
       if (size > bytes.remaining() && size <= segment.end() - position) {
         if (size > maxFrameBytes) {
-          return new LogRead.TooLong();
+          return new LogRead.TooLong(size);
         }
         bytes = ByteBuffer.allocate(size);
         segment.file().read(bytes, position);

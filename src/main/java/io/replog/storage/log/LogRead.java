@@ -23,8 +23,12 @@ public sealed interface LogRead {
    */
   record Trimmed(long firstSequence) implements LogRead {}
 
-  /** The next frame is longer than {@code maxFrameBytes} of the read. The cursor has not moved. */
-  record TooLong() implements LogRead {}
+  /**
+   * The next frame is longer than {@code maxFrameBytes} of the read. The cursor has not moved.
+   *
+   * @param bytes the frame's length; 0 if another frame is the obstacle
+   */
+  record TooLong(int bytes) implements LogRead {}
 
   /** The log does not have the next frame yet, or the frame ends above {@code upTo} of the read. */
   record AtEnd() implements LogRead {}

@@ -173,6 +173,28 @@ public record LogView(
         : active == null ? first() : active.first();
   }
 
+  /**
+   * Returns where the last bytes of the log begin. Reads nothing, so within a sealed segment it
+   * needs the index, and otherwise rounds up to the next segment.
+   *
+   * @param known the index of any sealed segment
+   */
+  long startOfLast(long bytes, @Nullable SparseIndex known) {
+    if (active != null && end > bytes) {
+      return active.index().sequenceAt(end - bytes);
+    }
+    long left = bytes - end;
+    for (SealedSegment segment : sealed.reversed()) {
+      if (segment.end() > left) {
+        return known != null && known.first() == segment.first()
+            ? known.sequenceAt(segment.end() - left)
+            : segment.last() + 1;
+      }
+      left -= segment.end();
+    }
+    return first();
+  }
+
   /** Returns the hash of the entry before the first one, or null if it is not known. */
   @Nullable Hash hashBefore() {
     if (!sealed.isEmpty()) {

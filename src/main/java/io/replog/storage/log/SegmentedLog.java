@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
 public final class SegmentedLog {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentedLog.class);
 
+  /** The page cache of even a small pod has this much of the log's end. */
+  private static final int RECENT_BYTES = 16 << 20;
+
   private final Disk disk;
   private final MarkFile mark;
   private final SegmentWriter writer;
@@ -43,6 +46,7 @@ public final class SegmentedLog {
   private final FsyncGuard fsyncGuard;
   private final int segmentBytes;
   private volatile LogView view;
+  private volatile @Nullable SparseIndex lastSealedIndex;
 
   /** Creates the log from the result of recovery. Takes over the open file of the view. */
   public SegmentedLog(Disk disk, LogOptions options, MarkFile mark, LogView recovered)
@@ -207,6 +211,7 @@ public final class SegmentedLog {
       unsynced.directoryChanged();
       if (before.active() != null) {
         tooManyUnsynced = unsynced.add(before.active());
+        lastSealedIndex = before.active().index();
       }
       for (ActiveSegment sealed : created.subList(0, created.size() - 1)) {
         tooManyUnsynced |= unsynced.add(sealed);
@@ -395,6 +400,16 @@ public final class SegmentedLog {
     } catch (IOException e) {
       throw fail(e);
     }
+  }
+
+  /** Returns where the log's last 16 MiB begin. Earlier entries are old. Never blocks. */
+  public long recentFrom() {
+    return view.startOfLast(RECENT_BYTES, lastSealedIndex);
+  }
+
+  /** Returns whether an entry lies in the segments, before {@link #recentFrom}. */
+  public boolean isOld(long sequence) {
+    return sequence >= firstSequence() && sequence < recentFrom();
   }
 
   /** Returns the size at which the log begins a new segment. */

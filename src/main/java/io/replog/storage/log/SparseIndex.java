@@ -74,6 +74,27 @@ public final class SparseIndex {
     return span(sequence).position();
   }
 
+  /** Returns the sequence of a frame that begins at or shortly before a position. */
+  long sequenceAt(long position) {
+    int published = count;
+    int[] all = slots;
+    int low = 0;
+    int high = Math.min(published, all.length / 2) - 1;
+    while (low < high) {
+      int middle = (low + high + 1) >>> 1;
+      if (all[2 * middle + 1] <= position) {
+        low = middle;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return first + Integer.toUnsignedLong(all[2 * low]);
+  }
+
+  long first() {
+    return first;
+  }
+
   /**
    * The bytes from {@link #floor} to the end of an entry.
    *

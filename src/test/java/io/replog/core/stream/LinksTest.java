@@ -86,6 +86,33 @@ class LinksTest {
     assertThat(page.next().n()).isEqualTo(appends);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 50, 200, 1500, Integer.MAX_VALUE})
+  void aPageEndsSoonAfterItsDeadlineAndTheNextOneContinuesIt(int lookups) throws Exception {
+    log.create("s", "text/plain");
+    List<byte[]> written = new ArrayList<>();
+    for (int n = 1; n <= 3000; n++) {
+      written.add(("" + n).getBytes(UTF_8));
+      log.append("s", written.getLast());
+    }
+    log.deadline = () -> log.lookups > lookups;
+    StreamRow row = log.table.get("s");
+
+    List<byte[]> read = new ArrayList<>();
+    for (Offset from = Offset.BEGINNING; !from.equals(row.end()); ) {
+      log.lookups = 0;
+      Links.Page page = Links.page(row, from, Links.PAGE_APPENDS, Links.PAGE_BYTES, log);
+      assertThat(log.lookups).isLessThan(Math.min(lookups, 3000) + 70);
+      assertThat(page.appends().size())
+          .isGreaterThanOrEqualTo(Math.min(lookups / 3, 3000 - read.size()));
+      read.addAll(page.appends());
+      assertThat(page.bytesUpToNext()).isEqualTo(size(read));
+      assertThat(page.lastSequence()).isEqualTo(Links.sequenceOf(row, read.size(), log));
+      from = page.next();
+    }
+    assertThat(read).containsExactlyElementsOf(written);
+  }
+
   @Test
   void aLongAppendIsReadFromItsPartsEvenIfItExceedsThePage() throws Exception {
     byte[] data = new byte[2 << 20];

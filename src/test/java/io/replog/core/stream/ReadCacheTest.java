@@ -15,7 +15,7 @@ class ReadCacheTest {
   private static final StreamSettings TEXT = StreamSettings.of("text/plain");
 
   private StreamLog log = new StreamLog();
-  private ReadCache cache = new ReadCache(1 << 20, () -> log.firstSequence);
+  private ReadCache cache = new ReadCache(() -> 1 << 20, () -> log.firstSequence);
   private SplittableRandom random;
 
   /** Readers hold rows and offsets for a while, so they also read with outdated ones. */
@@ -26,7 +26,7 @@ class ReadCacheTest {
     for (int seed = 0; seed < 12; seed++) {
       random = new SplittableRandom(seed);
       long limit = seed % 2 == 0 ? 6000 : 4 << 20;
-      cache = new ReadCache(limit, () -> log.firstSequence);
+      cache = new ReadCache(() -> limit, () -> log.firstSequence);
       reset();
       for (int step = 0; step < 1500; step++) {
         change("s" + random.nextInt(3));
@@ -40,6 +40,19 @@ class ReadCacheTest {
       }
       assertThat(cache.stats().hits()).as("seed %d", seed).isGreaterThan(200);
     }
+  }
+
+  @Test
+  void theCacheShrinksWithItsLimit() {
+    long[] limit = {1 << 20};
+    cache = new ReadCache(() -> limit[0], () -> log.firstSequence);
+    cached(whole(append(create("s", TEXT, null), "x".repeat(10_000))));
+    assertThat(cache.stats().bytes()).isGreaterThan(10_000);
+
+    limit[0] = 5000;
+    create("other", TEXT, null);
+
+    assertThat(cache.stats().bytes()).isLessThanOrEqualTo(5000);
   }
 
   @Test

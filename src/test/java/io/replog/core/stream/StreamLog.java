@@ -8,6 +8,7 @@ import io.replog.core.HashChain;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ final class StreamLog implements Links.Lookup<RuntimeException> {
   final StreamTable table = new StreamTable(7);
   final List<Entry> entries = new ArrayList<>();
   long firstSequence = 1;
+  BooleanSupplier deadline;
   long nearEntries = Long.MAX_VALUE;
   int lookups;
 
@@ -44,6 +46,11 @@ final class StreamLog implements Links.Lookup<RuntimeException> {
     StreamRow row = table.get(name);
     write(frame -> frame.append(row, StreamBody.of(data, row.isJson()), RowChange.NONE));
     return table.get(name);
+  }
+
+  @Override
+  public BooleanSupplier deadline() {
+    return deadline;
   }
 
   @Override

@@ -17,8 +17,10 @@ import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
 import io.replog.history.WholeLog;
 import io.replog.http.read.ReadableLog;
+import io.replog.http.response.HeapUse;
 import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.Node;
+import io.replog.node.api.StreamApi;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.log.LogOptions;
@@ -30,6 +32,8 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StreamPagesTest {
   private static final int SEGMENT_BYTES = 4 << 10;
@@ -56,9 +60,11 @@ class StreamPagesTest {
                   Node.class.getClassLoader(),
                   new Class<?>[] {Node.class},
                   (_, method, _) ->
-                      method.getName().equals("wholeLog")
-                          ? WholeLog.of(log, directory.kept(), null)
-                          : log);
+                      switch (method.getName()) {
+                        case "wholeLog" -> WholeLog.of(log, directory.kept(), null);
+                        case "streams" -> withoutStreams();
+                        default -> log;
+                      });
       AtomicInteger longReads = new AtomicInteger();
       var readable =
           new ReadableLog(
@@ -68,13 +74,20 @@ class StreamPagesTest {
                 longReads.incrementAndGet();
                 task.run();
               });
-      StreamPages pages = new StreamPages(node, readable, new MemoryBudget(64 << 20));
+      StreamPages pages =
+          new StreamPages(node, readable, new MemoryBudget(64 << 20), new HeapUse());
 
       StringBuilder read = new StringBuilder();
       for (Offset from = Offset.BEGINNING; !from.equals(row.end()); ) {
         Page page =
             pages
-                .read(row, new Start.At(from), Links.PAGE_APPENDS, Links.PAGE_BYTES, () -> true)
+                .read(
+                    row,
+                    new Start.At(from),
+                    Links.PAGE_APPENDS,
+                    Links.PAGE_BYTES,
+                    _ -> {},
+                    () -> true)
                 .join();
         assertThat(longReads.get() == 0 || from.n() >= 4000).isTrue();
         read.append(new String(page.body(), UTF_8));
@@ -85,6 +98,28 @@ class StreamPagesTest {
       assertThat(longReads).hasPositiveValue();
       assertThat(log.openSealedFiles()).isLessThanOrEqualTo(options.openSegments());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1 << 20, 20 << 20})
+  void theLast16MibAreRecentWhereverTheSegmentsEnd(int segmentBytes, @TempDir Path root) {
+    LogOptions options = LogOptions.DEFAULT.withoutPreallocation().withSegmentBytes(segmentBytes);
+    try (var directory = DataDirectory.open(new FileDisk(root), "a", UUID::randomUUID, options)) {
+      SegmentedLog log = directory.log();
+      log.setOrigin(HashChain.origin(UUID.randomUUID()));
+      assertThat(log.recentFrom()).isEqualTo(1);
+      for (long n = 1; n <= 320; n++) {
+        log.append(encode(log, List.of(new byte[128 << 10])));
+        assertThat(log.recentFrom()).isBetween(Math.max(1, n - 128), Math.max(1, n - 118));
+      }
+      log.truncateAfter(150);
+      assertThat(log.recentFrom()).isBetween(22L, 32L);
+    }
+  }
+
+  private static Object withoutStreams() {
+    return Proxy.newProxyInstance(
+        StreamApi.class.getClassLoader(), new Class<?>[] {StreamApi.class}, (_, _, _) -> 0L);
   }
 
   private static Frame encode(SegmentedLog log, List<byte[]> payloads) {

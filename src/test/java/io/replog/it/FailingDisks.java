@@ -1,0 +1,35 @@
+package io.replog.it;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Runs nodes on a {@code FailingDisk}. */
+final class FailingDisks {
+  private FailingDisks() {}
+
+  /** Returns the JVM's options. Copies only two classes, because the others would add beans. */
+  static List<String> jvm(Path classes) throws IOException {
+    Path from = Path.of("target", "test-classes", "io", "replog");
+    Path to = Files.createDirectories(classes.resolve("io").resolve("replog"));
+    try (Stream<Path> files = Files.list(from)) {
+      for (Path file : files.toList()) {
+        if (file.getFileName().toString().startsWith("FailingDisk")) {
+          Files.copy(file, to.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+        }
+      }
+    }
+    List<String> jvm = new ArrayList<>(ReplogProcess.SMALL);
+    jvm.addAll(
+        List.of(
+            "-cp",
+            ReplogProcess.jar() + File.pathSeparator + classes,
+            "io.replog.FailingDiskNode"));
+    return jvm;
+  }
+}

@@ -215,12 +215,14 @@ public record NodeSettings(
       @Setting(name = "scrub.rate", byDefault = "1MiB", min = "0", max = "1GiB")
           @Doc(
               "Bytes per second that the node reads to check closed segments for damage in the"
-                  + " background. `0`: no background check.")
+                  + " background. Unless you set it, the check of the segments that a start has"
+                  + " skipped reads 16 MiB/s. `0`: no background check, and each start reads the"
+                  + " whole log.")
           long scrubBytesPerSecond,
       @Setting(name = "scrub.pause", byDefault = "1h", min = "10ms", max = "365d")
           @Doc(
-              "The pause between two background checks, and between the start of the node and the"
-                  + " first one. The node checks the whole log when it starts.")
+              "The pause before each background check. Unless you set it, the check of the"
+                  + " segments that a start has skipped begins 10 s after the node is ready.")
           Duration scrubPause) {}
 
   /**

@@ -114,7 +114,9 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
 
   @Override
   public void reserve(long bytes) {
-    memory.accept(bytes);
+    if (reach.isLong()) { // any other read would keep the room while it waits for a slower thread
+      memory.accept(bytes);
+    }
   }
 
   public Result<byte[]> find(long sequence) {
@@ -156,6 +158,11 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
     return isBeforeSegments(sequence) && isKept(sequence)
         ? kept.nearUpTo(sequence)
         : archive.readAhead(sequence);
+  }
+
+  @Override
+  public boolean usesArchive() {
+    return reach.mayUseArchive();
   }
 
   @Override

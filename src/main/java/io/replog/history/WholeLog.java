@@ -84,10 +84,6 @@ public final class WholeLog {
     return sequence < log.recentFrom() && sequence >= firstKeptSequence();
   }
 
-  public long firstSegmentSequence() {
-    return log.firstSequence();
-  }
-
   /** Returns the first sequence of the segments or of a kept file. */
   public long firstKeptSequence() {
     return kept.firstSequence();

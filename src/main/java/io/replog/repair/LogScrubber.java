@@ -148,8 +148,10 @@ public final class LogScrubber implements AutoCloseable {
   // ---- checking
 
   private void checkSkipped() {
-    checkNext(skipped, settings.skipped());
-    if (skipped.isEmpty()) {
+    if (!checkNext(skipped, settings.skipped())) {
+      skipped.addLast(skipped.removeFirst());
+      pauseFor(REPORT_RETRY_PAUSE);
+    } else if (skipped.isEmpty()) {
       LOG.info(
           "checked the segments that the start skipped node={} to={}",
           node.id(),
@@ -162,7 +164,9 @@ public final class LogScrubber implements AutoCloseable {
     if (round == null) {
       round = new ArrayDeque<>(sealedSegments.firstSequences());
     } else if (!round.isEmpty()) {
-      checkNext(round, settings.rounds());
+      if (!checkNext(round, settings.rounds())) {
+        round.removeFirst();
+      }
     } else if (kept == null) {
       kept = new KeptScrubber(node.kept(), bytes -> keep(settings.rounds(), bytes));
     } else if (!kept.checkNext()) {
@@ -173,8 +177,11 @@ public final class LogScrubber implements AutoCloseable {
     }
   }
 
-  /** A damaged segment stays in the queue, so that its replacement is checked too. */
-  private void checkNext(Deque<Long> segments, RepairSettings.Pace pace) {
+  /**
+   * A damaged segment stays in the queue, so that its replacement is checked too. Returns false if
+   * the file cannot be opened.
+   */
+  private boolean checkNext(Deque<Long> segments, RepairSettings.Pace pace) {
     try {
       if (sealedSegments.check(segments.getFirst(), bytes -> keep(pace, bytes))) {
         segments.removeFirst();
@@ -186,8 +193,9 @@ public final class LogScrubber implements AutoCloseable {
           "cannot check a segment, the next round retries: {} node={}",
           SegmentRepair.describe(e),
           node.id());
-      segments.removeFirst();
+      return false;
     }
+    return true;
   }
 
   /**

@@ -45,6 +45,13 @@ class HeapSharesTest {
   }
 
   @Test
+  void allPollsFitAHeapThatCanHoldThem() {
+    long polls = 1000L * HeapShares.CONNECTION_BYTES + ALL_POLLS;
+    assertThat(new HeapShares(187 * MIB).hasRoomForClients(polls, 0)).isTrue();
+    assertThat(new HeapShares(polls).hasRoomForClients(polls, 0)).isFalse();
+  }
+
+  @Test
   void withElevenThousandConnectionsOnlyAFullTableLimitsThePolls() {
     long clients = connections(CHART, Long.MAX_VALUE, false) + ALL_POLLS;
     assertThat(CHART.hasRoomForClients(clients, CHART.table() / 2)).isTrue();

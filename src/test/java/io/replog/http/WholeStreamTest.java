@@ -16,6 +16,7 @@ import io.replog.http.Api.Answer;
 import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.MemoryBudget.Share;
 import io.replog.http.response.OpenResponses;
+import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.storage.SimDisk;
 import java.io.ByteArrayInputStream;
@@ -25,6 +26,7 @@ import java.net.Socket;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
@@ -125,6 +127,48 @@ class WholeStreamTest {
       assertThatIOException().isThrownBy(body::readAllBytes);
     }
     await().until(() -> memory.usedBytes() == 0);
+  }
+
+  @Test
+  void aRepairDoesNotWaitBehindReplays() {
+    IntStream.range(0, 18).forEach(_ -> api.node.append("m".repeat(1_000_000)));
+    var released = new CompletableFuture<Void>();
+    try {
+      for (String name : List.of(ReaderThreads.READERS, ReaderThreads.LONG_READERS)) {
+        var old = ((ReaderThreads.Pool) api.threads(name)).forOldData();
+        IntStream.range(0, old.getPoolSize()).forEach(_ -> old.execute(released::join));
+      }
+      assertThat(api.node.log().isOld(1)).isTrue();
+      assertThat(api.get("/frames?from=1").status()).isEqualTo(200);
+    } finally {
+      released.complete(null);
+    }
+  }
+
+  @Test
+  void aPlainReadStaysWholeIfASlowDiskShortensItsPages() {
+    streams.create("s", "text/plain");
+    IntStream.range(0, 200).forEach(_ -> streams.append("s", "a"));
+    IntStream.range(0, 18).forEach(_ -> api.node.append("m".repeat(1_000_000)));
+
+    assertThat(fromSlowDisk(PATH + "?offset=-1&live=long-poll").body()).hasSize(33);
+    Answer whole = fromSlowDisk(PATH);
+    assertThat(whole.body()).hasSize(200);
+    assertThat(whole.header(UP_TO_DATE)).isEqualTo("true");
+  }
+
+  private Answer fromSlowDisk(String path) {
+    CountedReads reads = api.node.reads;
+    int begun = reads.begun();
+    CompletableFuture<Answer> answer;
+    reads.hold().lock();
+    try {
+      answer = api.later(api.request(path).build());
+      await().during(Duration.ofMillis(150)).until(() -> reads.begun() > begun);
+    } finally {
+      reads.hold().unlock();
+    }
+    return answer.join();
   }
 
   @Test

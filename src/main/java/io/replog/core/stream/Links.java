@@ -51,6 +51,10 @@ public final class Links<E extends Exception> {
       return Long.MAX_VALUE;
     }
 
+    default boolean usesArchive() {
+      return false;
+    }
+
     /** Returns what tells that a page has taken long enough; null if it may take any time. */
     default @Nullable BooleanSupplier deadline() {
       return null;

@@ -133,7 +133,12 @@ public final class ReadCache {
       }
     }
     return new Page(
-        body, page.appends().size(), page.next(), page.bytesUpToNext(), page.lastSequence());
+        body,
+        page.appends().size(),
+        page.next(),
+        page.bytesUpToNext(),
+        page.lastSequence(),
+        log.usesArchive());
   }
 
   /** Takes each change of the table, before any reader learns of it. */
@@ -216,7 +221,7 @@ public final class ReadCache {
       body[at] = ']';
     }
     CachedRun last = found.getLast();
-    return new Page(body, count, requireNonNull(last.offset(to)), last.bytesUpTo(to), 0);
+    return new Page(body, count, requireNonNull(last.offset(to)), last.bytesUpTo(to), 0, false);
   }
 
   /**

@@ -5,7 +5,6 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
-import io.replog.history.ReadExecutor;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.ListResponses;
@@ -19,6 +18,7 @@ import jakarta.inject.Named;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * Serves raw frames of the log to another node, which repairs its damaged log with them ({@code
@@ -31,12 +31,15 @@ final class FramesController {
 
   private final Node node;
   private final BufferedResponses responses;
-  private final ReadExecutor readers;
+  private final Executor readers;
+  private final Executor repairs;
 
   FramesController(
       Node node,
       BufferedResponses responses,
-      @Named(ReaderThreads.LONG_READERS) ReadExecutor readers) {
+      @Named(ReaderThreads.LONG_READERS) Executor readers,
+      @Named(ReaderThreads.REPAIRS) Executor repairs) {
+    this.repairs = repairs;
     this.node = node;
     this.responses = responses;
     this.readers = readers;
@@ -50,7 +53,7 @@ final class FramesController {
     long upTo = query.wholeNumber("upTo", from, Long.MAX_VALUE, Long.MAX_VALUE);
     ClientConnection connection = ClientConnection.of(request);
     return connection.supply(
-        readers.forData(node.log().isOld(from)),
+        node.log().isOld(from) ? repairs : readers,
         () ->
             responses.of(ListResponses.uncached(HttpResponse.ok()), read(from, upTo), connection));
   }

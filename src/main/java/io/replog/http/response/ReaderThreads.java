@@ -32,6 +32,9 @@ public final class ReaderThreads {
    */
   public static final String LONG_READERS = "long-readers";
 
+  /** A thread for old frames that another node needs for a repair, which replays must not delay. */
+  public static final String REPAIRS = "repairs";
+
   private static final int THREADS = 4;
   private static final int MAX_LONG_READER_THREADS = 2;
 
@@ -52,6 +55,13 @@ public final class ReaderThreads {
   Pool longReaders() {
     int processors = Runtime.getRuntime().availableProcessors();
     return new Pool(Math.clamp(processors / 2, 1, MAX_LONG_READER_THREADS), "long-reader-");
+  }
+
+  @Context
+  @Named(REPAIRS)
+  @Bean(preDestroy = "shutdown")
+  ThreadPoolExecutor repairs() {
+    return new Started(1, "repair-reader-");
   }
 
   static class Started extends ThreadPoolExecutor {

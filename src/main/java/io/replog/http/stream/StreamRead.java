@@ -102,7 +102,7 @@ final class StreamRead {
   }
 
   private CompletableFuture<MutableHttpResponse<?>> plain(Data first) {
-    return WholeRead.extend(first, reads.node().wholeLog(), loader, client::execute)
+    return WholeRead.extend(first, reads.node().log().firstSequence(), loader, client::execute)
         .thenApply(read -> data(first, read));
   }
 

@@ -6,7 +6,6 @@ import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
-import io.replog.history.WholeLog;
 import io.replog.http.stream.ReadResult.Data;
 import io.replog.http.stream.ReadResult.Refused;
 import java.time.Duration;
@@ -32,6 +31,9 @@ record WholeRead(StreamRow row, List<Page> pages, boolean upToEnd) {
   /** Scattered appends in a far archive could outlast the timeout of each attempt of a client. */
   private static final Duration MAX_ARCHIVE_TIME = Duration.ofSeconds(5);
 
+  /** After this time, the response begins, and the rest follows from the disk. */
+  private static final Duration MAX_DISK_TIME = Duration.ofSeconds(1);
+
   /** Returns a read that ends with its first page. */
   static WholeRead only(Data first) {
     return new WholeRead(first.row(), List.of(first.page()), false);
@@ -41,10 +43,11 @@ record WholeRead(StreamRow row, List<Page> pages, boolean upToEnd) {
    * Extends a read. The headers name its end, so it first loads the pages that may be slow or lost:
    * those before the segments.
    *
+   * @param firstLocal the first sequence of the local log
    * @param loop completes the result, unless it is complete at once
    */
   static CompletableFuture<WholeRead> extend(
-      Data first, WholeLog log, PageLoader loader, Executor loop) {
+      Data first, long firstLocal, PageLoader loader, Executor loop) {
     StreamRow row = first.row();
     Page page = first.page();
     WholeRead whole = new WholeRead(row, List.of(page), true);
@@ -52,9 +55,9 @@ record WholeRead(StreamRow row, List<Page> pages, boolean upToEnd) {
     if (whole.length() - commas > MAX_DATA_BYTES || whole.length() > MAX_BODY_BYTES) {
       return completedFuture(only(first));
     }
-    return row.tail().first() >= log.firstSegmentSequence()
+    return row.tail().first() >= firstLocal
         ? completedFuture(whole)
-        : whole.readAhead(log, System.nanoTime() + MAX_ARCHIVE_TIME.toNanos(), loader, loop);
+        : whole.readAhead(firstLocal, System.nanoTime(), loader, loop);
   }
 
   /** Returns the offset after the body. */
@@ -71,21 +74,24 @@ record WholeRead(StreamRow row, List<Page> pages, boolean upToEnd) {
   }
 
   private CompletableFuture<WholeRead> readAhead(
-      WholeLog log, long deadlineNanos, PageLoader loader, Executor loop) {
+      long firstLocal, long beganNanos, PageLoader loader, Executor loop) {
     Offset from = pages.getLast().next();
     if (from.equals(row.end())
-        || pages.getLast().reached() >= log.firstSegmentSequence()
+        || pages.getLast().reached() >= firstLocal
         || !loader.mayReadAhead()) {
       return completedFuture(this);
-    } else if (System.nanoTime() - deadlineNanos > 0) {
-      return completedFuture(new WholeRead(row, pages, log.archiveReaders() == null));
+    }
+    boolean isFar = pages.getLast().isFromArchive();
+    if (System.nanoTime() - beganNanos > (isFar ? MAX_ARCHIVE_TIME : MAX_DISK_TIME).toNanos()) {
+      return completedFuture(new WholeRead(row, pages, !isFar));
     }
     return loader
         .read(row, new Start.At(from), Links.PAGE_APPENDS)
         .thenComposeAsync(
             result ->
                 switch (result) {
-                  case Data data -> with(data.page()).readAhead(log, deadlineNanos, loader, loop);
+                  case Data data ->
+                      with(data.page()).readAhead(firstLocal, beganNanos, loader, loop);
                   // the client gets the intact appends, and the error with its next request
                   case Refused _ -> completedFuture(new WholeRead(row, pages, false));
                 },

@@ -65,6 +65,9 @@ public final class SegmentedLog {
     if (recovered.active() != null) {
       writer.resume(recovered.active().file().file().size());
     }
+    if (recentFrom() > recovered.first() && !recovered.sealed().isEmpty()) {
+      lastSealedIndex = SealedSegmentCache.readIndexFile(disk, recovered.sealed().getLast());
+    }
   }
 
   /** Returns the sequence of the first entry that the log has or will have. */

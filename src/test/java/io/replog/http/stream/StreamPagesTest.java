@@ -106,12 +106,16 @@ class StreamPagesTest {
     LogOptions options = LogOptions.DEFAULT.withoutPreallocation().withSegmentBytes(segmentBytes);
     try (var directory = DataDirectory.open(new FileDisk(root), "a", UUID::randomUUID, options)) {
       SegmentedLog log = directory.log();
-      log.setOrigin(HashChain.origin(UUID.randomUUID()));
+      directory.saveState(directory.state().withCluster(UUID.randomUUID()));
       assertThat(log.recentFrom()).isEqualTo(1);
-      for (long n = 1; n <= 320; n++) {
+      for (long n = 1; n <= 170; n++) {
         log.append(encode(log, List.of(new byte[128 << 10])));
         assertThat(log.recentFrom()).isBetween(Math.max(1, n - 128), Math.max(1, n - 118));
       }
+    }
+    try (var directory = DataDirectory.open(new FileDisk(root), "a", UUID::randomUUID, options)) {
+      SegmentedLog log = directory.log();
+      assertThat(log.recentFrom()).isBetween(42L, 52L);
       log.truncateAfter(150);
       assertThat(log.recentFrom()).isBetween(22L, 32L);
     }

@@ -46,6 +46,7 @@ class Invariants implements SimNode.Watcher {
   private final ForecastInvariant forecasts;
   private final StoredCopies copies = new StoredCopies();
   private final DurabilityInvariant durability = new DurabilityInvariant();
+  private final WindowInvariant windows = new WindowInvariant();
   private final Map<String, Known> known = new HashMap<>();
   private final Map<String, Set<AppendAttempt>> waiting = new HashMap<>();
   private final List<Satisfied> satisfied = new ArrayList<>();
@@ -177,6 +178,7 @@ class Invariants implements SimNode.Watcher {
     }
     copies.afterTurn(node);
     forecasts.afterTurn(node, nodes);
+    node.readUpToDamage(() -> windows.afterTurn(node));
   }
 
   /** Checks a node's present state, also during a turn. */

@@ -51,6 +51,7 @@ final class KeyedErasureRun implements SimNode.Watcher {
   private final Map<SimNode, Long> ledEpochs = new HashMap<>();
   private final Set<String> recognized = new HashSet<>();
   private final Set<String> met = new TreeSet<>();
+  private final WindowInvariant windows = new WindowInvariant();
   private Erasure erasure = Erasure.NONE;
   private long committed;
   private int keys;
@@ -114,6 +115,7 @@ final class KeyedErasureRun implements SimNode.Watcher {
 
   @Override
   public void afterTurn(SimNode node) {
+    windows.afterTurn(node);
     long epoch = node.activeEpoch();
     while (epoch > 0 && committed < node.committed()) {
       onCommitted(node.node().log().entryAt(++committed).orElseThrow());

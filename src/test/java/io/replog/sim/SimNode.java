@@ -267,15 +267,19 @@ final class SimNode {
   void read(Runnable reading) {
     SimLoop mine = loop;
     if (mine != null) {
-      mine.guarded(repairs == null ? reading : () -> readUpToDamage(reading));
+      mine.guarded(() -> readUpToDamage(reading));
     }
   }
 
-  private void readUpToDamage(Runnable reading) {
+  /** Runs a read, which ends early at damage that {@link OldDamage} has injected. */
+  void readUpToDamage(Runnable reading) {
     try {
       reading.run();
     } catch (DamagedLogException damage) {
-      repairs().onFound(damage);
+      if (repairs == null) {
+        throw damage;
+      }
+      repairs.onFound(damage);
     }
   }
 

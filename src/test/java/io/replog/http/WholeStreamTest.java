@@ -151,7 +151,7 @@ class WholeStreamTest {
     IntStream.range(0, 200).forEach(_ -> streams.append("s", "a"));
     IntStream.range(0, 18).forEach(_ -> api.node.append("m".repeat(1_000_000)));
 
-    assertThat(fromSlowDisk(PATH + "?offset=-1&live=long-poll").body()).hasSize(33);
+    assertThat(fromSlowDisk(PATH + "?offset=-1&live=long-poll").body()).hasSize(32);
     Answer whole = fromSlowDisk(PATH);
     assertThat(whole.body()).hasSize(200);
     assertThat(whole.header(UP_TO_DATE)).isEqualTo("true");

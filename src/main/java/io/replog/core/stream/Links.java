@@ -211,9 +211,13 @@ public final class Links<E extends Exception> {
     BooleanSupplier deadline = log.deadline();
     long reached = before + 1;
     // Links lead backwards, so a page that may end early grows in runs. Its first run always ends.
-    long width = deadline == null ? count : FAR_APPENDS;
+    long width = FAR_APPENDS;
     while (reached < before + count) {
-      long to = Math.min(reached + width, before + count);
+      // few links lead to a round number
+      long to =
+          deadline == null
+              ? before + count
+              : Math.min((reached + width + width / 2) & -width, before + count);
       Run run = run(reached, to, reached == before + 1 ? null : deadline);
       if (run == null) {
         break;

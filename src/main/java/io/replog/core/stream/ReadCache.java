@@ -42,7 +42,11 @@ public final class ReadCache {
       if (before >= row.end().n()) {
         return Long.MAX_VALUE;
       }
-      return before == 0 ? row.tail().first() : row.tail().frontier().getFirst();
+      int oldestAfter = 0;
+      for (long n = row.end().n(); (n & (n - 1)) > before; n &= n - 1) {
+        oldestAfter++;
+      }
+      return before == 0 ? row.tail().first() : row.tail().frontier().get(oldestAfter);
     }
 
     /** Returns the offset whose sum must match the stream, or null. */

@@ -98,6 +98,11 @@ public final class StreamBody {
 
   /** Returns a copy of the appended bytes; for JSON, the messages with commas between them. */
   public byte[] data() {
+    if (!base64 && parts.size() == 1 && parts.getFirst().hasArray()) {
+      ByteBuffer only = parts.getFirst();
+      int from = only.arrayOffset() + only.position();
+      return Arrays.copyOfRange(only.array(), from, from + only.remaining());
+    }
     ByteBuffer stored = ByteBuffer.allocate(storedBytes());
     parts.forEach(part -> stored.put(part.duplicate()));
     return base64 ? Base64.getDecoder().decode(stored.array()) : stored.array();

@@ -11,4 +11,10 @@ import io.replog.core.Hash;
  * @param hashBefore hash of the entry before the first one
  * @param lastHash hash of the last entry
  */
-public record SealedSegment(long first, long last, int end, Hash hashBefore, Hash lastHash) {}
+public record SealedSegment(long first, long last, int end, Hash hashBefore, Hash lastHash) {
+  /** A replay looks its segment up for each entry, and the two hashes would make that slow. */
+  @Override
+  public int hashCode() {
+    return Long.hashCode(first);
+  }
+}

@@ -42,7 +42,7 @@ public record Membership(Configuration committed, @Nullable Configuration propos
    * configuration in force.
    */
   public boolean writeQuorum(Predicate<UUID> store) {
-    return inForce().stream().allMatch(c -> count(c, store) >= c.writeQuorum());
+    return inEach(c -> count(c, store) >= c.writeQuorum());
   }
 
   /**
@@ -50,7 +50,7 @@ public record Membership(Configuration committed, @Nullable Configuration propos
    * configuration in force.
    */
   public boolean takeoverQuorum(Predicate<UUID> store) {
-    return inForce().stream().allMatch(c -> count(c, store) >= c.takeoverQuorum());
+    return inEach(c -> count(c, store) >= c.takeoverQuorum());
   }
 
   /**
@@ -60,10 +60,7 @@ public record Membership(Configuration committed, @Nullable Configuration propos
    * @param acknowledged returns the sequence that a voting store has acknowledged, 0 if none
    */
   public long majoritySequence(long master, ToLongFunction<UUID> acknowledged) {
-    return inForce().stream()
-        .mapToLong(c -> kthLargest(c, c.majority(), master, acknowledged))
-        .min()
-        .orElseThrow();
+    return lowest(c -> kthLargest(c, c.majority(), master, acknowledged));
   }
 
   /**
@@ -71,10 +68,18 @@ public record Membership(Configuration committed, @Nullable Configuration propos
    * vacant seat counts as 0.
    */
   public long allSequence(long master, ToLongFunction<UUID> acknowledged) {
-    return inForce().stream()
-        .mapToLong(c -> kthLargest(c, c.copies(), master, acknowledged))
-        .min()
-        .orElseThrow();
+    return lowest(c -> kthLargest(c, c.copies(), master, acknowledged));
+  }
+
+  // The master runs these methods for each append, and streams would make that slow.
+
+  private boolean inEach(Predicate<Configuration> rule) {
+    return rule.test(committed) && (proposed == null || rule.test(proposed));
+  }
+
+  private long lowest(ToLongFunction<Configuration> sequence) {
+    long first = sequence.applyAsLong(committed);
+    return proposed == null ? first : Math.min(first, sequence.applyAsLong(proposed));
   }
 
   private static long kthLargest(
@@ -91,8 +96,12 @@ public record Membership(Configuration committed, @Nullable Configuration propos
   }
 
   private static long count(Configuration configuration, Predicate<UUID> condition) {
-    return configuration.seats().stream()
-        .filter(seat -> seat.store() != null && condition.test(seat.store()))
-        .count();
+    long count = 0;
+    for (Seat seat : configuration.seats()) {
+      if (seat.store() != null && condition.test(seat.store())) {
+        count++;
+      }
+    }
+    return count;
   }
 }

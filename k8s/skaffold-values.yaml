@@ -1,5 +1,7 @@
 # What skaffold dev adds to kind-values.yaml.
 master:
+  # Skaffold waits this long for a master that does not become ready
+  progressDeadlineSeconds: 600
   # a master with a claim would wait for its successor when it stops
   persistence:
     enabled: false

@@ -28,7 +28,7 @@ def recover_secondary(cluster: Cluster, load: Load) -> str:
         cluster.helm("upgrade", str(CHART), "--reuse-values", "--set", "paused=true")
         raise Broken("the chart has paused masters of 0.6.0")
     except Failed as refusal:
-        if "runs a release before 0.7.0" not in str(refusal):
+        if "runs a version before 0.7.0" not in str(refusal):
             raise
     for count in (2, 0):  # so that the claims differ
         cluster.kubectl("scale", SECONDARIES, f"--replicas={count}")

@@ -73,7 +73,7 @@ A recovery covers every claim, because any of them may be the newest.
 {{- /* whatever its image is called, an earlier master notes no seats in the record */ -}}
 {{- $isEarlier := or (not $knowsPause) (and $isReady (not (hasKey $record "seats"))) -}}
 {{- if and $isEarlier (or $root.Values.paused (and $toZero $isEphemeral)) -}}
-{{- fail (printf "%s: the master %s runs a release before 0.7.0, which takes the votes of secondaries that are scaled to zero. Upgrade to this chart and its image first, and repeat this command once the earlier masters' pods are gone" (ternary "paused" "secondaries.replicaCount" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
+{{- fail (printf "%s: the master %s runs a version before 0.7.0, which takes the votes of secondaries that are scaled to zero. Upgrade to this chart and its image first, and repeat this command once the earlier masters' pods are gone" (ternary "paused" "secondaries.replicaCount" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
 {{- end -}}
 {{- $isAlone := ternary (not (dig "spec" "replicas" 0 $.live)) (eq (dig "seats" "unknown" $record) "") $isEarlier -}}
 {{- if and (include "replog.stopped" $root) $isEphemeral $isReady $isAlone -}}

@@ -109,7 +109,7 @@ class ChartPauseTest {
     try (ClusterStub cluster = new ClusterStub(STANDBYS)) {
       cluster.runMaster(with(STANDBYS, "image.tag", "0.6.0"), SEATS);
       assertThatThrownBy(() -> cluster.upgrade(PAUSED))
-          .hasMessageContaining("paused: the master replog-master-1 runs a release before 0.7.0");
+          .hasMessageContaining("paused: the master replog-master-1 runs a version before 0.7.0");
       assertThatThrownBy(() -> cluster.upgrade(with(STANDBYS, "secondaries.replicaCount", 0)))
           .hasMessageContaining("secondaries.replicaCount: the master");
       assertThatCode(() -> cluster.upgrade(with(STANDBYS, "recover.from", 1)))

@@ -1,18 +1,24 @@
 package io.replog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.replog.core.Hash;
+import io.replog.core.HashChain;
 import io.replog.it.PowerCutWriters.Sizes;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.FileDisk;
+import io.replog.storage.kept.Catalog;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.recovery.LogVerifier;
+import io.replog.storage.recovery.OfflineKeptFiles;
+import io.replog.storage.recovery.StateFile;
 import io.replog.storage.recovery.VerifyReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -183,8 +189,21 @@ class PowerCutIT {
     // a node that was still fetching kept files lacks them, with or without a cut
     assertThat(report.damages())
         .allMatch(damage -> damage.file().endsWith("/kept"))
-        .allMatch(
-            damage ->
-                damage.what().matches("(?!the catalog).*is missing.*|the kept files end before.*"));
+        .allMatch(damage -> damage.what().matches(".*is missing.*|the kept files end before.*"));
+    if (report.damages().stream().anyMatch(damage -> damage.what().startsWith("the catalog"))) {
+      assertThat(cluster.masters()).as("%s", report).contains(node);
+      assertThatCode(() -> checkPreviousCatalog(node)).as("%s", report).doesNotThrowAnyException();
+    }
+  }
+
+  /** No step waits for a standby. Until it has fetched the next catalog, it keeps its last one. */
+  private static void checkPreviousCatalog(TestNode standby) throws IOException {
+    FileDisk disk = new FileDisk(standby.data());
+    var kept = OfflineKeptFiles.read(disk, new StateFile(disk).read().orElseThrow());
+    Hash name = HashChain.ofContent(Files.readAllBytes(standby.data().resolve("kept/spare")));
+    Catalog previous = kept.directory().readCatalog(name);
+    assertThat(kept.badFiles(previous)).isEmpty();
+    assertThat(previous.boundary().sequence())
+        .isGreaterThanOrEqualTo(LogFiles.segments(disk).getFirst());
   }
 }

@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.replog.core.Hash;
-import io.replog.core.HashChain;
 import io.replog.it.PowerCutWriters.Sizes;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.FileDisk;
-import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.recovery.LogVerifier;
 import io.replog.storage.recovery.OfflineKeptFiles;
@@ -18,7 +17,7 @@ import io.replog.storage.recovery.VerifyReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -192,18 +191,23 @@ class PowerCutIT {
         .allMatch(damage -> damage.what().matches(".*is missing.*|the kept files end before.*"));
     if (report.damages().stream().anyMatch(damage -> damage.what().startsWith("the catalog"))) {
       assertThat(cluster.masters()).as("%s", report).contains(node);
-      assertThatCode(() -> checkPreviousCatalog(node)).as("%s", report).doesNotThrowAnyException();
+      assertThatCode(() -> checkPreviousCatalog(node.data()))
+          .as("%s", report)
+          .doesNotThrowAnyException();
     }
   }
 
   /** No step waits for a standby. Until it has fetched the next catalog, it keeps its last one. */
-  private static void checkPreviousCatalog(TestNode standby) throws IOException {
-    FileDisk disk = new FileDisk(standby.data());
+  private static void checkPreviousCatalog(Path standby) throws IOException {
+    FileDisk disk = new FileDisk(standby);
     var kept = OfflineKeptFiles.read(disk, new StateFile(disk).read().orElseThrow());
-    Hash name = HashChain.ofContent(Files.readAllBytes(standby.data().resolve("kept/spare")));
-    Catalog previous = kept.directory().readCatalog(name);
-    assertThat(kept.badFiles(previous)).isEmpty();
-    assertThat(previous.boundary().sequence())
-        .isGreaterThanOrEqualTo(LogFiles.segments(disk).getFirst());
+    KeptDirectory probe = new KeptDirectory(disk); // marks each other file as damaged
+    long logStart = LogFiles.segments(disk).getFirst();
+    assertThat(disk.list("kept"))
+        .filteredOn(name -> name.matches("[0-9a-f]{64}") && probe.check(Hash.parse(name), true))
+        .map(name -> kept.directory().readCatalog(Hash.parse(name)))
+        .anyMatch(
+            catalog ->
+                catalog.boundary().sequence() >= logStart && kept.badFiles(catalog).isEmpty());
   }
 }

@@ -45,7 +45,8 @@ class OldDataIT {
         TestCluster.with(processes)
             .secondaries(1)
             .jvm(FailingDisks.jvm(classes))
-            .setting("REPLOG_SEGMENT_SIZE", "1MiB")
+            // with over 16 segments, compaction would move the old data out of the held files
+            .setting("REPLOG_SEGMENT_SIZE", isCompacted ? "1MiB" : "4MiB")
             .setting(SWITCH, "true")
             .setting("REPLOG_DEDUPLICATION_WINDOW_ENTRIES", "10")
             .make()

@@ -100,8 +100,8 @@ class OldDataIT {
 
   private void useNewData() throws IOException, InterruptedException {
     send("PUT", STREAMS + "live", "").expect(201);
-    try (var messages =
-            EventStream.open(api, "/messages?from=" + (api.cluster().number("lastSequence") + 1));
+    long last = api.get("/cluster").expect(200).json().number("lastSequence");
+    try (var messages = EventStream.open(api, "/messages?from=" + (last + 1));
         var events = EventStream.open(api, STREAMS + "live?live=sse&offset=now")) {
       reads(write("new")).forEach((name, read) -> assertSucceeds(name, read.apply(0)));
       assertThat(messages.next().data()).contains("first new");

@@ -5,6 +5,8 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.netty.channel.Channel;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -33,7 +35,11 @@ public final class SendQueues {
   private static final List<Path> TABLES =
       List.of(Path.of("/proc/self/net/tcp"), Path.of("/proc/self/net/tcp6"));
 
-  /** A pause follows each reading, so that readings take at most a tenth of a processor. */
+  /**
+   * A pause follows each reading, so that readings take at most a tenth of a processor. Only
+   * processor time counts: a node that was throttled during a reading must not miss the progress of
+   * nine times as long.
+   */
   private static final int PAUSE_PER_READING = 9;
 
   private record Ends(SocketAddress local, SocketAddress remote) {}
@@ -70,7 +76,8 @@ public final class SendQueues {
   }
 
   private static Map<Ends, Long> read() {
-    long began = System.nanoTime();
+    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    long began = threads.getCurrentThreadCpuTime();
     Map<Ends, Long> queues = new HashMap<>();
     for (Path table : TABLES) {
       try (BufferedReader lines = Files.newBufferedReader(table)) {
@@ -82,9 +89,9 @@ public final class SendQueues {
         LOG.debug("cannot read {}: {}", table, e.toString());
       }
     }
-    long now = System.nanoTime();
+    long used = threads.getCurrentThreadCpuTime() - began;
     synchronized (SendQueues.class) {
-      pauseEndNanos = now + PAUSE_PER_READING * (now - began);
+      pauseEndNanos = System.nanoTime() + PAUSE_PER_READING * used;
       next = null;
     }
     return queues;

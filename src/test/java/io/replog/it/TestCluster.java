@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.ToIntBiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -206,11 +207,15 @@ final class TestCluster {
 
   /** Waits until a master is active and accepts appends. Returns it. */
   TestNode awaitActive() {
+    AtomicReference<TestNode> found = new AtomicReference<>();
     Wait.untilAsserted(
         "a master takes appends",
         TestNode.TO_START,
-        () -> assertThat(active().api().cluster().text("mode")).isEqualTo("READ_WRITE"));
-    return active();
+        () -> {
+          found.set(active());
+          assertThat(found.get().api().cluster().text("mode")).isEqualTo("READ_WRITE");
+        });
+    return found.get();
   }
 
   TestNode secondary(int number) {

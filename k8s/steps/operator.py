@@ -10,6 +10,7 @@ def helm4(cluster: Cluster, load: Load) -> str:
     other_machines(cluster)
     with using_helm4():
         new_release(cluster, load, "--values", PRODUCTION, secondaries__autoscaling__enabled="true", persistence__retention__whenScaled="Delete")
+        cluster.await_settled(2, 2)  # until the second secondary votes, every majority needs the founder's disk
         cluster.kubectl("scale", SECONDARIES, "--replicas=3")
         cluster.kubectl("scale", MASTER, "--replicas=1")
         cluster.await_settled(1, 3)

@@ -90,8 +90,8 @@ public final class AccessProperty {
               "Additional host names by which clients and browsers may address this node, such as"
                   + " the name of a reverse proxy. The node rejects requests for other hosts (421)."
                   + " Default: a node on a loopback address accepts `localhost`, loopback addresses"
-                  + " and the names in `host` and `advertise`; a node on another address accepts"
-                  + " every name.");
+                  + " and the names in `host`, `advertise` and `url`; a node on another address"
+                  + " accepts every name, except over the loopback interface.");
 
   public static final Property<List<String>> ORIGINS =
       TRUST

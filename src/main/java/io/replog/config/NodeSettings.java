@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param kubernetes the Kubernetes objects of the cluster; null outside Kubernetes
  * @param trust authentication and TLS
  * @param hosts additional host names by which clients may address this node
+ * @param commandHosts the host names to which commands connect if they share these settings
  * @param origins origins of the web pages that may use the API
  * @param limits limits for client connections
  */
@@ -56,6 +57,7 @@ public record NodeSettings(
     @Nullable Kubernetes kubernetes,
     Trust trust,
     List<String> hosts,
+    List<String> commandHosts,
     List<String> origins,
     HttpLimits limits) {
 

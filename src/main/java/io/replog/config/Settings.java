@@ -188,8 +188,19 @@ public final class Settings {
         KubernetesProperty.settings(this, kind, declared() != null),
         trust(),
         find(AccessProperty.HOSTS).orElse(List.of()),
+        commandHosts(),
         find(AccessProperty.ORIGINS).orElse(List.of()),
         limits());
+  }
+
+  /** An invalid URL does not stop a node. The commands that use the URL report it. */
+  private List<String> commandHosts() {
+    return found(Property.URL)
+        .flatMap(url -> url.form().read(url.text()))
+        .orElse(List.of())
+        .stream()
+        .map(URI::getHost)
+        .toList();
   }
 
   /** Like {@link NodeSettings#home}, for a command in the pod of a master or of a secondary. */

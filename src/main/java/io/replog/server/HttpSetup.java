@@ -28,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the framework's context with the HTTP server, for {@link NodeServer}. */
@@ -105,7 +106,7 @@ final class HttpSetup {
     return new AllowedHosts(
         !settings.hosts().isEmpty() || (bound != null && bound.isLoopbackAddress()),
         settings.hosts(),
-        settings.host(),
+        Stream.concat(Stream.of(settings.host()), settings.commandHosts().stream()).toList(),
         settings.advertise(),
         settings.origins());
   }

@@ -486,4 +486,16 @@ class SettingsTest {
 
     assertThat(settings.node().trust().tokens()).hasFileName("ours");
   }
+
+  @Test
+  void theUrlOfCommandsNeitherRestrictsHostsNorStopsANode() {
+    NodeSettings settings = master(Map.of("REPLOG_URL", "https://replog-read:8080,other:8080"));
+
+    assertThat(settings.commandHosts()).containsExactly("replog-read", "other");
+    assertThat(settings.hosts()).isEmpty();
+    for (String invalid :
+        List.of("no url", "http://", "/log", "tcp://10.0.0.1:8080", "http://a_b:1")) {
+      assertThat(master(Map.of("REPLOG_URL", invalid)).commandHosts()).as(invalid).isEmpty();
+    }
+  }
 }

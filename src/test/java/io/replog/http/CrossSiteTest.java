@@ -385,7 +385,11 @@ class CrossSiteTest {
 
   private static AllowedHosts hosts(boolean enforced, List<String> configured, String advertised) {
     return new AllowedHosts(
-        enforced, configured, "0.0.0.0", URI.create("http://" + advertised + ":9001"), List.of());
+        enforced,
+        configured,
+        List.of("0.0.0.0"),
+        URI.create("http://" + advertised + ":9001"),
+        List.of());
   }
 
   /** The node listens on port 8080, behind a translation of addresses. */

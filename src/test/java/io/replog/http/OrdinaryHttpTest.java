@@ -31,7 +31,7 @@ class OrdinaryHttpTest {
   private static final Api api =
       Api.named(
           new AllowedHosts(
-              true, List.of(), "127.0.0.1", URI.create("http://127.0.0.1"), List.of(APP)));
+              true, List.of(), List.of("127.0.0.1"), URI.create("http://127.0.0.1"), List.of(APP)));
 
   @BeforeAll
   static void fill() {

@@ -56,7 +56,11 @@ class StreamWriteTest {
   private static final Api api =
       Api.named(
           new AllowedHosts(
-              true, List.of(), "127.0.0.1", URI.create("http://127.0.0.1"), List.of(PAGE)));
+              true,
+              List.of(),
+              List.of("127.0.0.1"),
+              URI.create("http://127.0.0.1"),
+              List.of(PAGE)));
 
   private final RecordedStreams streams = recorded(api);
 

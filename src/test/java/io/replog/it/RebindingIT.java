@@ -1,11 +1,14 @@
 package io.replog.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.ColorScheme;
+import java.io.IOException;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +70,37 @@ class RebindingIT {
       assertThat(api.locator(".execute").count()).as("Execute buttons").isZero();
     }
     assertThat(master.api().messages()).isEqualTo(List.of("by a web page"));
+  }
+
+  /**
+   * The chart gives the commands in a pod a name of the user's certificate, which is loopback
+   * there.
+   */
+  @Test
+  void aNodeAcceptsTheHostOfItsCommandsButNoOtherPageOfThatHost() throws IOException {
+    TestNode master =
+        TestCluster.with(processes)
+            .secondaries(0)
+            .setting("REPLOG_URL", "https://Replog-Read:8080")
+            .make()
+            .start()
+            .master();
+
+    assertThat(append(master, "Host: replog-read:8080")).isEqualTo(201);
+    assertThat(append(master, "Host: replog-read.test:8080")).isEqualTo(421);
+    assertThat(append(master, "Host: replog-read:8080\r\nOrigin: http://replog-read:3000"))
+        .isEqualTo(403);
+  }
+
+  private static int append(TestNode node, String headers) throws IOException {
+    String body = "{\"message\":\"m\"}";
+    String request =
+        "POST /messages HTTP/1.1\r\n%s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"
+            .formatted(headers, body.length(), body);
+    try (var client =
+        new RawClient(RawClient.connect(node.url().getPort(), Duration.ofSeconds(30)))) {
+      return client.send(request.getBytes(UTF_8), 1).read().status();
+    }
   }
 
   @Test

@@ -18,12 +18,16 @@ import org.jspecify.annotations.Nullable;
  * @param enforced whether requests for other hosts are rejected
  * @param configured names from the setting {@code replog.http.hosts}; pages of these hosts may send
  *     any request
- * @param bound the name or address that this node binds to
+ * @param own the name or address that this node binds to, and those by which commands reach it
  * @param advertised the URL that this node advertises
  * @param origins the origins of web pages that may use the API, as browsers send them
  */
 public record AllowedHosts(
-    boolean enforced, List<String> configured, String bound, URI advertised, List<String> origins) {
+    boolean enforced,
+    List<String> configured,
+    List<String> own,
+    URI advertised,
+    List<String> origins) {
   /** The setting with additional host names. */
   public static final String SETTING = "replog.http.hosts";
 
@@ -35,13 +39,13 @@ public record AllowedHosts(
 
   public AllowedHosts {
     configured = configured.stream().map(AllowedHosts::name).toList();
-    bound = name(bound);
+    own = own.stream().map(AllowedHosts::name).toList();
   }
 
   /** Returns the value for a node that binds to a loopback address and has no configured names. */
   public static AllowedHosts loopback() {
     return new AllowedHosts(
-        true, List.of(), "127.0.0.1", URI.create("http://127.0.0.1"), List.of());
+        true, List.of(), List.of("127.0.0.1"), URI.create("http://127.0.0.1"), List.of());
   }
 
   /**
@@ -59,7 +63,7 @@ public record AllowedHosts(
       return false;
     }
     String name = name(host);
-    boolean isOwn = name.equals(bound) || name.equals(name(advertised.getHost()));
+    boolean isOwn = own.contains(name) || name.equals(name(advertised.getHost()));
     if (name.startsWith(IPV4_MAPPED) && !isOwn) {
       return configured.contains(name); // browsers send no Sec-Fetch-Site to such an address
     }

@@ -11,8 +11,10 @@ TURN_SECONDS, FLAT_TURNS, RISE = 3, 3, 1.05
 rows: list[list[str]] = []
 
 
-def is_steady(rates: list[float]) -> bool:
-    return len(rates) > FLAT_TURNS and max(rates[-FLAT_TURNS:]) <= RISE * max(rates[:-FLAT_TURNS])
+def is_steady(rates: list[float], most_turns: int) -> bool:
+    """The rate must be flat for a third of the limit: beside busy JIT compilers, it rests long before its next rise."""
+    flat = max(FLAT_TURNS, most_turns // 3)
+    return len(rates) > flat and max(rates[-flat:]) <= RISE * max(rates[:-flat])
 
 
 def warm_up(loads: Mapping[str, Load], limit: float = WARM_UP_SECONDS) -> None:
@@ -32,9 +34,10 @@ def warm_up(loads: Mapping[str, Load], limit: float = WARM_UP_SECONDS) -> None:
         results = alternate("warm-up", {name: functools.partial(turn, loads[name]) for name in rising}, 1)
         rising = {name: [*rising[name], turns[0]["rate"]] for name, turns in results.items()}
         for name, rates in list(rising.items()):
-            if is_steady(rates) or len(rates) == most_turns:
+            steady = is_steady(rates, most_turns)
+            if steady or len(rates) == most_turns:
                 rows.append([name, number(rates[0]), number(rates[-1]), f"{len(rates)} of {seconds:.2g} s",
-                             "yes" if is_steady(rates) else "NO"])
+                             "yes" if steady else "NO"])
                 del rising[name]
 
 

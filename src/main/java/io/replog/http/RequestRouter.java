@@ -7,6 +7,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.access.RequestAuthenticator;
+import io.replog.http.admin.ReadIndexEndpoint;
 import io.replog.http.append.AppendEndpoint;
 import io.replog.http.connection.ConnectionLimit.Use;
 import io.replog.http.connection.Cors;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks and authenticates each request of one connection, and passes it to {@link AppendEndpoint},
- * to a {@link ReadExchange} or to the framework (Micronaut). On the event loop only.
+ * to a {@link ReadExchange}, to {@link ReadIndexEndpoint} or to the framework (Micronaut). On the
+ * event loop only.
  */
 final class RequestRouter implements Exchange.Router {
   private final ClientConnection connection;
@@ -39,6 +41,7 @@ final class RequestRouter implements Exchange.Router {
   private final RequestAuthenticator authenticator;
   private final AppendEndpoint appends;
   private final StreamReads reads;
+  private final ReadIndexEndpoint confirmations;
   private final RequestBody bodies;
 
   RequestRouter(
@@ -47,6 +50,7 @@ final class RequestRouter implements Exchange.Router {
       RequestAuthenticator authenticator,
       AppendEndpoint appends,
       StreamReads reads,
+      ReadIndexEndpoint confirmations,
       RequestBody bodies) {
     this.connection = new ClientConnection(channel);
     this.origins = hosts.origins();
@@ -54,6 +58,7 @@ final class RequestRouter implements Exchange.Router {
     this.authenticator = authenticator;
     this.appends = appends;
     this.reads = reads;
+    this.confirmations = confirmations;
     this.bodies = bodies;
   }
 
@@ -95,6 +100,9 @@ final class RequestRouter implements Exchange.Router {
       }
     }
     try {
+      if (confirmations.serves(request) && authenticator.allows(caller, Permission.NODE)) {
+        return confirmations.begin(request, connection);
+      }
       return isAppend
           ? appends.begin(request, caller, connection)
           : new FrameworkExchange(request, connection, collector(request, caller));

@@ -17,6 +17,7 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.replog.config.HeapShares;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.access.RequestAuthenticator;
+import io.replog.http.admin.ReadIndexEndpoint;
 import io.replog.http.append.AppendEndpoint;
 import io.replog.http.connection.ConnectionDrain;
 import io.replog.http.connection.ConnectionLimit;
@@ -58,6 +59,7 @@ public final class ServerPipeline
   private final RequestBody bodies;
   private final BeanProvider<AppendEndpoint> appends;
   private final BeanProvider<StreamReads> reads;
+  private final BeanProvider<ReadIndexEndpoint> confirmations;
   private final ConnectionLimit connections;
   private final ConnectionDrain drain;
   private final HeapUse heap;
@@ -74,6 +76,7 @@ public final class ServerPipeline
       RequestBody bodies,
       BeanProvider<AppendEndpoint> appends,
       BeanProvider<StreamReads> reads,
+      BeanProvider<ReadIndexEndpoint> confirmations,
       ConnectionDrain drain,
       HeapUse heap) {
     this.heap = heap;
@@ -87,6 +90,7 @@ public final class ServerPipeline
     this.bodies = bodies;
     this.appends = appends;
     this.reads = reads;
+    this.confirmations = confirmations;
     this.connections = new ConnectionLimit(settings.limits().connections(), System::nanoTime);
   }
 
@@ -117,7 +121,13 @@ public final class ServerPipeline
     pipeline.replace(codec, codec, httpCodec());
     var router =
         new RequestRouter(
-            channel, settings.hosts(), authenticator, appends.get(), reads.get(), bodies);
+            channel,
+            settings.hosts(),
+            authenticator,
+            appends.get(),
+            reads.get(),
+            confirmations.get(),
+            bodies);
     var handler =
         new PipeliningHandler(
             settings.limits(), timeouts.halfClosed(), router, connections.admit(channel));

@@ -1,6 +1,5 @@
 package io.replog.http.admin;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
@@ -9,36 +8,22 @@ import io.micronaut.http.annotation.Consumes;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Post;
 import io.replog.http.forward.ReadIndexJson;
-import io.replog.http.problem.Problem;
-import io.replog.http.read.Doubts;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.Permits;
-import io.replog.node.api.ClusterView;
-import io.replog.node.api.Node;
-import io.replog.node.read.Doubt;
-import io.replog.node.read.MasterCalls.Index;
-import io.replog.node.read.MasterCalls.Reply;
 import io.replog.node.read.MasterCalls.Request;
-import io.replog.node.read.MasterContact;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Handles {@code POST /read-index}, by which other nodes confirm reads and renew streams. */
+/** Handles the requests for a read index that {@link ReadIndexEndpoint} leaves to the framework. */
 @Controller(ReadIndexJson.PATH)
 final class ReadIndexController {
-  /** A request that waits for a quorum can keep a closed connection in memory. */
-  private final Permits waiting = new Permits(2000);
-
-  private final Node node;
-  private final MasterContact contact;
+  private final ReadIndexEndpoint endpoint;
   private final RequestBody bodies;
 
-  ReadIndexController(Node node, MasterContact contact, RequestBody bodies) {
-    this.node = node;
-    this.contact = contact;
+  ReadIndexController(ReadIndexEndpoint endpoint, RequestBody bodies) {
+    this.endpoint = endpoint;
     this.bodies = bodies;
   }
 
@@ -53,28 +38,8 @@ final class ReadIndexController {
   }
 
   private CompletableFuture<HttpResponse<?>> serve(Request request, ClientConnection connection) {
-    if (!waiting.tryAcquire()) {
-      return completedFuture(response(new Doubt.Overloaded()));
-    }
     AsyncResponse pending = new AsyncResponse(connection);
-    contact.serve(
-        request,
-        reply -> {
-          waiting.release();
-          pending.answer(() -> response(reply));
-        });
+    endpoint.serve(request, reply -> pending.answer(() -> endpoint.response(reply)));
     return pending.response();
-  }
-
-  private HttpResponse<?> response(Reply reply) {
-    return switch (reply) {
-      case Index index ->
-          HttpResponse.ok(ReadIndexJson.write(index)).contentType(MediaType.APPLICATION_JSON_TYPE);
-      case Doubt.NoMaster() -> {
-        ClusterView.Active active = node.cluster().active();
-        yield Problem.notMaster(active == null ? null : active.url()).response();
-      }
-      case Doubt doubt -> Doubts.problem(doubt).response();
-    };
   }
 }

@@ -1,6 +1,6 @@
 package io.replog.sim;
 
-import io.replog.node.master.WindowProbe;
+import io.replog.node.deduplication.WindowProbe;
 import io.replog.storage.disk.StorageException;
 import java.util.HashMap;
 import java.util.List;

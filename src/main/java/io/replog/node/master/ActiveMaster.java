@@ -20,6 +20,7 @@ import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.compaction.Compactor;
+import io.replog.node.deduplication.DeduplicationWindow;
 import io.replog.node.kept.CompleteStores.Standing;
 import io.replog.node.local.LocalLog;
 import io.replog.node.master.Admission.Decision;

@@ -17,6 +17,7 @@ import io.replog.core.SlewedClock;
 import io.replog.core.TokenKeys;
 import io.replog.core.WriteConcern;
 import io.replog.node.api.Node;
+import io.replog.node.deduplication.DeduplicationWindow;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;

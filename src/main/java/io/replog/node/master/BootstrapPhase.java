@@ -4,6 +4,7 @@ import io.replog.cluster.ClusterRecord;
 import io.replog.cluster.ClusterRecords.Answer;
 import io.replog.core.Membership;
 import io.replog.core.NodeState;
+import io.replog.node.deduplication.DeduplicationWindow;
 import io.replog.node.membership.DesiredMembers;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.Mastership;

@@ -2,6 +2,7 @@ package io.replog.node.master;
 
 import io.replog.core.Frame;
 import io.replog.core.Hash;
+import io.replog.node.deduplication.FrameSummaries;
 import io.replog.node.membership.MasterContext;
 import java.util.List;
 import java.util.Map;

@@ -3,6 +3,7 @@ package io.replog.node.master;
 import io.replog.core.Era;
 import io.replog.core.Membership;
 import io.replog.node.api.ClusterView;
+import io.replog.node.deduplication.SummaryBackfill;
 import io.replog.node.health.Health;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;

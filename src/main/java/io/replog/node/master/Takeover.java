@@ -2,6 +2,7 @@ package io.replog.node.master;
 
 import io.replog.core.Membership;
 import io.replog.core.NodeState;
+import io.replog.node.deduplication.DeduplicationWindow;
 import io.replog.node.local.LocalLog;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.Replicators;

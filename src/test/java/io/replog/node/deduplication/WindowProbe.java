@@ -1,9 +1,11 @@
-package io.replog.node.master;
+package io.replog.node.deduplication;
 
 import io.replog.core.Deduplicator.Earlier;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.node.api.Node;
+import io.replog.node.master.PhaseMachine;
+import io.replog.node.master.Takeover;
 import io.replog.node.membership.MasterContext;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
@@ -15,13 +17,15 @@ import java.util.NavigableMap;
 public final class WindowProbe {
   private final PhaseMachine phases;
   private final MasterContext context;
+  private final FrameSummaries summaries;
   private final NavigableMap<Long, SummaryChunk> chunks;
 
   @SuppressWarnings("unchecked")
   public WindowProbe(Node master) {
     this.phases = (PhaseMachine) field(master, "phases");
-    this.context = phases.context();
-    this.chunks = (NavigableMap<Long, SummaryChunk>) field(phases.summaries(), "chunks");
+    this.context = (MasterContext) field(phases, "context");
+    this.summaries = (FrameSummaries) field(phases, "summaries");
+    this.chunks = (NavigableMap<Long, SummaryChunk>) field(summaries, "chunks");
   }
 
   /** Returns the epoch of a takeover that has adopted its log; 0 at all other times. */
@@ -44,17 +48,17 @@ public final class WindowProbe {
 
   /** Loads a window as a takeover does, and describes all its state. */
   public List<String> windowFromSummaries() {
-    return describeWindow(phases.summaries());
+    return describeWindow(summaries);
   }
 
   public List<String> windowFromLog() {
     return describeWindow(new FrameSummaries(context));
   }
 
-  private List<String> describeWindow(FrameSummaries summaries) {
+  private List<String> describeWindow(FrameSummaries source) {
     var window = new DeduplicationWindow(context.config(), context.localLog());
     while (!window.isLoaded()) {
-      window.loadPart(summaries);
+      window.loadPart(source);
     }
     Object index = window.deduplicator();
     List<String> lines = new ArrayList<>();

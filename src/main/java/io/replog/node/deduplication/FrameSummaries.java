@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.deduplication;
 
 import io.replog.config.NodeSettings;
 import io.replog.core.Frame;
@@ -13,11 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cache with a {@link FrameSummary} of each frame that a {@link DeduplicationWindow} would load,
- * so that a {@link Takeover} need not read them. A summary may be missing, but it never outlives
- * its frame. The active master has the window itself, and keeps no summaries. On the node's thread
- * only.
+ * so that a takeover need not read them. A summary may be missing, but it never outlives its frame.
+ * The active master has the window itself, and keeps no summaries. On the node's thread only.
  */
-final class FrameSummaries {
+public final class FrameSummaries {
   private static final int MAX_CHUNK_BYTES = 32 << 10;
 
   // A truncation moves the window back. The cache is prepared for one of this size.
@@ -31,7 +30,7 @@ final class FrameSummaries {
   /** By their first sequence. They never overlap. */
   private final TreeMap<Long, SummaryChunk> chunks = new TreeMap<>();
 
-  FrameSummaries(MasterContext context) {
+  public FrameSummaries(MasterContext context) {
     this.config = context.config();
     this.localLog = context.localLog();
     this.chunkBytes =
@@ -40,7 +39,7 @@ final class FrameSummaries {
   }
 
   /** Takes consecutive frames of the log that have no summary yet. */
-  void add(Hash hashBefore, List<Frame> frames) {
+  public void add(Hash hashBefore, List<Frame> frames) {
     Hash previous = hashBefore;
     SummaryChunk chunk = null;
     for (Frame frame : frames) {
@@ -62,7 +61,7 @@ final class FrameSummaries {
   }
 
   /** Drops the summaries of the frames that the log no longer has. */
-  void dropRemoved() {
+  public void dropRemoved() {
     long first = localLog.log().firstSequence();
     long last = localLog.lastSequence();
     while (!chunks.isEmpty() && chunks.firstKey() < first) {
@@ -73,7 +72,7 @@ final class FrameSummaries {
     }
   }
 
-  void clear() {
+  public void clear() {
     chunks.clear();
   }
 

@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.deduplication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;

@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.deduplication;
 
 import io.replog.core.DamagedFrameException;
 import io.replog.core.FrameCodec;
@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the frames that {@link FrameSummaries} lacks, for a {@link Standby} that has started or has
- * led. It reads small parts, at up to 20 MiB/s. On the node's thread only.
+ * Reads the frames that {@link FrameSummaries} lacks, for a standby that has started or has led. It
+ * reads small parts, at up to 20 MiB/s. On the node's thread only.
  */
-final class SummaryBackfill {
+public final class SummaryBackfill {
   private static final Logger LOG = LoggerFactory.getLogger(SummaryBackfill.class);
 
   private static final int PART_BYTES = 512 << 10;
@@ -31,14 +31,14 @@ final class SummaryBackfill {
   private @Nullable LogCursor cursor;
   private NodeLoop.@Nullable Timer pause;
 
-  SummaryBackfill(MasterContext context, FrameSummaries summaries) {
+  public SummaryBackfill(MasterContext context, FrameSummaries summaries) {
     this.loop = context.loop();
     this.localLog = context.localLog();
     this.summaries = summaries;
   }
 
   /** Called at every heartbeat. The log itself reports damage for repair. */
-  void advance() {
+  public void advance() {
     if (pause != null || localLog.failure() != null || localLog.postponesUpkeep()) {
       return;
     }
@@ -60,7 +60,7 @@ final class SummaryBackfill {
     }
   }
 
-  void end() {
+  public void end() {
     if (pause != null) {
       pause.cancel();
     }

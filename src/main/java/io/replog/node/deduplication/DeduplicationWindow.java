@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.deduplication;
 
 import io.replog.config.NodeSettings;
 import io.replog.core.DamagedFrameException;
@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fills a {@link Deduplicator} from the log and from new frames. It reads only those frames of the
- * log that {@link FrameSummaries} lacks. The window may cover hundreds of megabytes, so a {@link
- * Takeover} loads it in parts and sends heartbeats in between. The log must not change until the
- * window is loaded. After an erasure, the window may begin before the log, and {@link KeptKeys}
- * adds that part. On the node's thread only.
+ * log that {@link FrameSummaries} lacks. The window may cover hundreds of megabytes, so a takeover
+ * loads it in parts and sends heartbeats in between. The log must not change until the window is
+ * loaded. After an erasure, the window may begin before the log, and {@link KeptKeys} adds that
+ * part. On the node's thread only.
  */
-final class DeduplicationWindow {
+public final class DeduplicationWindow {
   private static final int PART_BYTES = 1 << 20;
 
   /** Capacity of each {@link TokenKeys}: an estimated 6 MB of heap. */
@@ -51,7 +51,7 @@ final class DeduplicationWindow {
   private long newestSeal;
   private @Nullable KeptKeys keptKeys;
 
-  DeduplicationWindow(NodeConfig config, LocalLog localLog) {
+  public DeduplicationWindow(NodeConfig config, LocalLog localLog) {
     this.localLog = localLog;
     this.byContent = config.deduplicateByContent();
     this.lastSequence = localLog.lastSequence();
@@ -78,11 +78,11 @@ final class DeduplicationWindow {
     return limits.deduplicationBytes() + (long) limits.deduplicationEntries() * SegmentHeader.BYTES;
   }
 
-  Deduplicator deduplicator() {
+  public Deduplicator deduplicator() {
     return deduplicator;
   }
 
-  TokenKeys tokenKeys() {
+  public TokenKeys tokenKeys() {
     return tokenKeys;
   }
 
@@ -90,21 +90,21 @@ final class DeduplicationWindow {
    * Returns the keys of appends whose wait has ended before their write concern was met. Their
    * clients are likely to repeat them, however much others append meanwhile.
    */
-  TokenKeys unsatisfiedKeys() {
+  public TokenKeys unsatisfiedKeys() {
     return unsatisfiedKeys;
   }
 
   /** Returns whether the log is still as this window's master has left it. */
-  boolean isCurrent() {
+  public boolean isCurrent() {
     return localLog.lastHash().equals(lastHashAtEnd);
   }
 
-  boolean isLoaded() {
+  public boolean isLoaded() {
     return cursor.nextSequence() > lastSequence;
   }
 
   /** Loads the next part of one segment. Must not be called after the window is loaded. */
-  void loadPart(FrameSummaries summaries) {
+  public void loadPart(FrameSummaries summaries) {
     long end = endOfSegment(cursor.nextSequence());
     long bytes = 0;
     while (cursor.nextSequence() <= end && bytes < PART_BYTES / 2) {
@@ -127,7 +127,7 @@ final class DeduplicationWindow {
    *
    * @param flush writes the appends of this turn to the log
    */
-  void begin(MasterContext context, Runnable flush) {
+  public void begin(MasterContext context, Runnable flush) {
     // Only an erasure moves the boundary past a key of the window. Until that key has left the
     // window, only another erasure moves it further. So the log still has the seal, in any era.
     if (keptKeys == null && isWholeLog && newestSeal > 0) {
@@ -137,7 +137,7 @@ final class DeduplicationWindow {
   }
 
   /** Called when the master loses its role. */
-  void end() {
+  public void end() {
     lastHashAtEnd = localLog.lastHash();
     if (keptKeys != null) {
       keptKeys.end();
@@ -145,12 +145,12 @@ final class DeduplicationWindow {
   }
 
   /** Returns why the window may still lack keys, or null if it is complete. */
-  @Nullable String waitsFor() {
+  public @Nullable String waitsFor() {
     return keptKeys == null ? null : keptKeys.waitsFor();
   }
 
   /** Adds the newest frame. Returns the frame's append if it has an identity, otherwise null. */
-  @Nullable Earlier remember(Frame frame) {
+  public @Nullable Earlier remember(Frame frame) {
     return add(summaryOf(frame));
   }
 

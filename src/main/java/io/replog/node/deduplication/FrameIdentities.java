@@ -1,4 +1,4 @@
-package io.replog.node.master;
+package io.replog.node.deduplication;
 
 import io.replog.core.Deduplicator;
 import io.replog.core.Deduplicator.ChainStart;

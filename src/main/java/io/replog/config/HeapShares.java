@@ -61,6 +61,14 @@ public record HeapShares(long heapBytes) {
     return Math.clamp(spare(usedBytes) / 4, heapBytes / 96, heapBytes / 12);
   }
 
+  /**
+   * Returns the limit of the recent idempotency keys: up to a quarter of the heap. They take what
+   * the budget does not use now, and give it back, so they lower no other limit.
+   */
+  public long recentKeys(long usedBytes, long usedOfBudget) {
+    return Math.clamp(spare(usedBytes) - readCache(usedBytes) - usedOfBudget, 0, heapBytes / 4);
+  }
+
   /** Returns the sum of all shares. The argument is that of {@link #budget}. */
   long total(long usedBytes) {
     return own() + usedBytes + budget(usedBytes) + readCache(usedBytes);

@@ -120,8 +120,9 @@ public record NodeSettings(
           long deduplicationBytes,
       @Setting(name = "deduplication-window.age", byDefault = "24h", min = "1s", max = "3650d")
           @Doc(
-              "How long the master recognizes a repetition, unless it has left the window of"
-                  + " entries or bytes before. Must be the same on all nodes.")
+              "How long the master recognizes a repetition. A key that leaves the window of entries"
+                  + " or bytes before stays for at most three minutes. Must be the same on all"
+                  + " nodes.")
           Duration deduplicationAge) {}
 
   /** Reads of the log. */

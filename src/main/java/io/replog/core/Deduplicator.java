@@ -35,8 +35,18 @@ public final class Deduplicator {
 
     /** Returns whether this append, which was found by a key, had the same messages. */
     public boolean hasMessages(String key, List<byte[]> payloads) {
+      return content.equals(contentOf(firstSequence, epoch, start, key, payloads));
+    }
+
+    /** Returns the {@link #content} of an append with this key and these messages. */
+    public static Hash contentOf(
+        long firstSequence,
+        long epoch,
+        @Nullable ChainStart start,
+        String key,
+        List<byte[]> payloads) {
       if (start == null) {
-        return content.equals(HashChain.ofContent(payloads));
+        return HashChain.ofContent(payloads);
       }
       HashChain chain = new HashChain();
       Hash hash = start.hashBefore();
@@ -45,7 +55,7 @@ public final class Deduplicator {
         byte[] entryKey = sequence == firstSequence ? key.getBytes(StandardCharsets.UTF_8) : null;
         hash = chain.next(hash, sequence++, epoch, start.timestamp(), entryKey, payload);
       }
-      return content.equals(hash);
+      return hash;
     }
   }
 
@@ -131,6 +141,10 @@ public final class Deduplicator {
   /** Returns the identity of a content. Like a key's digest, it is longer than every plain key. */
   public static String identityOf(Hash content) {
     return "c" + content;
+  }
+
+  public static boolean isOfContent(String identity) {
+    return identity.length() > MAX_PLAIN_KEY && identity.startsWith("c");
   }
 
   /** Returns the append with this identity if its first entry is in the window. */

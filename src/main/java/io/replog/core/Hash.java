@@ -54,6 +54,11 @@ public final class Hash {
     buffer.put(bytes);
   }
 
+  /** Returns eight bytes, from an offset on, as a number. */
+  public long longAt(int offset) {
+    return ByteBuffer.wrap(bytes).getLong(offset);
+  }
+
   byte[] raw() {
     return bytes;
   }

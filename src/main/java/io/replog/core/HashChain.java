@@ -52,6 +52,12 @@ public final class HashChain {
     return Hash.owning(digest.digest());
   }
 
+  /** SHA-256 of a number and some bytes. It is no part of the chain. */
+  public Hash salted(long salt, byte[] content) {
+    digest.update(numbers.clear().putLong(salt).array(), 0, Long.BYTES);
+    return Hash.owning(digest.digest(content));
+  }
+
   /**
    * Computes the hash of the entry after the one with hash {@code previous}.
    *

@@ -16,6 +16,7 @@ import io.replog.history.ReadExecutor;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Faults;
+import io.replog.node.api.KeyMemory;
 import io.replog.node.api.NodeStats;
 import io.replog.node.api.StreamApi;
 import io.replog.node.evidence.EvidenceKeys;
@@ -203,6 +204,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     localLog.checkDisk();
     removals.tick();
     localLog.tickStreams();
+    phases.recentKeys().tick();
     history.tick();
     context
         .secondaries()
@@ -468,6 +470,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
             onResult.accept(GiveUpResult.Plain.NOT_MASTER);
           }
         });
+  }
+
+  @Override
+  public KeyMemory recentKeys() {
+    return phases.recentKeys();
   }
 
   @Override

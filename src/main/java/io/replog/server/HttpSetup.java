@@ -11,10 +11,13 @@ import io.micronaut.runtime.Micronaut;
 import io.replog.cluster.SelfRegistration;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
+import io.replog.http.response.HeapUse;
+import io.replog.http.response.MemoryBudget;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.Timeouts;
 import io.replog.node.SecondaryNode;
+import io.replog.node.api.KeyMemory;
 import io.replog.node.api.Node;
 import io.replog.node.local.NodeLoop;
 import io.replog.replication.http.ReplicationEndpoint;
@@ -81,6 +84,16 @@ final class HttpSetup {
     ApplicationContext context = builder.properties(properties).build();
     loops.registerIn(context);
     return context.start();
+  }
+
+  /** Gives a master's recent idempotency keys the heap that its clients do not use. */
+  static void shareHeap(ApplicationContext context, Node node) {
+    KeyMemory keys = node.recentKeys();
+    if (keys != null) {
+      HeapUse heap = context.getBean(HeapUse.class);
+      MemoryBudget budget = context.getBean(MemoryBudget.class);
+      keys.limitTo(() -> heap.recentKeysBytes(budget.usedBytes()));
+    }
   }
 
   /**

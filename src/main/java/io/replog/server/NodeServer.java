@@ -177,6 +177,7 @@ public final class NodeServer {
     Node node = node(directory, thread, syncThread, transport, keys);
     ArchiveSetup.apply(settings.archive(), directory, node);
     created = node;
+    HttpSetup.shareHeap(context, node);
     lifecycle.onCreated(context, node, knowsMembers);
     try {
       server.start();

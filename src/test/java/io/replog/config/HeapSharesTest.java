@@ -44,6 +44,30 @@ class HeapSharesTest {
     assertThat(CHART.total(CHART.table() + connections + ALL_POLLS)).isLessThan(CHART.heapBytes());
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {187, 256, 374, 1024})
+  void recentKeysTakeOnlyWhatTheOthersLeaveOfTwoThirds(long mib) {
+    HeapShares shares = new HeapShares(mib * MIB);
+    for (long used = 0; used <= shares.heapBytes(); used += MIB) {
+      long withoutBudget = shares.total(used) - shares.budget(used);
+      for (long ofBudget : new long[] {0, shares.budget(used) / 2, shares.budget(used)}) {
+        long others = withoutBudget + ofBudget;
+        assertThat(others + shares.recentKeys(used, ofBudget))
+            .isLessThanOrEqualTo(Math.max(others, shares.heapBytes() - shares.heapBytes() / 3));
+      }
+    }
+  }
+
+  /** {@code RecentKeysTest} shows the bytes of a key. */
+  @Test
+  void theChartHasRoomForTwoMinutesOfKeys() {
+    long bytesOfOneASecond = 76 * 120;
+    long someClients = 1000L * HeapShares.CONNECTION_BYTES;
+    assertThat(CHART.recentKeys(someClients, 20 * MIB)).isGreaterThan(10_000 * bytesOfOneASecond);
+    assertThat(CHART.recentKeys(CHART.table() + someClients, 2 * MIB))
+        .isGreaterThan(2500 * bytesOfOneASecond);
+  }
+
   @Test
   void allPollsFitAHeapThatCanHoldThem() {
     long polls = 1000L * HeapShares.CONNECTION_BYTES + ALL_POLLS;

@@ -39,6 +39,7 @@ import picocli.CommandLine;
 @Timeout(400)
 class ForgottenKeysIT {
   private static final int WINDOW = 20;
+  private static final Duration AGE = Duration.ofSeconds(3);
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
   private final List<Waiting> calls = new ArrayList<>();
@@ -143,12 +144,21 @@ class ForgottenKeysIT {
   }
 
   private TestCluster.Plan plan() {
-    return TestCluster.with(processes).setting("REPLOG_DEDUPLICATION_WINDOW_ENTRIES", "" + WINDOW);
+    return TestCluster.with(processes)
+        .setting("REPLOG_DEDUPLICATION_WINDOW_ENTRIES", "" + WINDOW)
+        .setting("REPLOG_DEDUPLICATION_WINDOW_AGE", AGE.toSeconds() + "s");
   }
 
-  private static void fillWindow(TestNode master, String w) {
+  /** Makes the master forget the key of its last entry, and so all earlier keys. */
+  private static void fillWindow(TestNode master, String w) throws InterruptedException {
+    long sequence = master.api().lastSequence();
+    Json last = master.api().get("/messages/" + sequence).expect(200).json();
+    Thread.sleep(AGE.multipliedBy(3).dividedBy(2));
     List<String> others = Stream.generate(() -> "" + UUID.randomUUID()).limit(2 * WINDOW).toList();
     master.api().append(Append.batch(others).w(w)).expect(201);
+    Append repetition =
+        Append.of(last.text("message")).key(last.text("key")).expectedSequence(sequence);
+    master.api().append(repetition.w("1")).expectProblem(412, "sequence-mismatch");
   }
 
   private Waiting appendUntilNamed(ReplogClient client, String text, String w) throws Exception {

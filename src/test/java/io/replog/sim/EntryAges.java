@@ -53,11 +53,15 @@ final class EntryAges {
    * Returns true if the log may contain both entries of one append, because the window had expired.
    */
   boolean mayRepeat(Entry first, Entry second) {
-    long between = at(second).latestNanos() - at(first).earliestNanos();
+    long between = mostNanosBetween(first, second);
     Operation.Append append = history.withMessage(first.message());
     return append != null
         && append.key() != null
         && (second.sequence() - first.sequence() > windowEntries || between > windowNanos);
+  }
+
+  long mostNanosBetween(Entry first, Entry second) {
+    return at(second).latestNanos() - at(first).earliestNanos();
   }
 
   /** Returns true if an entry is old enough to be trimmed by age. */

@@ -42,6 +42,7 @@ class Invariants implements SimNode.Watcher {
   private final Trace trace;
   private final CommittedLog log;
   private final EntryAges ages;
+  private final RecentKeysInvariant recentKeys;
   private final KeptInvariants kept;
   private final ForecastInvariant forecasts;
   private final StoredCopies copies = new StoredCopies();
@@ -59,6 +60,7 @@ class Invariants implements SimNode.Watcher {
     this.clock = clock;
     this.trace = trace;
     this.ages = new EntryAges(history, shape);
+    this.recentKeys = new RecentKeysInvariant(ages, shape);
     this.log = new CommittedLog(trace, history, ages);
     this.leavesBehind = shape.leavesBehind();
     this.kept = new KeptInvariants(log, ages, leavesBehind);
@@ -191,6 +193,7 @@ class Invariants implements SimNode.Watcher {
     long same = mirror.update(node.directory().log(), node.state().clusterId(), log);
     copies.record(node, same);
     ages.record(node, same, clock.nowNanos());
+    recentKeys.check(node, same);
     durability.update(node);
     if (mirror.wasReread()) {
       durability.checkLog(node);

@@ -66,7 +66,9 @@ class LargeWindowTest {
 
     assertThat(eventsOfATakeover()).isLessThan(APPENDS);
     assertThat(append("key-" + (APPENDS - 3)).replayed()).isTrue();
-    assertThat(append("key-" + (APPENDS - 4)).replayed()).isFalse();
+    assertThat(otherMessage("key-" + (APPENDS - 3), null))
+        .isInstanceOf(AppendOutcome.Refused.class);
+    assertThat(((Appended) otherMessage("key-" + (APPENDS - 4), null)).replayed()).isFalse();
   }
 
   @Test
@@ -85,6 +87,7 @@ class LargeWindowTest {
 
     assertThat(append("next").replayed()).isFalse();
     assertThat(append("kept").replayed()).isTrue();
+    assertThat(otherMessage("kept", null)).isInstanceOf(AppendOutcome.Refused.class);
   }
 
   @Test
@@ -94,7 +97,7 @@ class LargeWindowTest {
     for (int i = 0; i < 5; i++) {
       assertThat(outcome("key-" + i, "bulk")).isInstanceOf(Appended.class);
     }
-    assertThat(((Appended) outcome("payment", "bulk")).replayed()).isFalse();
+    assertThat(((Appended) otherMessage("payment", "bulk")).replayed()).isFalse();
 
     Appended retry = (Appended) outcome("payment", "web");
     assertThat(retry.replayed()).isTrue();
@@ -151,11 +154,20 @@ class LargeWindowTest {
     return outcome(key, null);
   }
 
+  /** Only the window rejects this message; a recent key alone is free for it. */
+  private AppendOutcome otherMessage(String key, String token) {
+    return outcome(key, token, new byte[600_001]);
+  }
+
   private AppendOutcome outcome(String key, String token) {
+    return outcome(key, token, new byte[600_000]);
+  }
+
+  private AppendOutcome outcome(String key, String token, byte[] message) {
     AtomicReference<AppendOutcome> outcome = new AtomicReference<>();
     var request =
         new AppendRequest(
-            List.of(new byte[600_000]), new WriteConcern.Majority(), true, null, null, key, token);
+            List.of(message), new WriteConcern.Majority(), true, null, null, key, token);
     var _ = master.node().append(request, outcome::set);
     assertThat(clock.until(SOON, () -> outcome.get() != null)).isTrue();
     return outcome.get();

@@ -185,6 +185,8 @@ final class MutationMain {
           case KeyedErasureRun.NAME -> List.of(seed -> new KeyedErasureRun(seed).run());
           case ForgettingRun.WITH_ABSENCES ->
               List.of(seed -> ForgettingRun.withAbsences(seed).run());
+          case FloodRun.REFUSED -> List.of(seed -> new FloodRun(seed).refused());
+          case FloodRun.SKIPPED -> List.of(seed -> new FloodRun(seed).skipped());
           case AbsenceRun.NAME -> List.of(seed -> new AbsenceRun(seed).run());
           case TightDiskRun.AT_RESERVE -> List.of(seed -> new TightDiskRun(seed).atReserve());
           case TightDiskRun.RETURN -> List.of(seed -> new TightDiskRun(seed).returnToEmptyMaster());

@@ -8,12 +8,14 @@ import java.util.Map;
 
 /**
  * Checks a master after each turn. At every takeover, the deduplication window from its summaries
- * must equal the window from its log. No summary may outlive its frame.
+ * must equal the window from its log. No summary may outlive its frame, and no recent key an entry
+ * that is discarded.
  */
 final class WindowInvariant {
   private record Watched(long incarnation, WindowProbe probe, long comparedEpoch) {}
 
   private final Map<SimNode, Watched> masters = new HashMap<>();
+  private final Map<SimNode, Long> generations = new HashMap<>();
 
   void afterTurn(SimNode master) {
     if (!master.master()) {
@@ -28,6 +30,12 @@ final class WindowInvariant {
     if (probe.hasSummaryOutsideLog()) {
       throw new Violation("4", master.id() + " has a summary of a frame that has left its log");
     }
+    if (master.directory().log().generation() != generations.getOrDefault(master, -1L)) {
+      generations.put(master, master.directory().log().generation());
+      probe
+          .epochsOfRecentKeys()
+          .forEach((sequence, epoch) -> checkRecentKey(master, sequence, epoch));
+    }
     long epoch = probe.adoptedEpoch();
     if (epoch > known.comparedEpoch()) {
       masters.put(master, new Watched(master.incarnation(), probe, epoch));
@@ -38,6 +46,12 @@ final class WindowInvariant {
           throw unreadable;
         }
       }
+    }
+  }
+
+  private static void checkRecentKey(SimNode master, long sequence, long epoch) {
+    if (sequence > master.mirror().last() || master.mirror().at(sequence).epoch() != epoch) {
+      throw new Violation("4", master.id() + " knows the key of the discarded entry " + sequence);
     }
   }
 

@@ -45,6 +45,11 @@ public final class HeapUse {
     return SHARES.readCache(usedBytes());
   }
 
+  /** Returns the limit of the recent idempotency keys. */
+  public long recentKeysBytes(long usedOfBudget) {
+    return SHARES.recentKeys(usedBytes(), usedOfBudget);
+  }
+
   private long usedBytes() {
     return clientBytes.get() + tableBytes.getAsLong();
   }

@@ -78,6 +78,11 @@ public interface Node
   /** Passes on the cluster as this node knows it now. */
   void cluster(Consumer<ClusterView> onResult);
 
+  /** The memory for recent idempotency keys; null on a secondary. */
+  default @Nullable KeyMemory recentKeys() {
+    return null;
+  }
+
   /** This node's counters. */
   NodeStats stats();
 

@@ -46,12 +46,16 @@ public final class DeduplicationWindow {
   private final ElapsedTime fromFirstEntry;
   private final TokenKeys tokenKeys;
   private final TokenKeys unsatisfiedKeys;
+  private final RecentKeys recentKeys;
+  private final RecentKeys.Loader recentKeysLoader;
   private LogCursor cursor;
   private @Nullable Hash lastHashAtEnd;
   private long newestSeal;
   private @Nullable KeptKeys keptKeys;
 
-  public DeduplicationWindow(NodeConfig config, LocalLog localLog) {
+  public DeduplicationWindow(NodeConfig config, LocalLog localLog, RecentKeys recentKeys) {
+    this.recentKeys = recentKeys;
+    this.recentKeysLoader = recentKeys.new Loader();
     this.localLog = localLog;
     this.byContent = config.deduplicateByContent();
     this.lastSequence = localLog.lastSequence();
@@ -80,6 +84,10 @@ public final class DeduplicationWindow {
 
   public Deduplicator deduplicator() {
     return deduplicator;
+  }
+
+  public RecentKeys recentKeys() {
+    return recentKeys;
   }
 
   public TokenKeys tokenKeys() {
@@ -119,6 +127,9 @@ public final class DeduplicationWindow {
         load(frame);
         bytes += frame.bytes();
       }
+    }
+    if (isLoaded()) {
+      recentKeysLoader.finish();
     }
   }
 
@@ -184,6 +195,7 @@ public final class DeduplicationWindow {
       fromFirstEntry.upTo(frame.epoch(), frame.timestamp());
     }
     newestSeal = Math.max(newestSeal, frame.seal());
+    recentKeysLoader.take(frame);
     var _ = add(frame);
   }
 

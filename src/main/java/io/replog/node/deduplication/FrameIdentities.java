@@ -33,6 +33,11 @@ record FrameIdentities(Earlier append, List<String> identities) {
         new Earlier(first.sequence(), frame.last().sequence(), first.epoch(), content), identities);
   }
 
+  /** Returns the identity of the frame's key; null if only its content identifies it. */
+  @Nullable String ofItsKey() {
+    return Deduplicator.isOfContent(identities.getFirst()) ? null : identities.getFirst();
+  }
+
   /** Like {@link #of} for deduplication by key alone, but hashes no message. */
   static @Nullable FrameIdentities ofKey(Frame frame, Hash hashBefore) {
     Entry first = frame.first();

@@ -1,6 +1,6 @@
 /**
- * How a master recognizes a repeated append: the deduplication window, and the summaries from which
- * a standby loads it.
+ * How a master recognizes a repeated append: the deduplication window, the summaries from which a
+ * standby loads it, and the keys of the last minutes.
  */
 @NullMarked
 package io.replog.node.deduplication;

@@ -34,6 +34,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,6 +76,7 @@ public final class LocalLog {
   private final CopyOnWriteArrayList<Runnable> subscribers = new CopyOnWriteArrayList<>();
   private BiConsumer<Hash, List<Frame>> onAppended = (_, _) -> {};
   private Runnable onRemoved = () -> {};
+  private LongConsumer onDiscardedAfter = _ -> {};
   private List<Frame> lastFrames = List.of();
   private LogRead.@Nullable Frames lastFramesJoined;
   private long committed;
@@ -201,10 +203,14 @@ public final class LocalLog {
    *
    * @param appended takes the hash before the new frames, and these frames
    * @param removed runs whenever frames may have left the log, at either end
+   * @param discardedAfter takes the sequence above which the cluster's log may lack the frames that
+   *     leave
    */
-  public void watchFrames(BiConsumer<Hash, List<Frame>> appended, Runnable removed) {
+  public void watchFrames(
+      BiConsumer<Hash, List<Frame>> appended, Runnable removed, LongConsumer discardedAfter) {
     onAppended = appended;
     onRemoved = removed;
+    onDiscardedAfter = discardedAfter;
   }
 
   /** Calls {@code changed} after each change of the watermarks, until closed. */
@@ -418,6 +424,7 @@ public final class LocalLog {
         file,
         why);
     epochEnds.forgetAfter(sequence);
+    onDiscardedAfter.accept(sequence);
     try {
       log().truncateAfter(sequence);
     } finally {
@@ -505,6 +512,7 @@ public final class LocalLog {
         why);
     incomplete.set();
     epochEnds.forgetAfter(committed);
+    onDiscardedAfter.accept(committed);
     try {
       log().restartAt(start);
     } finally {

@@ -283,9 +283,13 @@ final class Appends {
             .unsatisfiedKeys()
             .find(Objects.requireNonNullElse(token, ""), identity, loop.nanoTime());
     // outside the window, the key is free for other messages
-    return unsatisfied != null && unsatisfied.hasMessages(key, request.payloads())
-        ? unsatisfied
-        : null;
+    if (unsatisfied != null && unsatisfied.hasMessages(key, request.payloads())) {
+      return unsatisfied;
+    }
+    if (lastSequence - localLog.lastSequence() > config.appends().deduplicationEntries()) {
+      flush(); // a key of this turn has left the window, and is a recent key only once it is stored
+    }
+    return window.recentKeys().find(key, request);
   }
 
   /** Answers a duplicate once the earlier append meets the write concern of this request. */

@@ -4,7 +4,6 @@ import io.replog.cluster.ClusterRecord;
 import io.replog.cluster.ClusterRecords.Answer;
 import io.replog.core.Membership;
 import io.replog.core.NodeState;
-import io.replog.node.deduplication.DeduplicationWindow;
 import io.replog.node.membership.DesiredMembers;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.Mastership;
@@ -369,7 +368,7 @@ public final class BootstrapPhase extends NonLeadingPhase {
     context().localLog().joinCluster(state -> foundedState(state, mine));
     Mastership mastership =
         new Mastership(mine.clusterId(), mine.epoch(), context().state().store());
-    var window = new DeduplicationWindow(context().config(), context().localLog());
+    var window = phases().newWindow();
     while (!window.isLoaded()) { // a new cluster has no other master that could take over
       window.loadPart(phases().summaries());
     }

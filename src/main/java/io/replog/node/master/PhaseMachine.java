@@ -2,7 +2,10 @@ package io.replog.node.master;
 
 import io.replog.core.Frame;
 import io.replog.core.Hash;
+import io.replog.node.deduplication.DeduplicationWindow;
 import io.replog.node.deduplication.FrameSummaries;
+import io.replog.node.deduplication.RecentKeys;
+import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +54,7 @@ public final class PhaseMachine {
   private final FailedAttempts attempts;
   private final RequestQueue requests;
   private final FrameSummaries summaries;
+  private final RecentKeys recentKeys;
   private @Nullable Phase phase;
   private long takeovers;
   private boolean isRetired;
@@ -60,7 +64,14 @@ public final class PhaseMachine {
     this.attempts = new FailedAttempts(context.loop());
     this.requests = new RequestQueue(this, context);
     this.summaries = new FrameSummaries(context);
-    context.localLog().watchFrames(this::onAppended, summaries::dropRemoved);
+    LocalLog log = context.localLog();
+    this.recentKeys =
+        new RecentKeys(
+            context.loop(),
+            log.epochClocks(),
+            context.config().appends().deduplicationAge(),
+            log.lastSequence());
+    log.watchFrames(this::onAppended, summaries::dropRemoved, recentKeys::discardAfter);
   }
 
   MasterContext context() {
@@ -73,6 +84,14 @@ public final class PhaseMachine {
 
   FrameSummaries summaries() {
     return summaries;
+  }
+
+  DeduplicationWindow newWindow() {
+    return new DeduplicationWindow(context.config(), context.localLog(), recentKeys);
+  }
+
+  public RecentKeys recentKeys() {
+    return recentKeys;
   }
 
   public RequestQueue requests() {
@@ -135,6 +154,7 @@ public final class PhaseMachine {
   }
 
   private void onAppended(Hash hashBefore, List<Frame> frames) {
+    recentKeys.onAppended(hashBefore, frames);
     if (!(phase instanceof ActiveMaster)) {
       summaries.add(hashBefore, frames);
     }

@@ -472,10 +472,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     LocalLog localLog = context().localLog();
     if (window == null) {
       localLog.saveState(state -> state.withIncumbentEpoch(mastership.epoch()));
-      window =
-          ownWindow != null && ownWindow.isCurrent()
-              ? ownWindow
-              : new DeduplicationWindow(context().config(), localLog);
+      window = ownWindow != null && ownWindow.isCurrent() ? ownWindow : phases().newWindow();
       load(window);
     } else if (window.isLoaded()) {
       ActiveMaster active = new ActiveMaster(phases(), mastership, replicators, window);

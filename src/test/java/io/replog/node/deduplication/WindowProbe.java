@@ -8,10 +8,13 @@ import io.replog.node.master.PhaseMachine;
 import io.replog.node.master.Takeover;
 import io.replog.node.membership.MasterContext;
 import java.lang.reflect.Field;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /** Gives the simulator access to the summaries of a master, and to the windows that it loads. */
 public final class WindowProbe {
@@ -46,6 +49,17 @@ public final class WindowProbe {
             || chunks.lastEntry().getValue().last() > context.localLog().lastSequence());
   }
 
+  /** Returns the epoch of each recent key's entry, by its sequence. */
+  public Map<Long, Long> epochsOfRecentKeys() {
+    Map<Long, Long> epochs = new TreeMap<>();
+    for (KeyChunk chunk : ((KeyTable) field(phases.recentKeys(), "table")).chunks()) {
+      for (int slot = 0; slot < chunk.size(); slot++) {
+        epochs.putIfAbsent(chunk.sequence(slot), chunk.epoch());
+      }
+    }
+    return epochs;
+  }
+
   /** Loads a window as a takeover does, and describes all its state. */
   public List<String> windowFromSummaries() {
     return describeWindow(summaries);
@@ -56,7 +70,8 @@ public final class WindowProbe {
   }
 
   private List<String> describeWindow(FrameSummaries source) {
-    var window = new DeduplicationWindow(context.config(), context.localLog());
+    var unused = new RecentKeys(context.loop(), context.localLog().epochClocks(), Duration.ZERO, 0);
+    var window = new DeduplicationWindow(context.config(), context.localLog(), unused);
     while (!window.isLoaded()) {
       window.loadPart(source);
     }

@@ -23,6 +23,9 @@
 #ifndef SEATS
 #define SEATS 3             /* seats at the start */
 #endif
+#ifndef VACANCIES
+#define VACANCIES 0         /* seats that are vacant at the start */
+#endif
 #ifndef MIN_SEATS
 #define MIN_SEATS SEATS     /* fewest seats of a configuration */
 #endif
@@ -49,6 +52,7 @@
 #endif
 /* AFTER_SCALE_DOWN: start after a second master has removed a secondary from the configuration; needs at
    least 3 seats.
+   OLD_MASTERS: in any takeover, the candidate may count vacant seats, as versions up to 0.8.0 do.
    READABLE: keep the numbers of the nodes, for readable traces. The search has more states.
    LEMMA_OFF: do not report two candidates with a quorum in one epoch, only the consequences.
    MUT_...: break one rule. */
@@ -67,8 +71,13 @@
 #define FILLED(c)           ((c) & 31)
 #define N(c)                (COUNT(FILLED(c)) + VACANT(c))
 #define WRITE_QUORUM(c)     ((N(c) + 1) / 2)
-#define TAKEOVER_QUORUM(c)  (N(c) - WRITE_QUORUM(c) + 1)
 #define MAJORITY(c)         ((N(c) + 1) / 2 + 1)
+#define MEETS_WRITES(c)     (COUNT(FILLED(c)) + countsVacant * VACANT(c) - WRITE_QUORUM(c) + 1)
+#ifdef MUT_TAKEOVER_BELOW_WRITE_QUORUM
+#define TAKEOVER_QUORUM(c)  MEETS_WRITES(c)
+#else
+#define TAKEOVER_QUORUM(c)  (MEETS_WRITES(c) > WRITE_QUORUM(c) -> MEETS_WRITES(c) : WRITE_QUORUM(c))
+#endif
 
 /* ---- logs */
 #define LENGTH(l)       (((l) > 0) + ((l) > 15))
@@ -91,6 +100,7 @@ bool leads;              /* true while its master is active; the next epoch may 
 byte master;
 byte votes;              /* bit mask of the stores that voted for the candidate */
 bool incumbent;
+bool countsVacant;       /* whether the candidate has the takeover quorum of versions up to 0.8.0 */
 byte adopted;            /* length of the log that the master adopted */
 byte durable;            /* length of the durable part of the master's log */
 byte proposedAt;         /* length of the master's log when it proposed a configuration */
@@ -158,6 +168,12 @@ short firstCurrent, firstProposed;
 /* Any subset of the stores votes, with or without a seat, but no store in refusing. */
 inline requestVotes(m, refusing) {
   votes = 0;
+#ifdef OLD_MASTERS
+  if
+  :: countsVacant = true
+  :: countsVacant = false
+  fi;
+#endif
   do
   :: i < STORES && current[i] > 0 && !HAS(refusing, i) -> votes = votes | (1 << i); i++
   :: i < STORES -> i++
@@ -249,7 +265,7 @@ inline syncAndActivate() {
        ledIn[master] = epoch;
        if
        :: d_step {
-            true -> leads = true; votes = 0; incumbent = 0; SENDS_FIRST;
+            true -> leads = true; votes = 0; incumbent = 0; countsVacant = 0; SENDS_FIRST;
             if
             :: proposed[master] > 0 -> propose(1, VACANT(proposed[master]), FILLED(proposed[master]))
             :: else
@@ -275,7 +291,7 @@ inline checkRival() {
 }
 
 inline forgetVotes() {
-  master = 0; votes = 0; incumbent = 0; best = 0; newest = 0; enough = 0
+  master = 0; votes = 0; incumbent = 0; countsVacant = 0; best = 0; newest = 0; enough = 0
 }
 
 #ifdef LEMMA_OFF
@@ -358,15 +374,18 @@ inline change(vacant, stores) {
   TAKES_OLDER(s) \
   REPLACE(s)
 
-/* The master makes a seat vacant, or gives a vacant seat to another store. The old store need not be
-   lost yet: in a sorted run the master may react to a loss that the run contains only later. */
-#if LOSSES > 0
+/* The master makes a seat vacant, gives a vacant seat to another store, or removes it. The old store
+   need not be lost yet: in a sorted run the master may react to a loss that the run contains only later. */
+#if LOSSES > 0 || VACANCIES > 0
 #define REPLACE(s) \
-  :: d_step { MAY_CHANGE && HAS(FILLED(current[master]), s) && VACANT(current[master]) == 0 -> \
-       change(1, FILLED(current[master]) ^ (1 << s)) } \
+  :: d_step { MAY_CHANGE && HAS(FILLED(current[master]), s) && VACANT(current[master]) < 2 \
+       && COUNT(FILLED(current[master])) > WRITE_QUORUM(current[master]) -> \
+       change(VACANT(current[master]) + 1, FILLED(current[master]) ^ (1 << s)) } \
   :: d_step { MAY_CHANGE && !HAS(FILLED(current[master]), s) && logEpoch[s] == epoch \
        && VACANT(current[master]) > 0 -> \
-       change(0, FILLED(current[master]) | (1 << s)) }
+       change(VACANT(current[master]) - 1, FILLED(current[master]) | (1 << s)) } \
+  :: d_step { s == 0 && MAY_CHANGE && VACANT(current[master]) > 0 && N(current[master]) > MIN_SEATS -> \
+       change(VACANT(current[master]) - 1, FILLED(current[master])) }
 
 #define FREE(s) (s < STORES && current[s % STORES] == 0 && !HAS(lost, s))
 
@@ -525,16 +544,16 @@ inline sortStores() {
 }
 
 /* ---- initial states */
-#define ALL ((1 << SEATS) - 1)
+#define ALL ((1 << (SEATS - VACANCIES)) - 1)
 
 /* Master 0 is active in epoch 1, and every store with a seat is reconciled. */
 inline begin() {
   for (i : 0 .. NODES - 1) {
     if
-    :: i < SEATS || i >= STORES -> current[i] = CONFIGURATION(1, 0, 0, ALL)
+    :: HAS(ALL, i) || i >= STORES -> current[i] = CONFIGURATION(1, 0, VACANCIES, ALL)
     :: else
     fi;
-    logEpoch[i] = (i < SEATS || i == STORES)
+    logEpoch[i] = (HAS(ALL, i) || i == STORES)
   }
   i = 0;
   epoch = 1; master = STORES; ledIn[STORES] = 1; leads = true;

@@ -44,9 +44,16 @@ public record Configuration(long epoch, long version, List<Seat> seats)
 
   /**
    * Number of secondaries whose votes a new master needs if it may lack committed entries. Any such
-   * set overlaps every write quorum and every other takeover quorum.
+   * set overlaps every write quorum, because a vacant seat acknowledges nothing. It is a write
+   * quorum itself, because a takeover commits on it, and so overlaps every other takeover quorum.
    */
   public int takeoverQuorum() {
+    int filled = (int) seats.stream().filter(seat -> seat.store() != null).count();
+    return Math.max(filled - writeQuorum() + 1, writeQuorum());
+  }
+
+  /** The takeover quorum of releases up to 0.8.0, which count vacant seats too. Never smaller. */
+  public int earlierTakeoverQuorum() {
     return seats.size() - writeQuorum() + 1;
   }
 

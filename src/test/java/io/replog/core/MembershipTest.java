@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
@@ -41,6 +42,57 @@ class MembershipTest {
   }
 
   @Test
+  void takeoverQuorumsAreTheSmallestSafeOnesWithAnyVacanciesUpToNineSeats() {
+    for (int seats = 1; seats <= 9; seats++) {
+      for (int filled = 0; filled <= seats; filled++) {
+        Membership membership = new Membership(withVacancies(seats, filled), null);
+        int copies = seats + 1;
+        int[] writeQuorums =
+            IntStream.range(0, 1 << filled)
+                .filter(set -> 2 * (Integer.bitCount(set) + 1) > copies)
+                .toArray();
+        int[] safe =
+            IntStream.of(writeQuorums)
+                .filter(set -> IntStream.of(writeQuorums).allMatch(other -> (set & other) != 0))
+                .toArray();
+        int[] takeoverQuorums =
+            IntStream.range(0, 1 << filled)
+                .filter(set -> membership.takeoverQuorum(in(set)))
+                .toArray();
+
+        // each is a write quorum and meets all of them, and so meets every takeover quorum
+        assertThat(takeoverQuorums).as("%d of %d seats", filled, seats).isEqualTo(safe);
+        assertThat(membership.committed().earlierTakeoverQuorum())
+            .isEqualTo(configuration(1, stores(seats)).takeoverQuorum())
+            .isGreaterThanOrEqualTo(membership.committed().takeoverQuorum());
+      }
+    }
+  }
+
+  @ParameterizedTest(name = "{1} of {0} seats")
+  @CsvSource({"2,2,false,2", "2,1,true,1", "3,2,false,2", "4,3,false,3", "4,2,true,2"})
+  void aMasterReliesOnTheEarlierQuorumWhileAnEarlierReleaseCanTakeOver(
+      int seats, int filled, boolean barsEarlierReleases, int needed) {
+    Membership membership = new Membership(withVacancies(seats, filled), null);
+
+    assertThat(membership.barsEarlierReleases()).isEqualTo(barsEarlierReleases);
+    assertThat(membership.successorQuorum(in((1 << needed) - 1))).isTrue();
+    assertThat(membership.successorQuorum(in((1 << (needed - 1)) - 1))).isFalse();
+  }
+
+  @Test
+  void aTakeoverNeedsBothConfigurationsWhileASeatIsVacatedOrFilled() {
+    Configuration vacant = withVacancies(2, 1);
+    Configuration filled = withVacancies(2, 2);
+
+    for (Membership open :
+        List.of(new Membership(vacant, filled), new Membership(filled, vacant))) {
+      assertThat(open.takeoverQuorum(in(0b01))).isFalse();
+      assertThat(open.takeoverQuorum(in(0b11))).isTrue();
+    }
+  }
+
+  @Test
   void aVacantSeatIncreasesTheMajorityButNeverVotes() {
     UUID store = new UUID(0, 1);
     Configuration configuration =
@@ -49,7 +101,8 @@ class MembershipTest {
 
     assertThat(configuration.majority()).isEqualTo(2);
     assertThat(membership.writeQuorum(s -> true)).isTrue();
-    assertThat(membership.takeoverQuorum(s -> true)).isFalse();
+    assertThat(membership.takeoverQuorum(s -> true)).isTrue();
+    assertThat(membership.takeoverQuorum(s -> !s.equals(store))).isFalse();
     assertThat(membership.majoritySequence(7, s -> 5)).isEqualTo(5);
     assertThat(membership.allSequence(7, s -> 5)).isZero();
   }
@@ -99,6 +152,19 @@ class MembershipTest {
   private static long copiesWith(long master, long[] has, long sequence) {
     return (master >= sequence ? 1 : 0)
         + IntStream.range(0, has.length).filter(i -> has[i] >= sequence).count();
+  }
+
+  private static Predicate<UUID> in(int set) {
+    return store -> ((set >> store.getLeastSignificantBits()) & 1) == 1;
+  }
+
+  private static Configuration withVacancies(int seats, int filled) {
+    return new Configuration(
+        1,
+        1,
+        IntStream.range(0, seats)
+            .mapToObj(i -> new Seat("s" + i, i < filled ? new UUID(0, i) : null, "u"))
+            .toList());
   }
 
   private static List<UUID> stores(int count) {

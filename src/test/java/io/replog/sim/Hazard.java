@@ -8,6 +8,8 @@ enum Hazard {
   FAILING_DISKS,
   /** Lost disks, flipped bits, and disks that are restored from an old copy. */
   LOST_DISKS,
+  /** Seats stay vacant for seconds, while the master fails. Needs {@link #LOST_DISKS}. */
+  VACANCIES,
   /** Starts skip old segments, which get damage. The nodes check and repair them. */
   OLD_DAMAGE,
   /** Secondaries leave and join. */

@@ -226,7 +226,8 @@ final class LostDisks extends RecurringFault {
 
   // ---- disks restored from an old copy
 
-  private void copy() {
+  /** Copies the disk of a secondary, to restore it later. */
+  void copy() {
     List<SimNode> secondaries = cluster().secondaries();
     SimNode node = secondaries.get(random().nextInt(secondaries.size()));
     if (node.up()) {

@@ -41,7 +41,11 @@ final class Nemesis {
     long factor =
         profile.has(Hazard.TRIGGERED_FAULTS)
             ? 10
-            : profile.has(Hazard.CLOCKS) || profile.has(Hazard.ABSENCES) ? 3 : 1;
+            : profile.has(Hazard.CLOCKS)
+                    || profile.has(Hazard.ABSENCES)
+                    || profile.has(Hazard.VACANCIES)
+                ? 3
+                : 1;
     this.betweenNanos = factor * (200_000_000L + random.nextLong(2_500_000_000L));
     this.chanceAfterNewState =
         profile.has(Hazard.CHURN) || (profile.has(Hazard.FAULTS) && random.nextBoolean())
@@ -57,7 +61,11 @@ final class Nemesis {
   private List<RecurringFault> recurringFaults(SplittableGenerator dice) {
     List<RecurringFault> chosen = new ArrayList<>();
     if (profile.has(Hazard.LOST_DISKS)) {
-      chosen.add(new LostDisks(clock, cluster, trace, dice.split(), this::start));
+      LostDisks lostDisks = new LostDisks(clock, cluster, trace, dice.split(), this::start);
+      chosen.add(lostDisks);
+      if (profile.has(Hazard.VACANCIES)) {
+        chosen.add(new VacantSeats(clock, cluster, trace, dice.split(), this::start, lostDisks));
+      }
     }
     if (profile.has(Hazard.MEMBERS)) {
       chosen.add(new RandomScaling(clock, cluster, trace, dice.split()));

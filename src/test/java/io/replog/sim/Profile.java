@@ -49,6 +49,12 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           new Profile("clocks", 3, 3, Set.of(FAULTS, CLOCKS), Duration.ofSeconds(40)),
           new Profile("churn", 2, 3, Set.of(CHURN), Duration.ofSeconds(60)),
           new Profile("triggered", 3, 4, Set.of(FAULTS, TRIGGERED_FAULTS), Duration.ofSeconds(20)),
+          new Profile(
+              "vacancies",
+              3,
+              4,
+              Set.of(FAULTS, LOST_DISKS, Hazard.VACANCIES),
+              Duration.ofSeconds(30)),
           new Profile("liars", 3, 5, Set.of(FAULTS, LYING_NODES), LENGTH));
 
   static final List<Profile> MISHAPS =

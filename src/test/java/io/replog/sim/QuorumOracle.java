@@ -5,6 +5,7 @@ import io.replog.core.Membership;
 import io.replog.core.Seat;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
 
@@ -66,6 +67,18 @@ final class QuorumOracle {
    */
   static int withoutMaster(int secondaries) {
     return secondaries - besideMaster(secondaries) + 1;
+  }
+
+  /**
+   * Returns true if these stores are enough for any new master: they are a majority together with
+   * that master, and the other filled seats are none together with the former one.
+   */
+  static boolean mayElect(Configuration configuration, Predicate<UUID> store) {
+    List<UUID> filled =
+        configuration.seats().stream().map(Seat::store).filter(Objects::nonNull).toList();
+    int some = (int) filled.stream().filter(store).count();
+    return isMajority(some + 1, copies(configuration))
+        && !isMajority(filled.size() - some + 1, copies(configuration));
   }
 
   /** Returns true if the store fills a seat. */

@@ -41,6 +41,7 @@ final class SimCluster {
   private final List<Node> askedToRemove = new ArrayList<>();
   private final Set<String> withoutFiles = new HashSet<>();
   private final Set<String> unreachable = new HashSet<>();
+  private final EarlierMasters earlierMasters = new EarlierMasters();
   private boolean registering;
   private long quietUntilNanos;
 
@@ -180,7 +181,10 @@ final class SimCluster {
                   return List.of(
                       new KeptChunk(chunk.name(), chunk.position(), 0, ByteBuffer.allocate(0)));
                 }
-                return portBug.intercept(SimCluster.this, from, to, message);
+                PeerMessage passed = earlierMasters.intercept(node(from), node(to), message);
+                return passed == null
+                    ? List.of()
+                    : portBug.intercept(SimCluster.this, from, to, passed);
               }
 
               @Override
@@ -280,6 +284,10 @@ final class SimCluster {
   /** Returns the nodes that get no message through, whatever else heals. Callers change it. */
   Set<String> unreachable() {
     return unreachable;
+  }
+
+  EarlierMasters earlierMasters() {
+    return earlierMasters;
   }
 
   Shape shape() {

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,9 +75,13 @@ final class Simulation {
     this.clock = new SimClock(trace);
     SplittableGenerator random = new SplittableRandom(seed);
     SplittableGenerator shapes = random.split();
-    boolean small = shapes.nextBoolean() && !profile.has(Hazard.MEMBERS);
+    boolean small =
+        shapes.nextBoolean() && !profile.has(Hazard.MEMBERS) && !profile.has(Hazard.VACANCIES);
     int most = profile.secondaries();
-    int fewest = profile.has(Hazard.ABSENCES) || profile.has(Hazard.OLD_DAMAGE) ? 2 : 1;
+    int fewest =
+        Stream.of(Hazard.ABSENCES, Hazard.OLD_DAMAGE, Hazard.VACANCIES).anyMatch(profile::has)
+            ? 2
+            : 1;
     int secondaries =
         profile.has(Hazard.CHURN) ? most : small ? 2 : fewest + shapes.nextInt(most - fewest + 1);
     int masters = profile.masters() == 1 ? 1 : 2 + shapes.nextInt(profile.masters() - 1);
@@ -109,6 +114,9 @@ final class Simulation {
     this.invariants = new Watcher(shape);
     this.cluster = new SimCluster(shape, clock, trace, random.split(), invariants, portBug);
     invariants.watch(cluster);
+    if ((profile.has(Hazard.LOST_DISKS) || profile.has(Hazard.CHURN)) && seed % 3 == 0) {
+      cluster.earlierMasters().add(cluster.masters().get(Math.floorMod(seed / 3, masters)));
+    }
     if (profile.has(Hazard.COMPACTION)) {
       cluster.nodes().forEach(node -> node.setCompacts(profile.isCalm() || shapes.nextInt(8) > 0));
     }
@@ -290,6 +298,10 @@ final class Simulation {
     settle();
     if (steady && invariants.log().activations() != 1) {
       throw new Violation("10", "a working master was deposed");
+    }
+    if (profile.has(Hazard.VACANCIES)) {
+      VacantSeats.checkTakeover(clock, cluster);
+      settle();
     }
     outage();
     settle();

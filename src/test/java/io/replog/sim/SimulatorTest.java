@@ -71,6 +71,7 @@ class SimulatorTest {
     "clocks,60",
     "churn,40",
     "triggered,200",
+    "vacancies,100",
     "outages,40",
     "small-disks,30",
     "liars,40"

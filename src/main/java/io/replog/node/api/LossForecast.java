@@ -105,7 +105,7 @@ public record LossForecast(
             .collect(Collectors.toSet());
     boolean hasQuorum = !quorumAppend || membership.writeQuorum(stores::contains);
     boolean hasSuccessor =
-        hasQuorum && membership.takeoverQuorum(stores::contains) && !lost.containsAll(standbys);
+        hasQuorum && membership.successorQuorum(stores::contains) && !lost.containsAll(standbys);
     if (lost.contains(master)) {
       return hasSuccessor;
     }

@@ -125,9 +125,17 @@ public final class Health {
 
   /** Returns this node's report, unless nobody needs it. */
   public Optional<HealthReport> report(long copiedSequence) {
+    return report(copiedSequence, false);
+  }
+
+  /**
+   * @param isAwaited whether the active master needs the report even if all nodes are well
+   */
+  public Optional<HealthReport> report(long copiedSequence, boolean isAwaited) {
     lastReport = reportWith(copiedSequence);
     boolean isNeeded =
-        !own.isEmpty()
+        isAwaited
+            || !own.isEmpty()
             || lateMillis >= Diagnosis.LATE_MILLIS
             || signsSinceNanos.containsKey(Kind.SLOW)
             || allowanceFor(id).isPositive()
@@ -262,6 +270,12 @@ public final class Health {
   public boolean isQuick(String node) {
     Heard heard = others.get(node);
     return heard == null || Succession.isQuick(heard.report());
+  }
+
+  /** Returns whether a standby has reported that it could take over. */
+  public boolean isCandidate(String node) {
+    Heard heard = others.get(node);
+    return heard != null && heard.report().copiedSequence() != NO_CANDIDATE;
   }
 
   /** A disk error has ended this node's role. */

@@ -173,7 +173,7 @@ final class Handover {
     if (conditions.isEmpty()) {
       return null;
     }
-    List<String> standbys = context.otherMasters().healthy();
+    List<String> standbys = context.possibleSuccessors();
     boolean takesAnybody =
         context.localLog().isFull()
             && conditions.stream().anyMatch(one -> one.sinceMs() >= REPORT_MILLIS);

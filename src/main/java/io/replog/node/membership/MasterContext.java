@@ -140,9 +140,19 @@ public final class MasterContext {
 
   /** Sends this node's report, if anybody needs it. */
   public void reportHealth(long copiedSequence) {
+    boolean showsRelease =
+        copiedSequence != Health.NO_CANDIDATE && newestMembership().barsEarlierReleases();
     health
-        .report(copiedSequence)
+        .report(copiedSequence, showsRelease)
         .ifPresent(report -> secondaries().all().forEach(session -> session.send(report)));
+  }
+
+  /** Returns the healthy standbys, without those that a vacant seat may keep from taking over. */
+  public List<String> possibleSuccessors() {
+    boolean needsReport = state().membership().barsEarlierReleases();
+    return otherMasters.healthy().stream()
+        .filter(node -> !needsReport || health.isCandidate(node))
+        .toList();
   }
 
   /** Returns an empty set of replicators, for one epoch. */

@@ -95,9 +95,9 @@ public final class Replicators implements Iterable<SecondaryReplicator> {
     return localLog.state().membership().writeQuorum(store -> meets(store, condition));
   }
 
-  /** Returns whether the secondaries that meet a condition are a takeover quorum. */
+  /** Returns whether those that meet a condition are a takeover quorum for any successor. */
   public boolean isTakeoverQuorum(Predicate<SecondaryReplicator> condition) {
-    return localLog.state().membership().takeoverQuorum(store -> meets(store, condition));
+    return localLog.state().membership().successorQuorum(store -> meets(store, condition));
   }
 
   // ---- which secondaries count

@@ -82,6 +82,7 @@ install_tools() { # PART...
       browser) tools+=(chromium) required+=(/usr/bin/chromium) ;;
       faketime) packages+=(libfaketime) ;;
       promtool) tools+=(promtool:prometheus) ;;
+      haproxy) packages+=(haproxy) ;;
       spin) tools+=(spin) ;;
       go) required+=(go) ;;
       s3 | helm4) required+=(micromamba) ;;

@@ -108,6 +108,28 @@ class AppendTest {
     assertThat(node.appends.getFirst().payloads()).hasSize(3);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "minimal", "representation"})
+  void aBatchOfOneMessageGetsTheMembersOfABatchAndOfAMessage(String preferred) {
+    node.outcome = request -> node.append("a");
+    String[] prefer = {"Prefer", "return=" + preferred};
+
+    for (Answer batch :
+        List.of(
+            api.post("/messages", "{\"messages\":[\"a\"]}", prefer),
+            api.post("/messages?body=array", "[1]", prefer),
+            api.post("/messages?body=lines", "a\n", prefer))) {
+      Object sequence = batch.json().get("sequence");
+      assertThat(sequence).isNotNull();
+      assertThat(batch.json())
+          .containsEntry("firstSequence", sequence)
+          .containsEntry("lastSequence", sequence);
+    }
+    assertThat(api.post("/messages", "{\"message\":\"a\"}", prefer).json())
+        .containsKey("sequence")
+        .doesNotContainKeys("firstSequence", "lastSequence");
+  }
+
   @Test
   void retriedAppendIsMarkedAsReplayed() {
     node.outcome = request -> appended(request.concern(), true, true);

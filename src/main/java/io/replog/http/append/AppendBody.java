@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * that the client left out are null.
  *
  * @param payloads UTF-8 bytes of the messages
+ * @param isBatch whether the body has the form of a batch, even with one message
  * @param concern {@code w}
  * @param journal {@code j}: whether only copies on disk count
  * @param timeout how long the master waits for the write concern
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record AppendBody(
     List<byte[]> payloads,
+    boolean isBatch,
     @Nullable WriteConcern concern,
     @Nullable Boolean journal,
     @Nullable Duration timeout,

@@ -61,6 +61,7 @@ public final class AppendBodyReader {
           .formatted(WriteConcern.MAX_COPIES);
 
   private final List<byte[]> payloads = new ArrayList<>(1);
+  private boolean isBatch;
 
   /** Name of the JSON field that had the messages, null before that field was read. */
   private @Nullable String messageMember;
@@ -90,6 +91,7 @@ public final class AppendBodyReader {
     }
     return new AppendBody(
         reader.payloads,
+        reader.isBatch,
         reader.concern,
         reader.journal,
         reader.timeout,
@@ -173,6 +175,7 @@ public final class AppendBodyReader {
               .with("allowed", MAX_MESSAGES));
     }
     payloads.add(payload);
+    isBatch = true;
   }
 
   private void readParameter(String name, QueryParameters options) {

@@ -172,7 +172,10 @@ public final class AppendEndpoint {
     }
     var write =
         new MessageWrite(
-            request.uri(), headers, appends, appended -> responseWithList(appended, connection));
+            request.uri(),
+            headers,
+            appends,
+            (appended, isBatch) -> responseWithList(appended, isBatch, connection));
     if (write.isImport() && !authenticator.allows(caller, Permission.OPERATE)) {
       return Exchange.rejected(request, RequestAuthenticator.denial(caller, Permission.OPERATE));
     }
@@ -199,15 +202,15 @@ public final class AppendEndpoint {
    * status would tell the client that the log does not have the append.
    */
   private CompletableFuture<MutableHttpResponse<?>> responseWithList(
-      AppendOutcome.Appended appended, ClientConnection connection) {
+      AppendOutcome.Appended appended, boolean isBatch, ClientConnection connection) {
     long first = node.log().firstSequence();
     boolean showsMessages = listShows == Show.MESSAGES;
     if (node.wholeLog().mayHaveLocalMessagesBefore(first) && !(showsMessages && hasKeptFiles())) {
-      return CompletableFuture.completedFuture(OutcomeMapper.response(appended));
+      return CompletableFuture.completedFuture(OutcomeMapper.whole(appended, isBatch));
     }
     long last = node.watermarks().lastSequence();
     var head =
-        OutcomeMapper.response(appended)
+        OutcomeMapper.whole(appended, isBatch)
             .header(AppendHeaders.PREFERENCE_APPLIED, AppendHeaders.REPRESENTATION);
     CompletableFuture<EntryReader> reader =
         showsMessages
@@ -215,7 +218,7 @@ public final class AppendEndpoint {
                 .thenApply(query -> log.entries(query, null, EntryReader.BULK_READ_BYTES))
             : CompletableFuture.completedFuture(
                 new EntryReader(node.log(), first, EntryReader.BULK_READ_BYTES));
-    var format = new EntryListFormat.AfterAppend(appended);
+    var format = new EntryListFormat.AfterAppend(appended, isBatch);
     return reader
         .thenCompose(
             entries ->
@@ -226,7 +229,7 @@ public final class AppendEndpoint {
         .exceptionally(
             failure -> {
               LOG.debug("answering an append without the list of messages", failure);
-              return OutcomeMapper.response(appended);
+              return OutcomeMapper.whole(appended, isBatch);
             });
   }
 

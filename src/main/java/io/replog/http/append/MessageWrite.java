@@ -18,7 +18,7 @@ import io.replog.http.request.ContentType;
 import io.replog.http.request.QueryParameters;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** {@code POST /messages} and {@code POST /}, in every form. */
@@ -27,13 +27,16 @@ final class MessageWrite implements Write<AppendOutcome> {
       List.of(AppendHeaders.IDEMPOTENCY_KEY, AppendHeaders.PREFER, AppendTraces.TRACEPARENT);
 
   private final Appends defaults;
-  private final Function<Appended, CompletableFuture<MutableHttpResponse<?>>> withList;
+  private final BiFunction<Appended, Boolean, CompletableFuture<MutableHttpResponse<?>>> withList;
   private final QueryParameters options;
   private final ContentType type;
   private final AppendFormat format;
   private final @Nullable String key;
   private final boolean wantsStatus200;
   private final String preferred;
+
+  /** Known after {@link #parse}. */
+  private boolean isBatch;
 
   /**
    * @param withList makes the response to {@code Prefer: return=representation}
@@ -43,7 +46,7 @@ final class MessageWrite implements Write<AppendOutcome> {
       String target,
       HttpHeaders headers,
       Appends defaults,
-      Function<Appended, CompletableFuture<MutableHttpResponse<?>>> withList) {
+      BiFunction<Appended, Boolean, CompletableFuture<MutableHttpResponse<?>>> withList) {
     this.defaults = defaults;
     this.withList = withList;
     this.options = QueryParameters.of(target, AppendBodyReader.PARAMETERS);
@@ -68,6 +71,7 @@ final class MessageWrite implements Write<AppendOutcome> {
     if (read.payloads().isEmpty()) {
       return null;
     }
+    isBatch = read.isBatch();
     AppendRequest request = read.request(defaults, isImport() ? StreamEntry.KEY : key, token);
     return new Parsed<>(
         request.payloads().size(),
@@ -93,15 +97,16 @@ final class MessageWrite implements Write<AppendOutcome> {
   public CompletableFuture<MutableHttpResponse<?>> finish(
       AppendOutcome outcome, Measurement measurement) {
     measurement.finish(outcome);
-    if (mayRead() && outcome instanceof Appended appended) {
-      return withList.apply(appended);
+    if (!(outcome instanceof Appended appended)) {
+      return CompletableFuture.completedFuture(OutcomeMapper.response(outcome));
+    }
+    if (mayRead()) {
+      return withList.apply(appended, isBatch);
     }
     return CompletableFuture.completedFuture(
-        preferred.equals(AppendHeaders.MINIMAL)
-                && outcome instanceof Appended appended
-                && appended.satisfied()
-            ? OutcomeMapper.minimal(appended)
-            : OutcomeMapper.response(outcome));
+        preferred.equals(AppendHeaders.MINIMAL) && appended.satisfied()
+            ? OutcomeMapper.minimal(appended, isBatch)
+            : OutcomeMapper.whole(appended, isBatch));
   }
 
   @Override

@@ -49,7 +49,7 @@ final class OutcomeMapper {
   /** Returns the response to an append. Its body is a byte array. */
   static MutableHttpResponse<?> response(AppendOutcome outcome) {
     return switch (outcome) {
-      case Appended appended -> appended(appended, AppendedJson.of(appended));
+      case Appended appended -> whole(appended, false);
       case Unknown(long sequence, long epoch) ->
           new Problem(
                   Kind.UNKNOWN_OUTCOME,
@@ -108,9 +108,14 @@ final class OutcomeMapper {
     };
   }
 
+  /** Returns the usual response to a stored append. */
+  static MutableHttpResponse<?> whole(Appended appended, boolean isBatch) {
+    return appended(appended, AppendedJson.of(appended, isBatch));
+  }
+
   /** Returns the response to {@code Prefer: return=minimal}. */
-  static MutableHttpResponse<?> minimal(Appended appended) {
-    return appended(appended, AppendedJson.minimal(appended))
+  static MutableHttpResponse<?> minimal(Appended appended, boolean isBatch) {
+    return appended(appended, AppendedJson.minimal(appended, isBatch))
         .header(AppendHeaders.PREFERENCE_APPLIED, AppendHeaders.MINIMAL);
   }
 

@@ -164,10 +164,10 @@ public interface EntryListFormat extends EntryFormat {
   }
 
   /** Writes the response to an append that asked for all messages of the log. */
-  record AfterAppend(Appended appended) implements Messages {
+  record AfterAppend(Appended appended, boolean isBatch) implements Messages {
     @Override
     public void begin(Utf8JsonWriter out) {
-      byte[] object = AppendedJson.of(appended);
+      byte[] object = AppendedJson.of(appended, isBatch);
       out.raw(Arrays.copyOf(object, object.length - 1)).raw(",\"messages\":[");
     }
 

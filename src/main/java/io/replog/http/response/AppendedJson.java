@@ -34,28 +34,37 @@ public final class AppendedJson {
 
   private AppendedJson() {}
 
-  /** Returns the whole object. */
-  public static byte[] of(Appended appended) {
+  /**
+   * Returns the whole object.
+   *
+   * @param isBatch whether the request had the form of a batch, even with one message
+   */
+  public static byte[] of(Appended appended, boolean isBatch) {
     Rest rest = last;
     if (rest == null || !rest.fits(appended)) {
       rest = new Rest(appended, Json.bytes(json -> rest(json, appended)));
       last = rest;
     }
-    byte[] start = minimal(appended);
+    byte[] start = minimal(appended, isBatch);
     byte[] whole = Arrays.copyOf(start, start.length + rest.json().length - 1);
     whole[start.length - 1] = ',';
     System.arraycopy(rest.json(), 1, whole, start.length, rest.json().length - 1);
     return whole;
   }
 
-  /** Returns an object with the sequence alone, or with the first and last one of a batch. */
-  public static byte[] minimal(Appended appended) {
+  /**
+   * Returns an object with the sequence of a single message, and the first and last one of a batch.
+   * A batch of one message gets all three.
+   */
+  public static byte[] minimal(Appended appended, boolean isBatch) {
     long first = appended.firstSequence();
-    String json =
-        first == appended.lastSequence()
-            ? "{\"sequence\":" + first + "}"
-            : "{\"firstSequence\":" + first + ",\"lastSequence\":" + appended.lastSequence() + "}";
-    return json.getBytes(ISO_8859_1);
+    long last = appended.lastSequence();
+    if (first == last && !isBatch) {
+      return ("{\"sequence\":" + first + "}").getBytes(ISO_8859_1);
+    }
+    String start = first == last ? "{\"sequence\":" + first + "," : "{";
+    return (start + "\"firstSequence\":" + first + ",\"lastSequence\":" + last + "}")
+        .getBytes(ISO_8859_1);
   }
 
   private static void rest(JsonGenerator json, Appended appended) throws IOException {

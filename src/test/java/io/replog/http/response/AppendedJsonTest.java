@@ -30,8 +30,8 @@ class AppendedJsonTest {
             "\"copies\":[]}", new Appended(1, 1, 1, all, true, true, true, false, List.of()))
         .forEach(
             (member, appended) -> {
-              assertThat(new String(AppendedJson.of(before), UTF_8)).doesNotContain(member);
-              assertThat(new String(AppendedJson.of(appended), UTF_8)).contains(member);
+              assertThat(new String(AppendedJson.of(before, false), UTF_8)).doesNotContain(member);
+              assertThat(new String(AppendedJson.of(appended, false), UTF_8)).contains(member);
             });
   }
 }

@@ -23,6 +23,8 @@ import io.replog.archive.Archive;
 import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
@@ -132,6 +134,15 @@ class ArchitectureTest {
                   call ->
                       call.getName().equals("wait")
                           || call.getTarget().getFullName().startsWith("java.lang.Thread.join")));
+
+  /** Since JDK 26, that timeout also ends a long read and a tail. */
+  @ArchTest
+  static final ArchRule noRequestOfTheClientHasTheTimeoutOfTheJdk =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.replog.client", "io.replog.cli..")
+          .should()
+          .callMethod(HttpRequest.Builder.class, "timeout", Duration.class);
 
   /** Commands use the client. Some commands read a data directory without a node. */
   @ArchTest

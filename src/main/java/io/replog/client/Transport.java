@@ -24,9 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
@@ -113,22 +111,19 @@ final class Transport implements AutoCloseable {
     if (isClosed) {
       throw new LostAnswerException("the client is closed, so nothing was sent", new Closed());
     }
-    if (timeout != null) {
-      request.timeout(timeout);
-    }
     Credentials used = credentials.get();
     HttpResponse<InputStream> response;
     try {
-      response = sendOnce(request, used);
+      response = sendOnce(request, used, timeout);
     } catch (LostAnswerException e) {
       if (!(e.getCause() instanceof SSLHandshakeException) || !renewAuthorities(used, e)) {
         throw e;
       }
       used = credentials.get();
-      response = sendOnce(request, used);
+      response = sendOnce(request, used, timeout);
     }
     return response.statusCode() == 401 && renewToken(used, response)
-        ? sendOnce(request, credentials.get())
+        ? sendOnce(request, credentials.get(), timeout)
         : response;
   }
 
@@ -163,15 +158,15 @@ final class Transport implements AutoCloseable {
     return "; cannot renew the credentials: " + (e.getMessage() == null ? e : e.getMessage());
   }
 
-  private HttpResponse<InputStream> sendOnce(HttpRequest.Builder plain, Credentials used)
+  private HttpResponse<InputStream> sendOnce(
+      HttpRequest.Builder plain, Credentials used, @Nullable Duration timeout)
       throws UnreachableException, LostAnswerException {
     HttpRequest.Builder request =
         used.token() == null
             ? plain
             : plain.copy().header("Authorization", "Bearer " + used.token());
-    var body = HttpResponse.BodySubscribers.ofInputStream();
-    try {
-      return exchange(request.build(), head -> body);
+    try (var call = new HttpCall(http, request.build())) {
+      return timeout == null ? call.awaitHead() : awaitHead(call, timeout);
     } catch (HttpConnectTimeoutException e) {
       throw new UnreachableException(
           url, "no connection within " + connectTimeout.toSeconds() + " s" + atProxy(), e);
@@ -182,8 +177,6 @@ final class Transport implements AutoCloseable {
     } catch (IOException e) {
       throw lostAnswer(e);
     } catch (InterruptedException e) {
-      // the JDK no longer cancels a request whose head has just arrived
-      body.getBody().thenAccept(Transport::close);
       Thread.currentThread().interrupt();
       throw new LostAnswerException(url, "interrupted", e);
     }
@@ -193,39 +186,23 @@ final class Transport implements AutoCloseable {
    * Gives a long upload more time if its node answers another request shortly before the timeout.
    * The buffers of the system hide the progress of the upload itself.
    */
-  private HttpResponse<InputStream> exchange(
-      HttpRequest request, HttpResponse.BodyHandler<InputStream> body)
+  private HttpResponse<InputStream> awaitHead(HttpCall call, Duration timeout)
       throws IOException, InterruptedException {
-    Duration timeout = request.timeout().orElse(null);
-    long bytes = request.bodyPublisher().map(HttpRequest.BodyPublisher::contentLength).orElse(0L);
-    if (timeout == null || bytes <= LONG_UPLOAD_BYTES) {
-      return http.send(request, body);
+    if (call.uploadBytes() <= LONG_UPLOAD_BYTES) {
+      return call.awaitHead(timeout);
     }
-    var longer =
-        HttpRequest.newBuilder(request, (name, value) -> true).timeout(timeout.plus(MAX_UPLOAD));
-    var response = http.sendAsync(longer.build(), body);
-    try {
-      try {
-        return response.get(timeout.minus(bodyTimeout).toMillis(), TimeUnit.MILLISECONDS);
-      } catch (TimeoutException slow) {
-        if (isSilent() && !response.isDone()) {
-          throw new HttpTimeoutException("the node is silent");
-        }
-        return response.get();
-      }
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
-    } finally {
-      if (!response.isDone()) {
-        response.cancel(true);
-      }
+    long beganNanos = System.nanoTime();
+    if (!call.endsWithin(timeout.minus(bodyTimeout))
+        && isSilent()
+        && !call.endsWithin(Duration.ZERO)) {
+      throw new HttpTimeoutException("the node is silent");
     }
+    return call.awaitHead(timeout.plus(MAX_UPLOAD).minusNanos(System.nanoTime() - beganNanos));
   }
 
   private boolean isSilent() throws InterruptedException {
-    try {
-      HttpRequest probe = request("/health/liveness", "*/*").timeout(bodyTimeout).build();
-      close(http.send(probe, HttpResponse.BodyHandlers.ofInputStream()));
+    try (var probe = new HttpCall(http, request("/health/liveness", "*/*").build())) {
+      close(probe.awaitHead(bodyTimeout));
       return false;
     } catch (IOException noAnswer) {
       return true;

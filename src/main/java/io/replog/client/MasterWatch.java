@@ -3,6 +3,7 @@ package io.replog.client;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,25 @@ final class MasterWatch {
   /** A firewall may drop an idle connection silently. This outlasts the 60 s for a slow upload. */
   private static final int ROUNDS_TO_RENEWAL = 18;
 
-  private static final String ALL_SILENT = "no node has answered within the patience";
+  /** A master that confirms a read, but whose epoch the token may not see. */
+  private static final long UNKNOWN_EPOCH = 0;
+
+  /** With these statuses, a node answers a {@code HEAD} of a stream only after a confirmation. */
+  private static final Set<Integer> CONFIRMED = Set.of(200, 404, 410);
+
+  /** Why a request leaves its node. */
+  private enum Reason {
+    OTHER_MASTER("another master leads"),
+    POSSIBLY_OTHER_MASTER("the master may have changed"),
+    SILENT_CONNECTION("the connection stays silent"),
+    ALL_SILENT("no node has answered within the patience");
+
+    private final String text;
+
+    Reason(String text) {
+      this.text = text;
+    }
+  }
 
   private final ReplogClient client;
   private final List<URI> urls;
@@ -29,11 +48,12 @@ final class MasterWatch {
   private final Moment began = Moment.now();
   private long lastAnswerNanos = System.nanoTime();
   private boolean givesUp;
+  private @Nullable String streamPath;
   private long epoch;
   private int healthyRounds;
   private @Nullable Thread watcher;
   private boolean hasEnded;
-  private @Nullable String reasonToLeave;
+  private @Nullable Reason reasonToLeave;
 
   /**
    * @param mayRenew whether the request also ends after 90 s at a healthy master
@@ -54,17 +74,23 @@ final class MasterWatch {
     return this;
   }
 
+  /** Names the request's stream, for a token that may read this stream, but not the cluster. */
+  MasterWatch ofStream(String path) {
+    streamPath = path;
+    return this;
+  }
+
   /** Sends the request on the thread that has made this watch. */
   <T> T send(Retries.Request<T> request) throws ClientException {
     CompletableFuture<Boolean> timer = Transport.after(INTERVAL.toMillis(), this::begin);
     try {
       return request.sendTo(node);
     } catch (LostAnswerException e) {
-      String reason = end();
-      if (ALL_SILENT.equals(reason)) {
-        throw LostAnswerException.unknown(ALL_SILENT);
+      Reason reason = end();
+      if (reason == Reason.ALL_SILENT) {
+        throw LostAnswerException.unknown(reason.text);
       }
-      throw reason == null ? e : new LostAnswerException(node.url(), reason, null);
+      throw reason == null ? e : new LostAnswerException(node.url(), reason.text, null);
     } finally {
       timer.complete(true);
       end();
@@ -78,7 +104,7 @@ final class MasterWatch {
   }
 
   private void watch() {
-    String reason = probe();
+    Reason reason = probe();
     while (reason == null && client.pause(INTERVAL)) {
       reason = probe();
     }
@@ -91,47 +117,66 @@ final class MasterWatch {
   }
 
   /** Returns why the request should leave its node, or null. */
-  private @Nullable String probe() {
-    ActiveNode own = masterBehind(node.url());
+  private @Nullable Reason probe() {
+    Long own = epochBehind(node.url());
     if (own == null) {
       healthyRounds = 0;
       boolean hasOther =
-          urls.stream().anyMatch(url -> !url.equals(node.url()) && masterBehind(url) != null);
+          urls.stream().anyMatch(url -> !url.equals(node.url()) && epochBehind(url) != null);
       Duration silence = Duration.ofNanos(System.nanoTime() - lastAnswerNanos);
       if (givesUp && silence.minus(client.limits().beyondTimeout()).compareTo(patience) > 0) {
-        return ALL_SILENT;
+        return Reason.ALL_SILENT;
       }
       // the other URL may lead to the same master, which has just woken up
-      return hasOther && masterBehind(node.url()) == null ? "another master leads" : null;
+      return hasOther && epochBehind(node.url()) == null ? Reason.OTHER_MASTER : null;
     }
-    client.onEpoch(own.epoch());
-    if (epoch != 0 && own.epoch() > epoch) {
-      return "another master leads"; // behind a load balancer, or after a restart of the machine
+    if (own == UNKNOWN_EPOCH) {
+      return null;
+    }
+    client.onEpoch(own);
+    if (epoch != 0 && own > epoch) {
+      return Reason.OTHER_MASTER; // behind a load balancer, or after a restart of the machine
     }
     if (epoch == 0
         && client.limits().attempts() > 1
         && !began.isOlderThan(patience.minus(INTERVAL))) {
-      return "the master may have changed"; // only once, because the client now knows an epoch
+      return Reason.POSSIBLY_OTHER_MASTER; // only once, because the client now knows an epoch
     }
-    epoch = own.epoch();
-    return ++healthyRounds >= ROUNDS_TO_RENEWAL && mayRenew ? "the connection stays silent" : null;
+    epoch = own;
+    return ++healthyRounds >= ROUNDS_TO_RENEWAL && mayRenew ? Reason.SILENT_CONNECTION : null;
   }
 
-  private @Nullable ActiveNode masterBehind(URI url) {
+  /** Returns the epoch of the master to which a URL leads; null if it leads to none. */
+  private @Nullable Long epochBehind(URI url) {
+    Transport other = client.transport(url);
     try {
-      ActiveNode master = ActiveNode.behind(client.transport(url), PROBE_TIMEOUT);
+      ActiveNode master = ActiveNode.behind(other, PROBE_TIMEOUT);
       lastAnswerNanos = System.nanoTime();
-      return master;
+      return master.epoch();
     } catch (LostAnswerException | UnreachableException silent) {
       return null;
-    } catch (ClientException noMaster) {
+    } catch (ClientException refusal) {
       lastAnswerNanos = System.nanoTime();
-      return null;
+      return refusal.status() == 403 && confirmsRead(other) ? UNKNOWN_EPOCH : null;
+    }
+  }
+
+  /** Only a master with a majority can confirm a read. A {@code HEAD} renews no TTL. */
+  private boolean confirmsRead(Transport other) {
+    if (streamPath == null) {
+      return false;
+    }
+    try {
+      var response = other.send(other.request(streamPath, "*/*").HEAD(), PROBE_TIMEOUT);
+      Transport.close(response);
+      return CONFIRMED.contains(response.statusCode());
+    } catch (LostAnswerException | UnreachableException unconfirmed) {
+      return false;
     }
   }
 
   /** Takes back the interrupt of this watch, and returns its reason; null if there was none. */
-  private synchronized @Nullable String end() {
+  private synchronized @Nullable Reason end() {
     if (!hasEnded && reasonToLeave != null) {
       Thread.interrupted();
     }

@@ -412,6 +412,7 @@ public final class NamedStream {
     };
     return retries
         .watch(node, false)
+        .ofStream(path)
         .send(watched -> request(watched, "POST", path, data, headers));
   }
 

@@ -1436,7 +1436,7 @@ paths:
           name: id
           in: path
           required: true
-          description: A node of this cluster, not the one that is asked
+          description: A node of this cluster. Up to 0.8.0, a node answers 404 for its own id
           schema: {type: string}
       responses:
         "200":

@@ -10,7 +10,7 @@ const MASTERS_EVERY = 700;
 const AGAIN_AFTER = 1000;
 
 /**
- * own: GET /cluster of the node that served this page; lead: GET /cluster of the active master, null
+ * own: GET /cluster of this page's node, which is the first one that has answered; lead: GET /cluster of the active master, null
  * while no master is active or the active master does not respond. isSettled: the other masters were asked too.
  * denied: why the token may not read the cluster; it may still reach some streams and pools.
  *
@@ -109,6 +109,7 @@ function findLeader() {
 
 function take(document) {
   cluster.own = document;
+  masters.delete(document.node);
   cluster.connected = true;
   cluster.denied = null;
   setSelf(document.node);
@@ -126,11 +127,24 @@ function deny(why) {
   changed();
 }
 
+/** Behind a load balancer, the page stays with its node while that node answers. */
+async function ownDocument() {
+  const options = { signal: AbortSignal.timeout(LONGEST_SILENCE) };
+  const { body } = await ask(null, 'cluster', options);
+  if (!cluster.own || cluster.own.node === body.node) return body;
+  try {
+    return (await ask(cluster.own.node, 'cluster', options)).body;
+  } catch (failure) {
+    if (failure instanceof Refused) return body;
+    throw failure;
+  }
+}
+
 async function follow() {
   for (;;) {
     await seen();
     try {
-      take((await ask(null, 'cluster', { signal: AbortSignal.timeout(LONGEST_SILENCE) })).body);
+      take(await ownDocument());
     } catch (failure) {
       if (!(failure instanceof Refused) && failure.name !== 'AbortError') reportError(failure);
       if (failure.status === 403) deny(failure.message);

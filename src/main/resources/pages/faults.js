@@ -182,7 +182,7 @@ async function follow() {
         enabled = enabled || isSelf(node.id);
       } catch (refused) {
         inForce.set(node.id, null);
-        if (isSelf(node.id) && refused.status === 404) return; // faults are disabled until this node restarts
+        if (isSelf(node.id) && refused.status === 404 && !refused.problem.node) return; // faults are disabled until this node restarts
       }
       draw();
       fill(node.id);

@@ -1,7 +1,10 @@
-// HTTP requests to the nodes. The node that served this page forwards requests to the other nodes.
+// HTTP requests to the nodes. A load balancer may give each request to another node, so a request names its node,
+// and the node that gets it forwards it. During an upgrade, the other modules may come from another release.
 // All tabs of a browser share six connections to a node, so the page holds none with a stream or a long poll.
 import { confirmChange, referrerPolicy } from './confirm.js';
 import { admitted, authorization, refused, taken } from './token.js';
+
+const ATTEMPTS = 10;
 
 let self = null;
 
@@ -23,9 +26,7 @@ export class Refused extends Error {
   }
 }
 
-function place(id, path) {
-  return id === null || isSelf(id) ? path : `nodes/${encodeURIComponent(id)}/${path}`;
-}
+const place = (id, path) => (id === null ? path : `nodes/${encodeURIComponent(id)}/${path}`);
 
 function unanswered(failure) {
   if (failure.name === 'AbortError') throw failure;
@@ -59,8 +60,23 @@ async function refusal(id, answer) {
   return new Refused(answer.status, problem);
 }
 
-/** Sends a request to a node (null: this page's node). Resolves to {status, body}; rejects with Refused. */
+/** Sends a request to a node (null: any node). Resolves to {status, body}; rejects with Refused. */
 export async function ask(id, path, options = {}) {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await askOnce(id, path, options);
+    } catch (failure) {
+      // up to release 0.8.0, a node does not know its own id; it has then done nothing
+      if (failure.status !== 404 || failure.problem.node !== id || attempt === ATTEMPTS) throw failure;
+    }
+    if (path === 'cluster' && attempt % 2 === 0) { // the connection may stay with that node
+      const answer = await askOnce(null, path, options);
+      if (answer.body.node === id) return answer;
+    }
+  }
+}
+
+async function askOnce(id, path, options) {
   const answer = await answerOf(id, path, options);
   if (!answer.ok) throw await refusal(id, answer);
   const type = answer.headers.get('Content-Type') ?? '';
@@ -71,7 +87,7 @@ export async function ask(id, path, options = {}) {
   return { status: answer.status, body: type.includes('json') && text ? JSON.parse(text) : {} };
 }
 
-/** Reads from this page's node. Resolves to {headers, bytes}; rejects with Refused. */
+/** Reads from any node. Resolves to {headers, bytes}; rejects with Refused. */
 export async function askForBytes(path, options = {}) {
   const answer = await answerOf(null, path, { ...options, isRead: true });
   if (!answer.ok) throw await refusal(null, answer);

@@ -57,7 +57,7 @@ async function follow(one) {
     try {
       // only the master that appended the entry knows its times, even if another master leads by now
       const isOwn = !one.record && one.attempt && cluster.own?.role === 'MASTER';
-      const { body } = await ask(isOwn ? null : leader(), `messages/${one.sequence}`);
+      const { body } = await ask(isOwn ? cluster.own.node : leader(), `messages/${one.sequence}`);
       body.isOfStream = body.hash === one.record?.hash ? one.record?.isOfStream : !one.attempt && await isOfStream(leader(), body);
       const before = one.record?.timeline?.length ?? -1;
       // a new master does not know the times of entries that an earlier master sent

@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplogClient implements AutoCloseable {
   private static final String JSON = "application/json";
+  private static final int ATTEMPTS_BY_ID = 10;
 
   private final CurrentCredentials credentials;
   private final Transport transport;
@@ -428,10 +429,28 @@ public final class ReplogClient implements AutoCloseable {
     return get("/cluster", ClusterView::of);
   }
 
-  /** Returns the state of the cluster as another node knows it. This node forwards the request. */
+  /**
+   * Returns the state of the cluster as the node with this id knows it. Any node can take the
+   * request, so the URL may be a load balancer's.
+   */
   public ClusterView clusterOf(String other) throws ClientException {
-    String node = URLEncoder.encode(other, StandardCharsets.UTF_8);
-    return get("/nodes/" + node + "/cluster", ClusterView::of);
+    String path = "/nodes/" + URLEncoder.encode(other, StandardCharsets.UTF_8) + "/cluster";
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return get(path, ClusterView::of);
+      } catch (ProblemException e) {
+        // up to release 0.8.0, a node does not know its own id
+        if (e.status() != 404 || attempt == ATTEMPTS_BY_ID) {
+          throw e;
+        }
+      }
+      if (attempt % 2 == 0) { // the connection may stay with that node
+        ClusterView view = cluster();
+        if (view.node().equals(other)) {
+          return view;
+        }
+      }
+    }
   }
 
   /** Lets the master compare the logs of all nodes. */

@@ -14,6 +14,7 @@ import io.replog.http.connection.Cors;
 import io.replog.http.connection.Exchange;
 import io.replog.http.connection.FrameworkExchange;
 import io.replog.http.connection.RequestCheck;
+import io.replog.http.dashboard.OwnNodeRoutes;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.BodyCollector;
@@ -69,6 +70,7 @@ final class RequestRouter implements Exchange.Router {
 
   @Override
   public Exchange route(HttpRequest request) {
+    OwnNodeRoutes.redirect(request, reads.node().id());
     Caller caller = authenticator.authenticate(request.headers(), connection);
     connection.channel().attr(ClientConnection.CALLER).set(caller);
     Use use = use(request, caller);

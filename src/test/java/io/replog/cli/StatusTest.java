@@ -299,6 +299,28 @@ class StatusTest {
         .contains("master-0  MASTER   HEALTHY     3    -      1  -      http://m0:8080");
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, 3", "2, 4"})
+  void statusFindsAReleasedMasterThatDoesNotKnowItsOwnId(int refusals, int requests) {
+    node.answers(200, JSON, "{\"node\":\"m1\",\"role\":\"STANDBY\",\"active\":{\"node\":\"m0\"}}");
+    for (int i = 0; i < refusals; i++) {
+      node.answers(404, "application/problem+json", "{\"node\":\"m0\"}");
+    }
+    node.answers(
+        200,
+        JSON,
+        """
+        {"node":"m0","role":"MASTER","masters":[{"node":"m1","url":"http://m1:8080"}]}\
+        """);
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString())
+        .contains("m0 leads")
+        .containsPattern("m1 +STANDBY .* http://m1:8080");
+    assertThat(node.requests()).hasSize(requests);
+    assertThat(node.requests().getLast().line())
+        .isEqualTo(refusals == 1 ? "GET /nodes/m0/cluster" : "GET /cluster");
+  }
+
   @Test
   void statusShowsAStandbyThatNoSecondaryHears() {
     node.answers(

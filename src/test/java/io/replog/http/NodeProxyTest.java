@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,6 +87,31 @@ class NodeProxyTest {
   }
 
   @Test
+  void aNodeServesItsOwnId() {
+    here.node.append(Collections.nCopies(101, "m").toArray(String[]::new));
+
+    assertThat(here.get("/nodes/master-0/cluster").json()).containsEntry("node", "master-0");
+    assertThat(here.get("/nodes/master-0/messages").json()).containsEntry("next", 101);
+    assertThat(here.get("/nodes/master-0/messages?from=1").json()).containsEntry("next", 101);
+    assertThat(here.get("/nodes/master-0/messages?from=1&limit=2").json()).containsEntry("next", 3);
+    assertThat(here.get("/nodes/master-0/messages/7").json()).containsEntry("sequence", 7);
+    assertThat(here.put("/nodes/master-0/faults", "{\"delayMs\":40}").status()).isEqualTo(200);
+    assertThat(here.node.faults.delay()).hasMillis(40);
+    assertThat(there.node.faults.delay()).isZero();
+    assertThat(here.delete("/nodes/master-0/faults").status()).isEqualTo(204);
+    assertThat(here.node.faults.delay()).isZero();
+  }
+
+  @Test
+  void theOwnIdOffersNoFurtherRoutes() {
+    assertThat(here.get("/nodes/master-0/health").status()).isEqualTo(404);
+    assertThat(here.get("/nodes/master-0/cluster/events").status()).isEqualTo(404);
+    assertThat(here.post("/nodes/master-0/messages", "{\"message\":\"x\"}").status())
+        .isEqualTo(405);
+    assertThat(here.node.appends).isEmpty();
+  }
+
+  @Test
   void aStalledNameLookupDelaysNoRequestToAnotherNode() throws Exception {
     var stalled =
         new ClusterView.Master("master-1", "http://master.stalled", NodeStatus.UNHEALTHY, null);
@@ -129,7 +155,7 @@ class NodeProxyTest {
   @Test
   void onlyKnownNodesAndPathsAreProxied() {
     for (String id :
-        List.of("nobody", "master-0", "127.0.0.1:" + there.port(), "%2e%2e", "a%2fb")) {
+        List.of("nobody", "master-00", "127.0.0.1:" + there.port(), "%2e%2e", "a%2fb")) {
       assertThat(here.get("/nodes/" + id + "/cluster").status()).as(id).isEqualTo(404);
     }
     assertThat(here.get("/nodes/secondary-0/health").status()).isEqualTo(404);

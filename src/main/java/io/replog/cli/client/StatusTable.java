@@ -78,7 +78,7 @@ final class StatusTable {
         view.role().equals("MASTER") ? "0" : standbyLag(view.node(), best),
         or(view.epoch()),
         diskProblem(view),
-        self && active != null ? or(active.url()) : client.currentUrl());
+        self && active != null ? or(active.url()) : urlOf(view.node(), best, client));
     boolean activeListed =
         self || view.masters().stream().anyMatch(master -> isActive(view, master.node()));
     if (active != null && !activeListed) {
@@ -336,6 +336,15 @@ final class StatusTable {
         own != null ? or(own.epoch()) : "-",
         own != null ? diskProblem(own) : "-",
         or(master.url()));
+  }
+
+  /** The client's own URL is the last choice, because it may be a load balancer's. */
+  private static String urlOf(String node, ClusterView observer, ReplogClient client) {
+    return Stream.concat(observer.masters().stream(), observer.nodes().stream())
+        .filter(other -> other.node().equals(node) && other.url() != null)
+        .map(other -> or(other.url()))
+        .findFirst()
+        .orElse(client.currentUrl().toString());
   }
 
   private static String standbyLag(String node, ClusterView observer) {

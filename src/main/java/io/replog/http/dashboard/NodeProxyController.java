@@ -35,13 +35,13 @@ import java.util.concurrent.CompletableFuture;
  * Lets the dashboard reach the other nodes of the cluster through this node. A browser may send
  * requests only to the node that served the page, and behind a forwarded port it can reach no other
  * node. The proxy offers reads, the retry and the skip of a pool's stream, and changes of faults if
- * fault injection is enabled.
+ * fault injection is enabled. Requests for this node itself go to {@link OwnNodeRoutes}.
  */
 @Controller("/nodes/{id}")
 @Produces(MediaType.ALL)
 final class NodeProxyController {
   /** Most entries in one response, so that a page that follows a log receives small pieces. */
-  private static final long MAX_ENTRIES = 100;
+  static final long MAX_ENTRIES = 100;
 
   private static final long MAX_WAIT_MILLIS = 5_000;
   private static final String POOL = StreamPath.POOLS + "/";

@@ -1,0 +1,40 @@
+package io.replog.http.dashboard;
+
+import io.netty.handler.codec.http.HttpRequest;
+import java.util.regex.Pattern;
+
+/**
+ * Turns a request for {@code /nodes/ID/...} into one for the plain route, if the id is this node's.
+ * Behind a load balancer, any node can get the request. The router calls this class before it
+ * checks a request, so the caller needs the permission of the plain route.
+ */
+public final class OwnNodeRoutes {
+  private static final String NODES = "/nodes/";
+
+  /** The routes of {@link NodeProxyController}, each with its method. */
+  private static final Pattern ROUTES =
+      Pattern.compile(
+          "((GET|HEAD) /(cluster|messages(/[^/?]+)?|v1/pools(/[^?]*)?|faults)"
+              + "|(PUT|DELETE) /faults|POST /v1/leases/[^?]*)([?].*)?");
+
+  private static final Pattern UNLIMITED_LIST =
+      Pattern.compile("/messages([?](?!(.*&)?(?i:limit)=).*)?");
+
+  private OwnNodeRoutes() {}
+
+  /** Changes the target of a request that names this node, and leaves any other as it is. */
+  public static void redirect(HttpRequest request, String ownId) {
+    String target = request.uri();
+    if (!target.startsWith(NODES) || !target.startsWith(ownId, NODES.length())) {
+      return;
+    }
+    String plain = target.substring(NODES.length() + ownId.length());
+    if (ROUTES.matcher(request.method().name() + " " + plain).matches()) {
+      request.setUri(UNLIMITED_LIST.matcher(plain).matches() ? limited(plain) : plain);
+    }
+  }
+
+  private static String limited(String list) {
+    return list + (list.contains("?") ? "&" : "?") + "limit=" + NodeProxyController.MAX_ENTRIES;
+  }
+}

@@ -66,6 +66,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private final ConnectionLimit.Place place;
   private final Deadlines deadlines;
   private final SlowReaderWatch slowReader;
+  private final UnreadBody unreadBody = new UnreadBody();
   private final ArrayDeque<Exchange> unanswered = new ArrayDeque<>();
 
   /** The parts of requests that have not begun. */
@@ -193,6 +194,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       return;
     }
     if (part instanceof HttpResponse head) {
+      if (oldest.equals(receiving) && !oldest.isLast() && !expectsContinue) {
+        isClosing |= unreadBody.endsConnection(head);
+      }
       // without a status 100, the client may send the body or the next request (RFC 9110, 10.1.1)
       boolean isLast = unanswered.size() == 1 && (isClosing || expectsContinue);
       isClosing |= !oldest.prepare(head, !isLast);
@@ -300,7 +304,8 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
               .writeAndFlush(
                   new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
     }
-    if (unanswered.isEmpty() && (isClosing || (hasInputEnded && held.isEmpty()))) {
+    boolean lingers = receiving != null && unreadBody.isAwaited() && !hasInputEnded;
+    if (unanswered.isEmpty() && !lingers && (isClosing || (hasInputEnded && held.isEmpty()))) {
       finish();
     } else if (hasInputEnded && held.isEmpty() && receiving != null) {
       rejectBody(BODY_CUT);
@@ -338,6 +343,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
 
   private void accept(HttpObject part) {
     Problem malformed = RequestCheck.malformed(part);
+    unreadBody.count(part);
     if (part instanceof HttpRequest request) {
       begin(
           request,

@@ -47,6 +47,7 @@ class EventClientsTest {
         Answer answer = api.get(path, eventSource);
         assertThat(answer.status()).isEqualTo(200);
         assertThat(answer.header("Content-Type")).startsWith(EVENTS);
+        assertThat(answer.header("Cache-Control")).isEqualTo("no-store, no-transform");
         assertThat(answer.body()).matches(": unavailable\nretry: \\d{4}\n\n");
         assertThat(api.get(path, "Accept", EVENTS).problem()).isEqualTo("overloaded");
       }

@@ -37,6 +37,22 @@ class TailTest {
         .isEqualTo("no");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"/messages", "/cluster/events", "/v1/stream/s?offset=-1&live=sse"})
+  void noProxyMayCompressEvents(String path) throws Exception {
+    new ScriptedStreams(node).create("s", "text/plain");
+
+    try (Socket client = api.connect()) {
+      String request =
+          "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n";
+      client.getOutputStream().write(request.getBytes(UTF_8));
+
+      assertThat(Api.answers(client, 1).getFirst())
+          .startsWith("HTTP/1.1 200")
+          .containsPattern("(?i)cache-control: .*no-store, no-transform");
+    }
+  }
+
   @Test
   void aStreamStartsAtOnceAndSendsNewEntries() throws Exception {
     try (BufferedReader tail = tail("/messages")) {

@@ -41,7 +41,7 @@ public final class EventSourceRetry {
     return HttpResponse.ok(
             (": unavailable\nretry: " + millis + "\n\n").getBytes(StandardCharsets.UTF_8))
         .contentType(TailStreams.CONTENT_TYPE)
-        .header(HttpHeaders.CACHE_CONTROL, "no-store");
+        .header(HttpHeaders.CACHE_CONTROL, TailStreams.CACHE_CONTROL);
   }
 
   public static boolean isEventSource(Function<String, @Nullable String> headers) {

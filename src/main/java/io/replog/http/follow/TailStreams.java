@@ -39,6 +39,9 @@ public final class TailStreams {
   /** Events are always UTF-8, but some clients assume Latin-1 for text without a charset. */
   static final String CONTENT_TYPE = "text/event-stream; charset=utf-8";
 
+  /** Without {@code no-transform}, Next.js compresses events, and so holds them back. */
+  public static final String CACHE_CONTROL = "no-store, no-transform";
+
   private final Node node;
   private final ReadableLog log;
   private final CursorLocator cursors;
@@ -128,7 +131,7 @@ public final class TailStreams {
             longReaders);
     return HttpResponse.ok(new StreamBody(stream))
         .contentType(CONTENT_TYPE)
-        .header(HttpHeaders.CACHE_CONTROL, "no-store")
+        .header(HttpHeaders.CACHE_CONTROL, CACHE_CONTROL)
         .header("X-Accel-Buffering", "no"); // nginx would hold back events until its buffer is full
   }
 }

@@ -9,6 +9,7 @@ import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.follow.EventSourceRetry;
+import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.CapHeaders;
@@ -120,7 +121,7 @@ final class StreamRead {
     MutableHttpResponse<?> response = skipped(reads.tails().events(events, client), first);
     // the protocol's clients compare the type exactly, and look for no-cache
     response.getHeaders().set(HttpHeaders.CONTENT_TYPE, MediaType.TEXT_EVENT_STREAM);
-    response.getHeaders().set(HttpHeaders.CACHE_CONTROL, "no-cache, no-store");
+    response.getHeaders().set(HttpHeaders.CACHE_CONTROL, "no-cache, " + TailStreams.CACHE_CONTROL);
     return StreamEvents.isBinary(first.row())
         ? response.header("Stream-SSE-Data-Encoding", "base64")
         : response;

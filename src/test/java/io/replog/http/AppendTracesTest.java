@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.replog.core.AppendOutcome.Copy;
+import io.replog.core.NodeRole;
+import io.replog.core.Refusal;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamOutcome;
 import io.replog.node.api.MasterApi.EntryTimeline;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -82,6 +86,26 @@ class AppendTracesTest {
     assertThat(all)
         .contains(bytes(TRACE), bytes(PARENT), "append", "copy", "replog.sequence", "durable")
         .contains("service.instance.id", "master-0");
+  }
+
+  @Test
+  void aWriteToAStreamHasASpanWithoutItsNameAlsoThroughAStandby() {
+    ((RecordedStreams) api.node.streams())
+        .answer(new StreamOutcome.Appended(false, Offset.BEGINNING, false, null));
+    try (Api standby = Api.start()) {
+      standby.node.view = FakeNode.view(NodeRole.STANDBY, List.of());
+      ((RecordedStreams) standby.node.streams())
+          .answer(StreamOutcome.refused(new Refusal.NotMaster("http://127.0.0.1:" + api.port())));
+      for (String parent : List.of("00-" + TRACE + "-" + PARENT + "-01", "0".repeat(3000))) {
+        assertThat(standby.post("/v1/stream/private", "1", "traceparent", parent).status())
+            .isEqualTo(204);
+      }
+    }
+    api.stopServer(); // stopping the server exports the remaining spans
+    assertThat(String.join("", received))
+        .containsOnlyOnce(bytes(PARENT))
+        .contains(bytes(TRACE), "append", "replog.outcome", "satisfied")
+        .doesNotContain("private");
   }
 
   /** The JDK queues the frames of HTTP/2 without a limit, so a collector could fill the heap. */

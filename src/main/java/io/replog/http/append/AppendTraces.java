@@ -86,6 +86,13 @@ final class AppendTraces {
     }
   }
 
+  /** Exports the span of a write to a stream. Without a sequence, it has no spans of copies. */
+  void finish(@Nullable Traced trace, AppendMetrics.Outcome outcome) {
+    if (trace != null && spans != null) {
+      spans.exportStreamWrite(trace, outcome, Instant.now());
+    }
+  }
+
   /** Polls the entry's timeline until every copy is on disk, for at most 30 seconds. */
   private void scheduleLookup(SpanExporter.Append append, long sequence, int left) {
     if (scheduler == null) {

@@ -33,8 +33,9 @@ final class Measurement {
     traces.finish(trace, outcome);
   }
 
-  /** Counts what the rules of streams have decided. It has no sequence, and so no trace. */
+  /** Counts what the rules of streams have decided. */
   void finish(AppendMetrics.Outcome outcome) {
     metrics.recordDecision(count, size, outcome, System.nanoTime() - beganNanos);
+    traces.finish(trace, outcome);
   }
 }

@@ -39,6 +39,7 @@ final class SpanExporter implements AutoCloseable {
   private static final AttributeKey<Boolean> JOURNAL = AttributeKey.booleanKey("replog.j");
   private static final AttributeKey<Boolean> SATISFIED =
       AttributeKey.booleanKey("replog.satisfied");
+  private static final AttributeKey<String> OUTCOME = AttributeKey.stringKey("replog.outcome");
   private static final AttributeKey<String> NODE = AttributeKey.stringKey("replog.node");
   private static final AttributeKey<Boolean> DURABLE = AttributeKey.booleanKey("replog.durable");
   private static final long STOP_SECONDS = 2;
@@ -99,13 +100,7 @@ final class SpanExporter implements AutoCloseable {
 
   /** Exports the span of an append whose response is sent now. */
   Append exportAppend(AppendTraces.Traced trace, AppendOutcome outcome, Instant now) {
-    Span span =
-        tracer
-            .spanBuilder("append")
-            .setParent(parent(trace.parent()))
-            .setSpanKind(SpanKind.SERVER)
-            .setStartTimestamp(trace.began())
-            .startSpan();
+    Span span = begin(trace);
     if (outcome instanceof Appended appended) {
       span.setAttribute(SEQUENCE, appended.lastSequence())
           .setAttribute(EPOCH, appended.epoch())
@@ -117,6 +112,24 @@ final class SpanExporter implements AutoCloseable {
     }
     span.end(now);
     return new Append(span, trace.began());
+  }
+
+  /** Exports the span of a write that the rules of streams have decided. It names no stream. */
+  void exportStreamWrite(AppendTraces.Traced trace, AppendMetrics.Outcome outcome, Instant now) {
+    Span span = begin(trace).setAttribute(OUTCOME, outcome.name().toLowerCase(Locale.ROOT));
+    if (outcome == AppendMetrics.Outcome.REFUSED) {
+      span.setStatus(StatusCode.ERROR, AppendOutcome.Refused.class.getSimpleName());
+    }
+    span.end(now);
+  }
+
+  private Span begin(AppendTraces.Traced trace) {
+    return tracer
+        .spanBuilder("append")
+        .setParent(parent(trace.parent()))
+        .setSpanKind(SpanKind.SERVER)
+        .setStartTimestamp(trace.began())
+        .startSpan();
   }
 
   /** The exported span of an append. The spans of its copies become its children. */

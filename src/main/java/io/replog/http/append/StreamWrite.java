@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * requests have no others.
  */
 final class StreamWrite implements Write<StreamOutcome> {
+  /** A valid header has 55 characters. A long one must not keep a standby from forwarding. */
+  private static final int MAX_TRACEPARENT_LENGTH = 128;
+
   private final HttpMethod method;
   private final String name;
 
@@ -98,14 +101,16 @@ final class StreamWrite implements Write<StreamOutcome> {
         request.size(),
         (node, onResult, via, onTaken) ->
             node.streams().write(request, onResult, via, onTaken, readers),
-        () ->
-            new ForwardedRequest(
-                method,
-                path(),
-                ForwardedRequest.select(headers, StreamRequestReader.HEADERS),
-                body,
-                null,
-                true));
+        () -> forwarded(headers, body));
+  }
+
+  private ForwardedRequest forwarded(HttpHeaders headers, byte[] body) {
+    var selected = ForwardedRequest.select(headers, StreamRequestReader.HEADERS);
+    String parent = headers.get(AppendTraces.TRACEPARENT);
+    if (parent != null && parent.length() <= MAX_TRACEPARENT_LENGTH) {
+      selected.set(AppendTraces.TRACEPARENT, parent);
+    }
+    return new ForwardedRequest(method, path(), selected, body, null, true);
   }
 
   @Override

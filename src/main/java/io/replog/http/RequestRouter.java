@@ -15,6 +15,8 @@ import io.replog.http.connection.Exchange;
 import io.replog.http.connection.FrameworkExchange;
 import io.replog.http.connection.RequestCheck;
 import io.replog.http.dashboard.OwnNodeRoutes;
+import io.replog.http.connection.ResponseWatch;
+import io.replog.http.metrics.ResponseMetrics;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.BodyCollector;
@@ -44,6 +46,7 @@ final class RequestRouter implements Exchange.Router {
   private final StreamReads reads;
   private final ReadIndexEndpoint confirmations;
   private final RequestBody bodies;
+  private final ResponseWatch watch;
 
   RequestRouter(
       Channel channel,
@@ -52,7 +55,8 @@ final class RequestRouter implements Exchange.Router {
       AppendEndpoint appends,
       StreamReads reads,
       ReadIndexEndpoint confirmations,
-      RequestBody bodies) {
+      RequestBody bodies,
+      ResponseMetrics metrics) {
     this.connection = new ClientConnection(channel);
     this.origins = hosts.origins();
     this.check = new RequestCheck(hosts);
@@ -61,6 +65,12 @@ final class RequestRouter implements Exchange.Router {
     this.reads = reads;
     this.confirmations = confirmations;
     this.bodies = bodies;
+    this.watch = new ResponseWatch(metrics, channel);
+  }
+
+  @Override
+  public ResponseWatch watch() {
+    return watch;
   }
 
   @Override

@@ -24,6 +24,7 @@ import io.replog.http.connection.ConnectionLimit;
 import io.replog.http.connection.HeaderLimit;
 import io.replog.http.connection.PipeliningHandler;
 import io.replog.http.connection.TlsDetector;
+import io.replog.http.metrics.ResponseMetrics;
 import io.replog.http.request.RequestBody;
 import io.replog.http.response.HeapUse;
 import io.replog.http.settings.HttpSettings;
@@ -60,6 +61,7 @@ public final class ServerPipeline
   private final BeanProvider<AppendEndpoint> appends;
   private final BeanProvider<StreamReads> reads;
   private final BeanProvider<ReadIndexEndpoint> confirmations;
+  private final BeanProvider<ResponseMetrics> metrics;
   private final ConnectionLimit connections;
   private final ConnectionDrain drain;
   private final HeapUse heap;
@@ -77,6 +79,8 @@ public final class ServerPipeline
       BeanProvider<AppendEndpoint> appends,
       BeanProvider<StreamReads> reads,
       BeanProvider<ReadIndexEndpoint> confirmations,
+      BeanProvider<ResponseMetrics> metrics,
+      ConnectionLimit connections,
       ConnectionDrain drain,
       HeapUse heap) {
     this.heap = heap;
@@ -91,7 +95,8 @@ public final class ServerPipeline
     this.appends = appends;
     this.reads = reads;
     this.confirmations = confirmations;
-    this.connections = new ConnectionLimit(settings.limits().connections(), System::nanoTime);
+    this.connections = connections;
+    this.metrics = metrics;
   }
 
   @Override
@@ -127,7 +132,8 @@ public final class ServerPipeline
             appends.get(),
             reads.get(),
             confirmations.get(),
-            bodies);
+            bodies,
+            metrics.get());
     var handler =
         new PipeliningHandler(
             settings.limits(), timeouts.halfClosed(), router, connections.admit(channel));

@@ -38,6 +38,12 @@ public final class Meters {
   public static final String APPEND_BYTES = "replog.append.bytes";
   public static final String APPENDS_WAITING = "replog.appends.waiting";
 
+  public static final String HTTP_RESPONSES = "replog.http.responses";
+  public static final String HTTP_RESPONSE = "replog.http.response";
+  public static final String HTTP_ABORTED = "replog.http.aborted.responses";
+  public static final String LIMIT_USED = "replog.limit.used.ratio";
+  public static final String LIMIT_EXCEEDED = "replog.limit.exceeded";
+
   public static final String LOG_BYTES = "replog.log.bytes";
   public static final String KEPT_BYTES = "replog.kept.bytes";
   public static final String DISK_FREE = "replog.disk.free.bytes";
@@ -119,6 +125,18 @@ public final class Meters {
 
   /** Tag: the reason for which an append was rejected, or for which the oldest entry stays. */
   public static final String REASON = "reason";
+
+  /** Tag: the kind of a request, from a fixed set. */
+  public static final String ROUTE = "route";
+
+  /** Tag: the status of a response. */
+  public static final String CODE = "code";
+
+  /** Tag: the name of a problem type; empty for a success. */
+  public static final String PROBLEM = "problem";
+
+  /** Tag: the name of a limit, such as {@code connections}. */
+  public static final String LIMIT = "limit";
 
   private Meters() {}
 }

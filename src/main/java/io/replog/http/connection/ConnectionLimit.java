@@ -1,11 +1,15 @@
 package io.replog.http.connection;
 
+import io.micronaut.context.annotation.Requires;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AttributeKey;
 import io.replog.config.HeapShares;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.settings.HttpSettings;
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -13,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
@@ -20,6 +25,8 @@ import java.util.function.LongSupplier;
  * reject the new connection instead would let idle sockets lock out probes and the other nodes.
  * Thread-safe.
  */
+@Singleton
+@Requires(beans = HttpSettings.class)
 public final class ConnectionLimit {
   /** Enough for the handshake and the request of a distant client. */
   private static final long GRACE_NANOS = 2_000_000_000;
@@ -74,6 +81,12 @@ public final class ConnectionLimit {
   private final int limit;
   private final LongSupplier nanoClock;
   private final Set<Place> places = ConcurrentHashMap.newKeySet();
+  private final AtomicLong evictions = new AtomicLong();
+
+  @Inject
+  ConnectionLimit(HttpSettings settings) {
+    this(settings.limits().connections(), System::nanoTime);
+  }
 
   /**
    * @param limit most open connections, at least 1
@@ -102,7 +115,7 @@ public final class ConnectionLimit {
   /** Counts a new connection until it closes. At the limit, closes another one. */
   public Place admit(Channel channel) {
     Place place = new Place(channel);
-    add(place).ifPresent(evicted -> LingeringClose.abort(evicted.channel));
+    add(place).ifPresent(this::evict);
     channel.closeFuture().addListener(_ -> places.remove(place));
     if (places.size() > WITH_FULL_BUFFERS) {
       new ClientConnection(channel).useSmallBuffers();
@@ -113,6 +126,20 @@ public final class ConnectionLimit {
   /** Returns the number of open connections. */
   public int open() {
     return places.size();
+  }
+
+  public double usedRatio() {
+    return (double) open() / limit;
+  }
+
+  public long evictions() {
+    return evictions.get();
+  }
+
+  private void evict(Place place) {
+    evictions.incrementAndGet();
+    ResponseWatch.onEviction(place.channel);
+    LingeringClose.abort(place.channel);
   }
 
   private synchronized Optional<Place> add(Place place) {

@@ -17,6 +17,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.AsciiString;
+import io.replog.http.metrics.Route;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -62,8 +63,13 @@ public abstract class Exchange {
 
     /** Returns the exchange of a well-formed request whose head has arrived. */
     Exchange route(HttpRequest request);
+
+    /** Returns who counts the responses of the connection. */
+    ResponseWatch watch();
   }
 
+  final Route route;
+  final long beganNanos = System.nanoTime();
   private final HttpVersion version;
   private final boolean keepAlive;
   private final boolean isOfStream;
@@ -75,6 +81,7 @@ public abstract class Exchange {
   private boolean isSent;
 
   protected Exchange(HttpRequest request) {
+    this.route = Route.of(request);
     this.version =
         request.protocolVersion().equals(HttpVersion.HTTP_1_0)
                 && request.decoderResult().isSuccess()

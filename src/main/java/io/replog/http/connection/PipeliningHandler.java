@@ -180,6 +180,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** Netty would take a reset for a half-close. */
   @Override
   public void exceptionCaught(ChannelHandlerContext from, Throwable cause) {
+    router.watch().onException(cause);
     from.fireExceptionCaught(cause);
     var _ = from.close();
   }
@@ -207,6 +208,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
         LingeringClose.resetAtClose(from.channel(), true);
       }
     }
+    router.watch().onWrite(oldest, part);
     var _ = from.write(part, promise);
     if (part instanceof LastHttpContent && unanswered.remove(oldest)) {
       sending = null;
@@ -276,6 +278,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
 
   /** Closes the connection so that the client cannot take a begun response for a complete one. */
   public void cutOff() {
+    router.watch().onCutOff();
     if (sending != null && !HttpUtil.isTransferEncodingChunked(sending)) {
       LingeringClose.abort(context().channel());
     } else {
@@ -371,6 +374,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
 
   private void begin(HttpRequest request, Exchange exchange) {
     exchange.attach(this);
+    router.watch().onRequest(exchange);
     unanswered.add(exchange);
     receiving = exchange;
     isClosing |= exchange.isLast() || (isDraining && exchange.use() != Use.NODE);

@@ -9,6 +9,9 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.ResponseFilter;
 import io.micronaut.http.annotation.ServerFilter;
+import io.replog.http.connection.ResponseWatch;
+import io.replog.http.metrics.Failure;
+import io.replog.http.response.ClientConnection;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
@@ -31,12 +34,13 @@ public final class EventSourceRetry {
     return response.code() == HttpStatus.SERVICE_UNAVAILABLE.getCode()
             && request.getMethod() == HttpMethod.GET
             && isEventSource(request.getHeaders()::get)
-        ? response()
+        ? response(ClientConnection.of(request), Failure.of(response))
         : response;
   }
 
   /** Returns the response in place of a 503. */
-  public static MutableHttpResponse<?> response() {
+  public static MutableHttpResponse<?> response(ClientConnection client, Failure cause) {
+    ResponseWatch.hides(client, cause);
     int millis = ThreadLocalRandom.current().nextInt(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS);
     return HttpResponse.ok(
             (": unavailable\nretry: " + millis + "\n\n").getBytes(StandardCharsets.UTF_8))

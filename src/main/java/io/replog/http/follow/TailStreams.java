@@ -97,6 +97,10 @@ public final class TailStreams {
         connection);
   }
 
+  public Permits openStreams() {
+    return openStreams;
+  }
+
   /** Returns where the live readers on a client's event loop take turns to write. */
   public FanOut fanOut(ClientConnection connection) {
     return fanOutByLoop.computeIfAbsent(

@@ -86,6 +86,11 @@ public final class Forwarder {
     this.openResponses = openResponses;
   }
 
+  /** Returns the limit of forwarded appends, or that of all other requests. */
+  public Permits permits(boolean isAppend) {
+    return isAppend ? appends : others;
+  }
+
   /** Returns whether another node has forwarded a request. */
   public static boolean isForwarded(HttpHeaders headers) {
     return headers.contains(FORWARDED_BY);
@@ -121,7 +126,7 @@ public final class Forwarder {
     URI url = URI.create(active + request.target());
     var headers =
         RequestAuthenticator.onBehalfOf(caller).set(FORWARDED_BY, node.id()).add(request.headers());
-    Permits permits = request.isAppend() ? appends : others;
+    Permits permits = permits(request.isAppend());
     if (!permits.tryAcquire()) {
       return CompletableFuture.completedFuture(
           permits

@@ -28,6 +28,7 @@ public final class MemoryBudget {
 
   private final LongSupplier maxBytes;
   private final AtomicLong used = new AtomicLong();
+  private final AtomicLong refusals = new AtomicLong();
 
   @Inject
   MemoryBudget(HeapUse heap) {
@@ -41,6 +42,15 @@ public final class MemoryBudget {
   /** Returns how many bytes all shares use now. */
   public long usedBytes() {
     return used.get();
+  }
+
+  public double usedRatio() {
+    return (double) used.get() / maxBytes.getAsLong();
+  }
+
+  /** Returns how often a reservation has not fitted. */
+  public long refusals() {
+    return refusals.get();
   }
 
   /** Returns the maximum length of the next chunk. Streams leave half of the budget to others. */
@@ -82,6 +92,7 @@ public final class MemoryBudget {
       long before = used.getAndAdd(bytes);
       if (before > own && before + bytes > maxBytes.getAsLong()) {
         used.addAndGet(-bytes);
+        refusals.incrementAndGet();
         return false;
       }
       own += bytes;

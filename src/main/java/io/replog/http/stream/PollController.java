@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.replog.config.HeapShares;
 import io.replog.core.stream.Links;
 import io.replog.http.connection.FrameworkExchange;
+import io.replog.http.connection.ResponseWatch;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -133,8 +134,15 @@ final class PollController {
                       Stream.concat(forbidden.stream(), results.stream())
                           .filter(page -> page.isNews() || page.from().equals(Start.NOW))
                           .toList();
+                  pages.forEach(page -> countIfFailed(page, client));
                   return JsonPages.all(pages, reads.body(loader, client), mayCompress);
                 });
     return StreamReads.finish(response, session, loader, client);
+  }
+
+  private static void countIfFailed(ReadResult page, ClientConnection client) {
+    if (page instanceof Refused refused) {
+      ResponseWatch.hides(client, refused.problem());
+    }
   }
 }

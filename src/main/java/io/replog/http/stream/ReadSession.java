@@ -7,6 +7,7 @@ import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Page;
 import io.replog.core.stream.StreamRow;
+import io.replog.http.connection.ResponseWatch;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
@@ -216,6 +217,7 @@ final class ReadSession implements Cancellable {
       }
     }
     if (hasNews) {
+      ResponseWatch.hides(client, unavailable);
       answered().complete(results);
     } else if (unavailable != null) {
       retryOrFail(unavailable);

@@ -10,6 +10,7 @@ import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.follow.TailStreams;
+import io.replog.http.metrics.Failure;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.CapHeaders;
@@ -130,7 +131,7 @@ final class StreamRead {
   private MutableHttpResponse<?> failed(Throwable failure) {
     Problem problem = ReadProblems.of(failure);
     return query.isOfEventSource() && ReadProblems.isTemporary(problem)
-        ? EventSourceRetry.response()
+        ? EventSourceRetry.response(client, Failure.of(problem))
         : problem.response();
   }
 

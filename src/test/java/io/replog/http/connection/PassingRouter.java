@@ -1,5 +1,6 @@
 package io.replog.http.connection;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpMethod;
@@ -7,6 +8,7 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.config.HttpLimits;
+import io.replog.http.metrics.ResponseMetrics;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.settings.Timeouts;
 
@@ -14,12 +16,21 @@ import io.replog.http.settings.Timeouts;
  * Passes each request to the end of the pipeline, where a test answers it. POST requests overlap.
  */
 public final class PassingRouter implements Exchange.Router {
+  private final ResponseWatch watch =
+      new ResponseWatch(
+          new ResponseMetrics(new SimpleMeterRegistry(), () -> 0), new EmbeddedChannel());
+
   public static PipeliningHandler newHandler(HttpLimits limits, Channel channel) {
     return new PipeliningHandler(
         limits,
         Timeouts.DEFAULT.halfClosed(),
         new PassingRouter(),
         new ConnectionLimit(1, () -> 0).admit(channel));
+  }
+
+  @Override
+  public ResponseWatch watch() {
+    return watch;
   }
 
   @Override

@@ -1,0 +1,77 @@
+package io.replog.http.metrics;
+
+import io.replog.http.response.ClientConnection;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs why clients get 403 or 5xx, or are evicted. Each cause gets one line in ten seconds, so
+ * clients can neither fill the disk nor hide another cause. A line has no path, because the name of
+ * a stream can be personal. Thread-safe.
+ */
+final class FailureLog {
+  private static final Logger LOG = LoggerFactory.getLogger(FailureLog.class);
+  private static final long INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private static final class Cause {
+    long total;
+    long loggedNanos;
+  }
+
+  private final Map<String, Cause> causes = new HashMap<>();
+  private final LongSupplier nanoClock;
+
+  FailureLog(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
+
+  void onFailure(Route route, Failure failure, ClientConnection client) {
+    if (failure.status() != 403 && failure.status() < 500) {
+      return;
+    }
+    long total = count(failure.status() + failure.problem());
+    if (total > 0) {
+      LOG.warn(
+          "a request failed route={} status={} problem={} token={} from={} total={} why={}",
+          route.label,
+          failure.status(),
+          failure.problem().isEmpty() ? "-" : failure.problem(),
+          token(client),
+          client.channel().remoteAddress(),
+          total,
+          failure.quotedDetail());
+    }
+  }
+
+  void onEviction(Route route, ClientConnection client) {
+    long total = count("eviction");
+    if (total > 0) {
+      LOG.warn(
+          "evicted a connection at replog.limits.connections route={} token={} from={} total={}",
+          route.label,
+          token(client),
+          client.channel().remoteAddress(),
+          total);
+    }
+  }
+
+  /** Returns how often the cause has occurred if a line is due, and otherwise 0. */
+  private synchronized long count(String name) {
+    Cause cause = causes.computeIfAbsent(name, _ -> new Cause());
+    long now = nanoClock.getAsLong();
+    if (cause.total++ > 0 && now - cause.loggedNanos < INTERVAL_NANOS) {
+      return 0;
+    }
+    cause.loggedNanos = now;
+    return cause.total;
+  }
+
+  private static String token(ClientConnection client) {
+    return Objects.requireNonNullElse(client.caller().token(), "-");
+  }
+}

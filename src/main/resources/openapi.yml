@@ -2269,6 +2269,15 @@ components:
               condition: {type: string, description: "DISK_FULL, DISK_FAILED, DISK_STALLED, DISK_SLOW or SLOW. Later releases may add kinds", example: DISK_STALLED}
               sinceMs: {type: integer, format: int64, description: Milliseconds for which the node has had the condition}
               detail: {type: string, description: The measurement as a text for operators}
+        nearLimits:
+          type: array
+          description: The limits of which this node uses over 80 %. Absent if there are none
+          items:
+            type: object
+            required: [limit, usedPercent]
+            properties:
+              limit: {type: string, example: followers}
+              usedPercent: {type: integer, format: int64}
         expiringCertificate:
           type: object
           description: This node's certificate or its authority. Present only while less than a tenth of its validity is left

@@ -96,6 +96,19 @@ class StatusTest {
   }
 
   @Test
+  void statusNamesALimitThatIsNearlyReachedOnce() {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"node":"master-0","role":"MASTER","storage":{"logBytes":0,"keptBytes":0},
+         "nearLimits":[{"limit":"followers","usedPercent":93}]}\
+        """);
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString()).containsOnlyOnce("master-0 uses 93 % of its limit of followers.");
+  }
+
+  @Test
   void statusNamesTheArchivesGapsAndTheStreamThatHoldsRetention() {
     node.answers(
         200,

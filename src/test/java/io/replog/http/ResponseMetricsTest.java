@@ -195,10 +195,13 @@ class ResponseMetricsTest {
 
   @Test
   void aLimitShowsItsUseAndWhomItHasRejected() throws Exception {
+    assertThat(api.get("/cluster").json()).doesNotContainKey("nearLimits");
     try (InputStream _ = api.stream("/messages", EVENTS)) {
       assertThat(api.get("/messages", EVENTS).problem()).isEqualTo("overloaded");
       assertThat(limit(Meters.LIMIT_USED, "followers")).isEqualTo(1);
       assertThat(limit(Meters.LIMIT_EXCEEDED, "followers")).isEqualTo(1);
+      assertThat(api.get("/cluster").body())
+          .contains("\"nearLimits\":[{\"limit\":\"followers\",\"usedPercent\":100}]");
     }
 
     MemoryBudget.Share slowReaders = api.bean(MemoryBudget.class).newShare();

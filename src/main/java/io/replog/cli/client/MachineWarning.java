@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the dangers in how Kubernetes runs a cluster, for {@code replog status}. */
 final class MachineWarning {
@@ -56,11 +57,14 @@ final class MachineWarning {
   }
 
   private static Map<?, ?> discovery(ClusterView view) {
+    return member(view, "discovery") instanceof Map<?, ?> discovery ? discovery : Map.of();
+  }
+
+  /** Returns a member of the status that the client library does not read. */
+  static @Nullable Object member(ClusterView view, String name) {
     try (JsonParser json = JsonFactories.LOCAL.createParser(view.json())) {
       json.nextToken();
-      return JsonValues.readObject(json).get("discovery") instanceof Map<?, ?> discovery
-          ? discovery
-          : Map.of();
+      return JsonValues.readObject(json).get(name);
     } catch (IOException e) {
       throw new UncheckedIOException("the client has parsed this text before", e);
     }

@@ -161,6 +161,7 @@ final class StatusTable {
           viewsOf(client, view.nodes().stream().filter(node -> "HEALTHY".equals(node.status()))));
       StorageLines.print(views, best, wantsRemedy, out);
       printExpiringCertificates(views, out);
+      NearLimits.print(views, out);
     }
   }
 

@@ -54,13 +54,16 @@ final class ClusterController {
   private final TailStreams tails;
   private final Appends defaults;
   private final CertificateExpiry expiry;
+  private final LimitMetrics limits;
 
   ClusterController(
       Node node,
       JsonMapper mapper,
       TailStreams tails,
       HttpSettings settings,
-      CertificateExpiry expiry) {
+      CertificateExpiry expiry,
+      LimitMetrics limits) {
+    this.limits = limits;
     this.expiry = expiry;
     this.defaults = settings.appends();
     this.node = node;
@@ -75,7 +78,7 @@ final class ClusterController {
     node.cluster(
         view ->
             pending.answer(
-                () -> HttpResponse.ok(ClusterDocument.of(view, defaults, node, expiry))));
+                () -> HttpResponse.ok(ClusterDocument.of(view, defaults, node, expiry, limits))));
     return pending.response();
   }
 
@@ -88,7 +91,7 @@ final class ClusterController {
   HttpResponse<?> events(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
     return tails.events(
-        new ClusterEvents(node, defaults, expiry, mapper), ClientConnection.of(request));
+        new ClusterEvents(node, defaults, expiry, limits, mapper), ClientConnection.of(request));
   }
 
   /** Compares the logs of all nodes with the master's log. */

@@ -65,6 +65,7 @@ record ClusterDocument(
     @Nullable Streams streams,
     @Nullable Compaction compaction,
     @Nullable ExpiringCertificate expiringCertificate,
+    @Nullable List<LimitMetrics.Near> nearLimits,
     List<Condition> conditions,
     @Nullable Long clockOffsetMs,
     @Nullable List<ClusterView.Dropped> droppedSecondaries,
@@ -285,7 +286,11 @@ record ClusterDocument(
 
   /** Converts a view of the cluster. */
   static ClusterDocument of(
-      ClusterView view, Appends defaults, Node node, CertificateExpiry expiry) {
+      ClusterView view,
+      Appends defaults,
+      Node node,
+      CertificateExpiry expiry,
+      LimitMetrics limits) {
     List<Equivocation> evidence = node.evidence();
     long clockOffset = node.clockOffsetMillis();
     List<ClusterView.Dropped> dropped = node.droppedSecondaries();
@@ -314,6 +319,7 @@ record ClusterDocument(
         Streams.of(node.streams().stats()),
         Compaction.of(node.compaction()),
         expiry.expiring(),
+        limits.near(),
         view.conditions(),
         Math.abs(clockOffset) > SlewedClock.TOLERANCE_MILLIS ? clockOffset : null,
         dropped.isEmpty() ? null : dropped,

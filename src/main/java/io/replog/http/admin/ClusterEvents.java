@@ -24,11 +24,18 @@ final class ClusterEvents implements ChunkSource {
   private final Node node;
   private final Appends defaults;
   private final CertificateExpiry expiry;
+  private final LimitMetrics limits;
   private final JsonMapper mapper;
   private final AtomicBoolean changed = new AtomicBoolean(true);
   private @Nullable Cancellable changes;
 
-  ClusterEvents(Node node, Appends defaults, CertificateExpiry expiry, JsonMapper mapper) {
+  ClusterEvents(
+      Node node,
+      Appends defaults,
+      CertificateExpiry expiry,
+      LimitMetrics limits,
+      JsonMapper mapper) {
+    this.limits = limits;
     this.expiry = expiry;
     this.node = node;
     this.defaults = defaults;
@@ -53,7 +60,8 @@ final class ClusterEvents implements ChunkSource {
     ByteArrayOutputStream event = new ByteArrayOutputStream(1024);
     event.writeBytes(DATA);
     event.writeBytes(
-        mapper.writeValueAsBytes(ClusterDocument.of(node.cluster(), defaults, node, expiry)));
+        mapper.writeValueAsBytes(
+            ClusterDocument.of(node.cluster(), defaults, node, expiry, limits)));
     event.writeBytes(END);
     return event.toByteArray();
   }

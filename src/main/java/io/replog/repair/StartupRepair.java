@@ -63,7 +63,9 @@ public final class StartupRepair {
         throw damage;
       }
     }
-    return opener.apply(chosen);
+    DataDirectory repaired = opener.apply(chosen);
+    repaired.log().sealedSegments().recordRepairAtStart();
+    return repaired;
   }
 
   /** A node with the only copy would acknowledge appends, and then stop for good. */

@@ -122,6 +122,7 @@ class LogRepairIT {
     secondary.start();
     cluster.awaitWhole();
     assertThat(secondary.process().output()).contains("damage repaired");
+    assertThat(meters(secondary)).contains("replog_damage_found_total 1.0");
     cluster.assertEqualLogs();
   }
 

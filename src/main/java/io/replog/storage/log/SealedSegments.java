@@ -77,6 +77,12 @@ public final class SealedSegments {
     return new Statistics(bytes.get(), lastRoundMillis, damaged.get(), repaired.get());
   }
 
+  /** Counts damage that the start has repaired before it opened this log. */
+  public void recordRepairAtStart() {
+    damaged.incrementAndGet();
+    repaired.incrementAndGet();
+  }
+
   /** Records that a pass over all segments has ended. */
   public void recordRound(long nowMillis) {
     lastRoundMillis = nowMillis;

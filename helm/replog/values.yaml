@@ -326,6 +326,8 @@ metrics:
     enabled: false
     # -- Labels with which Prometheus selects the object
     labels: {}
+    # -- URL of a directory in which `docs/` of replog can be browsed. With it, each alert has the annotation `runbook_url`
+    runbookBaseUrl: ""
   grafanaDashboard:
     # -- Create a ConfigMap with the Grafana dashboard
     enabled: false

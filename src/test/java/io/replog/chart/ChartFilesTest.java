@@ -68,10 +68,13 @@ class ChartFilesTest {
         Stream.of(rule.substring(rule.indexOf("  groups:")).split("(?m)^(?=        - alert:)"))
             .filter(part -> !part.contains("expr: kube"))
             .collect(joining())
+            .replaceAll("(?m)^(.*kube.*| +(namespace|release): .*)\n", "")
+            .replaceAll("\\{\\{ .labels.(deployment|persistentvolumeclaim) }}", "")
             .replaceAll("(?m)^  ", "")
             .replaceAll("namespace=\"[^\"]*\",pod=~\"[^\"]*\",?", "")
             .replace("{}", "")
             .replace("by (namespace)", "by (job)")
+            .replace("by (pod", "by (job, instance")
             .replace("on (pod)", "on (instance)")
             .replace("on (pod, instance)", "on (instance)")
             .replace("$labels.pod", "$labels.instance");

@@ -27,6 +27,19 @@ class MonitoringTest {
   private static final Pattern LABEL = Pattern.compile("\\b([a-z_]+)=~?\"");
   private static final Pattern GROUPED = Pattern.compile("\\bby \\(([a-z_, ]+)\\)");
 
+  /** The labels of Prometheus, of Kubernetes and of the JVM. */
+  private static final Set<String> OTHER_LABELS =
+      Set.of(
+          "le",
+          "instance",
+          "namespace",
+          "pod",
+          "container",
+          "deployment",
+          "statefulset",
+          "persistentvolumeclaim",
+          "area");
+
   private static final Set<String> METERS =
       constants().stream()
           .filter(name -> name.startsWith("replog."))
@@ -62,25 +75,46 @@ class MonitoringTest {
   }
 
   @Test
-  void everyAlertLinksToASectionOfTheOperationsGuide() throws IOException {
-    List<String> headings =
-        Files.readString(Path.of("docs", "operations.md"), UTF_8)
-            .lines()
-            .filter(line -> line.startsWith("#"))
-            .map(line -> line.replaceFirst("#+ ", "").toLowerCase(Locale.ROOT))
-            .map(line -> line.replaceAll("[^a-z0-9 -]", "").replace(' ', '-'))
-            .toList();
+  void everyAlertLinksToASectionOfTheManual() throws IOException {
     assertThat(alerts())
         .allSatisfy(
             alert -> {
               String runbook = alert.text("annotations.runbook");
-              assertThat(runbook).startsWith("docs/operations.md#");
-              assertThat(headings).contains(runbook.substring(runbook.indexOf('#') + 1));
+              String[] target = runbook.split("#", 2);
+              assertThat(target[0]).matches("docs/(operate|use)/[a-z-]+\\.md");
+              assertThat(headings(Path.of(target[0]))).contains(target[1]);
+              assertThat(alert.has("annotations.runbook_url")).isFalse();
               assertThat(alert.text("annotations.summary")).isNotBlank();
               assertThat(alert.text("labels.severity")).isIn("critical", "warning");
             });
     String operations = Files.readString(Path.of("docs/operate/monitoring.md"), UTF_8);
     assertThat(alerts()).allSatisfy(alert -> assertThat(operations).contains(alert.text("alert")));
+  }
+
+  private static List<String> headings(Path page) throws IOException {
+    return Files.readString(page, UTF_8)
+        .lines()
+        .filter(line -> line.startsWith("#"))
+        .map(line -> line.replaceFirst("#+ ", "").toLowerCase(Locale.ROOT))
+        .map(line -> line.replaceAll("[^a-z0-9 -]", "").replace(' ', '-'))
+        .toList();
+  }
+
+  @Test
+  void everyAlertHasItsNamespaceItsReleaseAndTheUrlOfItsRunbook() {
+    Map<String, String> values =
+        Map.of(
+            "metrics.prometheusRule.enabled", "true",
+            "metrics.prometheusRule.runbookBaseUrl", "https://git.example/replog/");
+    Manifest rule = Chart.one(Chart.objects(values), "PrometheusRule", "replog");
+    assertThat(rule.parts("spec.groups").getFirst().parts("rules"))
+        .allSatisfy(
+            alert -> {
+              assertThat(alert.text("labels.namespace")).isEqualTo(Chart.NAMESPACE);
+              assertThat(alert.text("labels.release")).isEqualTo("replog");
+              assertThat(alert.text("annotations.runbook_url"))
+                  .isEqualTo("https://git.example/replog/" + alert.text("annotations.runbook"));
+            });
   }
 
   @Test
@@ -94,6 +128,11 @@ class MonitoringTest {
     for (Manifest panel : dashboard.parts("panels")) {
       for (Manifest target : panel.parts("targets")) {
         assertKnown(target.text("expr"), panel.text("title"));
+        assertThat(target.text("expr"))
+            .as("every selector names the release, and machines without pods stay apart")
+            .doesNotContainPattern(
+                "\\{(?!namespace=\"\\$namespace\",pod=~\"\\(\\$\\{release})[a-z]+=")
+            .doesNotContain("by (pod)");
       }
     }
   }
@@ -125,13 +164,13 @@ class MonitoringTest {
         .matcher(expression)
         .results()
         .map(found -> found.group(1))
-        .filter(label -> !Set.of("namespace", "pod").contains(label))
+        .filter(label -> !OTHER_LABELS.contains(label))
         .forEach(label -> assertThat(LABELS).as(where).contains(label));
     GROUPED
         .matcher(expression)
         .results()
         .flatMap(found -> Arrays.stream(found.group(1).split(", *", -1)))
-        .filter(label -> !Set.of("namespace", "pod", "le").contains(label))
+        .filter(label -> !OTHER_LABELS.contains(label))
         .forEach(label -> assertThat(LABELS).as(where).contains(label));
   }
 

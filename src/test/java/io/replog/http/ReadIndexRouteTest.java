@@ -8,11 +8,14 @@ import com.sun.net.httpserver.HttpServer;
 import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.stream.StreamSettings;
+import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
+import io.replog.node.api.MasterApi.ReadPermit;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -45,6 +48,53 @@ class ReadIndexRouteTest {
     }
     api.node.permit = new MasterApi.NotMaster(null);
     assertThat(api.post("/read-index", "{}").problem()).isEqualTo("not-master");
+  }
+
+  /** Only the framework takes a media type with a parameter. */
+  @Test
+  void theShortWayAnswersLikeTheFramework() {
+    streams.create("s", "text/plain");
+    for (String body : List.of("{\"committed\":1}", "{}", "", "{", "[]", "{\"x\":1}", "{}{}")) {
+      assertSameAnswers(body);
+    }
+    for (ReadPermit refusal :
+        List.of(
+            new ReadPermit.NoQuorum(2, 1),
+            new ReadPermit.Overloaded(),
+            new MasterApi.NotMaster(null))) {
+      api.node.permit = refusal;
+      assertThat(assertSameAnswers("{}")).isIn(421, 503);
+    }
+  }
+
+  private int assertSameAnswers(String body) {
+    byte[] bytes = body.getBytes(UTF_8);
+    Api.Answer direct = api.post("/read-index", "application/json", bytes);
+    Api.Answer routed = api.post("/read-index", "application/json;charset=utf-8", bytes);
+    assertThat(direct.status()).as(body).isEqualTo(routed.status());
+    assertThat(direct.body()).isEqualTo(routed.body());
+    for (String header : List.of("Content-Type", "Cache-Control", "Retry-After", "Connection")) {
+      assertThat(direct.response().headers().allValues(header))
+          .as("%s for %s", header, body)
+          .isEqualTo(routed.response().headers().allValues(header));
+    }
+    return direct.status();
+  }
+
+  @Test
+  void theShortWayKeepsItsConnectionAndTheOrderOfItsResponses() throws IOException {
+    String request =
+        "POST /read-index HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+            + "Content-Length: 2\r\n\r\n";
+    try (Socket socket = api.connect()) {
+      socket
+          .getOutputStream()
+          .write((request + "{}" + request + "[]" + request + "{}").getBytes(UTF_8));
+      assertThat(Api.answers(socket, 3))
+          .map(answer -> answer.substring(0, 12))
+          .containsExactly("HTTP/1.1 200", "HTTP/1.1 400", "HTTP/1.1 200");
+    }
+    await().until(() -> api.bean(MemoryBudget.class).usedBytes() == 0);
   }
 
   @ParameterizedTest

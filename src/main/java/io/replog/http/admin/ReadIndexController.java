@@ -1,6 +1,5 @@
 package io.replog.http.admin;
 
-
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.ServerHttpRequest;

@@ -12,6 +12,7 @@ import io.replog.core.ReplicationState;
 import io.replog.core.Seat;
 import io.replog.http.Api.Answer;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.ClusterView.Reachable;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.CompactionApi.GiveUpResult;
 import io.replog.node.api.KeptForecast;
@@ -62,6 +63,29 @@ class ClusterTest {
   void reset() {
     node.view = FakeNode.view(NodeRole.MASTER, SECONDARIES);
     node.report = null;
+  }
+
+  @Test
+  void aSilentMasterIsOmittedOnlyIfItsPodIsKnownToBeGone() {
+    Map<String, String> pods = Map.of("master-0", "a", "crashed", "b");
+
+    assertThat(listedMasters(Reachable.UP, pods)).containsExactly("crashed", "starting");
+    assertThat(node.view.masters()).hasSize(3);
+    assertThat(listedMasters(Reachable.DOWN, pods)).contains("deleted");
+    assertThat(listedMasters(Reachable.UP, Map.of())).contains("deleted");
+  }
+
+  private List<String> listedMasters(Reachable kubernetes, Map<String, String> pods) {
+    node.view =
+        node.view.with(
+            new ClusterView.Discovery("kubernetes", kubernetes, 0L, null, null, pods),
+            List.of(
+                new ClusterView.Master("crashed", "http://b", NodeStatus.UNHEALTHY, 60_000L),
+                new ClusterView.Master("deleted", "http://c", NodeStatus.UNHEALTHY, 60_000L),
+                new ClusterView.Master("starting", "http://d", NodeStatus.HEALTHY, 10L)));
+    return Api.list(api.get("/cluster").json().get("masters")).stream()
+        .map(master -> String.valueOf(((Map<?, ?>) master).get("node")))
+        .toList();
   }
 
   @Test

@@ -294,6 +294,8 @@ record ClusterDocument(
     List<Equivocation> evidence = node.evidence();
     long clockOffset = node.clockOffsetMillis();
     List<ClusterView.Dropped> dropped = node.droppedSecondaries();
+    List<ClusterView.Master> masters =
+        view.masters().stream().filter(master -> !isGone(master, view)).toList();
     return new ClusterDocument(
         view.clusterId(),
         view.node(),
@@ -311,7 +313,7 @@ record ClusterDocument(
         view.deduplication(),
         Defaults.of(defaults),
         view.role() == NodeRole.SECONDARY ? null : secondaries(view),
-        view.masters().isEmpty() ? null : view.masters(),
+        masters.isEmpty() ? null : masters,
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
         atRisk(view.lossForecast()),
@@ -324,6 +326,19 @@ record ClusterDocument(
         Math.abs(clockOffset) > SlewedClock.TOLERANCE_MILLIS ? clockOffset : null,
         dropped.isEmpty() ? null : dropped,
         Storage.of(node.storage()));
+  }
+
+  /**
+   * Returns whether a master is silent, and Kubernetes has no pod for it. That concerns only this
+   * document: the node may still run, so TTLs and erasures go on waiting for it.
+   */
+  private static boolean isGone(ClusterView.Master master, ClusterView view) {
+    ClusterView.Discovery discovery = view.discovery();
+    return master.status() != NodeStatus.HEALTHY
+        && discovery != null
+        && discovery.status() == ClusterView.Reachable.UP
+        && discovery.machines().containsKey(view.node())
+        && !discovery.machines().containsKey(master.node());
   }
 
   private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast) {

@@ -86,7 +86,7 @@ async function follow(one) {
   }
 }
 
-/** Groups the events by node. */
+/** Groups the events by node. The master comes first, and secondary-2 before secondary-10. */
 function lanes(record) {
   const byNode = new Map(record.copies.map((copy) => [copy.node, { copy, events: [] }]));
   for (const event of record.timeline) {
@@ -94,7 +94,8 @@ function lanes(record) {
     if (!byNode.has(event.node)) byNode.set(event.node, { copy: null, events: [] });
     byNode.get(event.node).events.push(event);
   }
-  return byNode;
+  const [master, ...others] = byNode;
+  return new Map([master, ...others.sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))].filter(Boolean));
 }
 
 const isLost = (one) => one.lost || one.attempt?.rolledBack;

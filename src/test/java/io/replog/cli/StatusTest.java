@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.replog.client.StubNode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -425,6 +427,27 @@ class StatusTest {
                 + " stop.",
             "If secondary-1 or secondary-2 were lost now, no entry would be lost, and appends with"
                 + " w=majority would go on.");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, any one node", "true, any one of the other nodes"})
+  void statusOrdersManyNodesByNumberAndDoesNotListTheHarmless(boolean needsMaster, String any) {
+    String risk = "{\"without\":[\"%s\"],\"lost\":[],\"answered\":0,\"readOnly\":%b}";
+    List<String> ids = IntStream.range(0, 12).mapToObj(i -> "s-" + i).toList();
+    List<String> asText = ids.stream().sorted().toList();
+    node.answers(
+        200,
+        JSON,
+        "{\"node\":\"m\",\"role\":\"MASTER\",\"nodes\":%s,\"atRisk\":[%s,%s]}"
+            .formatted(
+                asText.stream().map(id -> "{\"node\":\"" + id + "\"}").toList(),
+                risk.formatted("m", needsMaster),
+                String.join(",", asText.stream().map(id -> risk.formatted(id, false)).toList())));
+    assertThat(replog("status")).isZero();
+    List<String> lines = out.toString().lines().toList();
+    assertThat(lines.subList(4, 16)).map(row -> row.split(" ", -1)[0]).isEqualTo(ids);
+    assertThat(lines).hasSize(needsMaster ? 18 : 17);
+    assertThat(lines.getLast()).startsWith("If " + any + " were lost now, no entry would be lost");
   }
 
   @Test

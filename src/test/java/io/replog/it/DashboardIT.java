@@ -172,6 +172,22 @@ class DashboardIT {
   }
 
   @Test
+  void theTimelineOrdersTheNodesByNumber() {
+    page.route(
+        Pattern.compile("/messages/\\d+$"),
+        route -> {
+          String entry = route.fetch().text();
+          String renamed =
+              entry.replace("secondary-1", "secondary-2").replace("secondary-0", "secondary-10");
+          route.fulfill(
+              new Route.FulfillOptions().setContentType("application/json").setBody(renamed));
+        });
+    page.locator("#example").click();
+    assertThat(page.locator(".lane-name"))
+        .hasText(new String[] {"master-0", "secondary-2", "secondary-10"});
+  }
+
+  @Test
   void aLogThatWasNotReadYetIsNotCalledEmpty() {
     page.route("**/messages?*", route -> {}); // never answered
     page.reload();

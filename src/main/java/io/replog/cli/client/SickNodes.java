@@ -12,7 +12,9 @@ import java.util.TreeSet;
 /** The conditions that {@code replog status} has found, with their remedies. */
 final class SickNodes {
   private final Set<Condition> conditions =
-      new TreeSet<>(Comparator.comparing(Condition::node).thenComparing(Condition::condition));
+      new TreeSet<>(
+          Comparator.comparing(Condition::node, NodeNames.ORDER)
+              .thenComparing(Condition::condition));
 
   SickNodes(List<ClusterView> views) {
     views.forEach(view -> conditions.addAll(view.conditions()));

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StatusTable {
   private static final long TAKEOVER_NANOS = 1_500_000_000;
+  private static final int MAX_HARMLESS_NAMES = 3;
 
   private StatusTable() {}
 
@@ -92,10 +93,13 @@ final class StatusTable {
           "-",
           or(active.url()));
     }
-    for (ClusterView.NodeView master : view.masters()) {
+    for (ClusterView.NodeView master :
+        NodeNames.sorted(view.masters(), ClusterView.NodeView::node)) {
       masterRow(view, master, standbyLag(master.node(), best), masters, sick, table);
     }
-    for (ClusterView.NodeView other : view.nodes()) {
+    List<ClusterView.NodeView> secondaries =
+        NodeNames.sorted(view.nodes(), ClusterView.NodeView::node);
+    for (ClusterView.NodeView other : secondaries) {
       if (!other.node().equals(view.node())) {
         boolean known = other.lastContactMs() != null;
         table.row(
@@ -127,8 +131,8 @@ final class StatusTable {
           TerminalWriter.escapeLine(
               out, "%s accepts no appends: %s.".formatted(view.node(), view.modeDetail())));
     }
-    view.nodes().forEach(node -> printCatchUp(node, view.lastSequence(), out));
-    view.nodes().stream()
+    secondaries.forEach(node -> printCatchUp(node, view.lastSequence(), out));
+    secondaries.stream()
         .filter(node -> "LEAVING".equals(node.state()))
         .forEach(
             node ->
@@ -149,7 +153,7 @@ final class StatusTable {
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
     printStreams(StreamsStatus.of(best), out);
     printCompaction(CompactionStatus.of(best), out);
-    Map<String, LowDisk> lowDisks = new TreeMap<>();
+    Map<String, LowDisk> lowDisks = new TreeMap<>(NodeNames.ORDER);
     answers.stream()
         .flatMap(one -> StreamsStatus.lowDisks(one).stream())
         .forEach(disk -> lowDisks.put(disk.node(), disk));
@@ -166,7 +170,7 @@ final class StatusTable {
   }
 
   private static void printDropped(List<ClusterView> views, PrintWriter out) {
-    Map<String, Set<String>> listedBy = new TreeMap<>();
+    Map<String, Set<String>> listedBy = new TreeMap<>(NodeNames.ORDER);
     for (ClusterView view : views) {
       for (ClusterView.NodeView dropped : view.droppedSecondaries()) {
         String secondary = "%s at %s".formatted(dropped.node(), or(dropped.url()));
@@ -184,7 +188,7 @@ final class StatusTable {
   }
 
   private static void printExpiringCertificates(List<ClusterView> views, PrintWriter out) {
-    Map<String, String> lines = new TreeMap<>();
+    Map<String, String> lines = new TreeMap<>(NodeNames.ORDER);
     for (ClusterView view : views) {
       ClusterView.ExpiringCertificate certificate = view.expiringCertificate();
       if (certificate != null) {
@@ -388,19 +392,35 @@ final class StatusTable {
     return view.epoch() == null ? 0 : view.epoch();
   }
 
-  /** Prints one line for all nodes whose loss would cost the same. */
+  /**
+   * Prints one line for all nodes whose loss would cost the same. If many would cost nothing, their
+   * line comes last, and names none of them.
+   */
   private static void printAtRisk(List<AtRisk> atRisk, PrintWriter out) {
+    List<AtRisk> harmless = atRisk.stream().filter(StatusTable::isHarmless).toList();
+    boolean hasManyHarmless = harmless.size() > MAX_HARMLESS_NAMES;
     Map<String, List<String>> nodes = new LinkedHashMap<>();
     for (AtRisk one : atRisk) {
+      if (hasManyHarmless && isHarmless(one)) {
+        continue;
+      }
       nodes
           .computeIfAbsent(AtRiskCommand.outcome(one), outcome -> new ArrayList<>())
           .addAll(one.without());
     }
     nodes.forEach(
-        (outcome, same) ->
-            out.println(
-                TerminalWriter.escapeLine(
-                    out, AtRiskCommand.sentence(String.join(" or ", same), outcome))));
+        (outcome, same) -> {
+          String names = String.join(" or ", NodeNames.sorted(same, id -> id));
+          out.println(TerminalWriter.escapeLine(out, AtRiskCommand.sentence(names, outcome)));
+        });
+    if (hasManyHarmless) {
+      String any = nodes.isEmpty() ? "any one node" : "any one of the other nodes";
+      out.println(AtRiskCommand.sentence(any, AtRiskCommand.outcome(harmless.getFirst())));
+    }
+  }
+
+  private static boolean isHarmless(AtRisk loss) {
+    return loss.lost().isEmpty() && !loss.readOnly();
   }
 
   /** Prints a progress bar if the secondary is catching up. */

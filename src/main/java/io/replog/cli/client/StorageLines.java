@@ -32,7 +32,7 @@ final class StorageLines {
    */
   static void print(
       List<ClusterView> views, ClusterView best, boolean wantsRemedy, PrintWriter out) {
-    Map<String, StorageStatus> disks = new TreeMap<>();
+    Map<String, StorageStatus> disks = new TreeMap<>(NodeNames.ORDER);
     for (ClusterView view : views) {
       StorageStatus disk = StorageStatus.of(view);
       if (disk != null) {

@@ -14,6 +14,8 @@ import io.replog.replication.PeerMessage.ToSecondary;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * confirmed in a later heartbeat round that this master still leads. Reads of one turn share one
  * round.
  *
- * <p>A round asks only the secondaries that were the quickest to form a quorum, and the others if
- * those are late. The choice saves messages, and has no part in what confirms a read.
+ * <p>A round asks only the secondaries that were the quickest to form a quorum, and the other
+ * voters if those are late. The choice saves messages, and has no part in what confirms a read.
  *
  * <p>On the node's thread only.
  */
@@ -42,14 +44,24 @@ final class LinearizableReads {
   /** All secondaries are asked when a read has waited for one to two times this long. */
   private static final Duration PATIENCE = Duration.ofMillis(2);
 
+  /**
+   * @param asker the store whose request counts as its answer to the round, or null
+   */
   private record Waiting(
-      long round, long committedSequence, long deadlineNanos, Consumer<ReadPermit> onResult) {}
+      long round,
+      long committedSequence,
+      long deadlineNanos,
+      @Nullable UUID asker,
+      Consumer<ReadPermit> onResult) {}
 
   private final MasterContext context;
   private final Replicators replicators;
   private final Supplier<Heartbeat> nextHeartbeat;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private boolean roundScheduled;
+
+  /** The asker of all reads of the scheduled round; null if they have none in common. */
+  private @Nullable UUID soleAsker;
 
   /** The secondaries to ask up to {@link #lastRoundOfChoice}; empty to ask all. */
   private List<SecondaryReplicator> quickest = List.of();
@@ -68,6 +80,10 @@ final class LinearizableReads {
   }
 
   void requestReadIndex(Consumer<ReadPermit> onResult) {
+    await(null, onResult);
+  }
+
+  private void await(@Nullable UUID asker, Consumer<ReadPermit> onResult) {
     long deadline = context.loop().nanoTime() + context.config().detection().unhealthy().toNanos();
     if (waiting.size() >= context.config().appends().maxWaiting()) {
       onResult.accept(new ReadPermit.Overloaded());
@@ -78,7 +94,9 @@ final class LinearizableReads {
             context.heartbeatRound() + 1,
             context.localLog().committedSequence(),
             deadline,
+            asker,
             onResult));
+    soleAsker = !roundScheduled || Objects.equals(asker, soleAsker) ? asker : null;
     if (!roundScheduled) {
       roundScheduled = true;
       context.loop().atEndOfTurn(this::startRound);
@@ -88,7 +106,7 @@ final class LinearizableReads {
   /**
    * Answers a secondary whose log is a prefix of this master's. Its request is younger than its
    * reads, and so confirms this master like an acknowledgement. If that store alone is a write
-   * quorum, the reads need no heartbeat round.
+   * quorum, the reads need no heartbeat round. Otherwise they need one answer fewer.
    *
    * <p>Without a response, the secondary asks over HTTP, and learns the reason there.
    */
@@ -111,7 +129,7 @@ final class LinearizableReads {
     if (context.state().membership().writeQuorum(request.store()::equals)) {
       respond.accept(new ReadPermit.Granted(context.localLog().committedSequence()));
     } else {
-      requestReadIndex(respond);
+      await(request.store(), respond);
     }
   }
 
@@ -125,13 +143,33 @@ final class LinearizableReads {
     if (heartbeat.round() > lastRoundOfChoice) {
       quickest = List.of();
     }
-    for (SecondaryReplicator replicator : quickest.isEmpty() ? replicators : quickest) {
+    for (SecondaryReplicator replicator : quickest.isEmpty() ? voters() : neededOfQuickest()) {
       if (heartbeat.round() - replicator.storeAcks().round() <= MAX_UNACKNOWLEDGED_ROUNDS) {
         replicator.heartbeat(heartbeat);
       }
     }
     acknowledged();
     watchQuickest();
+  }
+
+  private List<SecondaryReplicator> voters() {
+    return replicators.stream()
+        .filter(one -> context.state().membership().votes(one.store()))
+        .toList();
+  }
+
+  /** Leaves out one secondary if the asker can take its place in the quorum. */
+  private List<SecondaryReplicator> neededOfQuickest() {
+    UUID asker = soleAsker;
+    if (asker != null) {
+      for (SecondaryReplicator spared : quickest) {
+        var rest = quickest.stream().filter(one -> !one.equals(spared)).toList();
+        if (replicators.isWriteQuorum(one -> rest.contains(one) || asker.equals(one.store()))) {
+          return rest;
+        }
+      }
+    }
+    return quickest;
   }
 
   /** One timer serves many rounds, because most reads take far less than the patience. */
@@ -160,19 +198,23 @@ final class LinearizableReads {
 
   /** Called after an acknowledgement. Grants the reads whose round is confirmed. */
   void acknowledged() {
-    while (!waiting.isEmpty() && confirmed(waiting.getFirst().round())) {
+    while (!waiting.isEmpty() && confirmed(waiting.getFirst())) {
       Waiting read = waiting.removeFirst();
       if (read.round() > lastRoundOfChoice) {
-        choose(replicators.stream().filter(r -> r.storeAcks().round() >= read.round()).toList());
+        choose(voters().stream().filter(one -> hasAnswered(one, read)).toList());
       }
       read.onResult().accept(new ReadPermit.Granted(read.committedSequence()));
     }
   }
 
-  private boolean confirmed(long wantedRound) {
-    return wantedRound <= context.heartbeatRound()
-        && replicators.isWriteQuorum(
-            one -> one.isStreaming() && one.storeAcks().round() >= wantedRound);
+  private boolean confirmed(Waiting read) {
+    return read.round() <= context.heartbeatRound()
+        && replicators.isWriteQuorum(one -> one.isStreaming() && hasAnswered(one, read));
+  }
+
+  private static boolean hasAnswered(SecondaryReplicator one, Waiting read) {
+    UUID asker = read.asker();
+    return one.storeAcks().round() >= read.round() || (asker != null && asker.equals(one.store()));
   }
 
   /** Called once per heartbeat interval. Refuses reads that have waited too long for a quorum. */

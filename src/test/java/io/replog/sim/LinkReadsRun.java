@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run in which reads on the secondaries follow appends closely. First the network repeats and
- * reorders messages. Then it cuts the master and one secondary off, so that a standby may take
- * over. A confirmed read must show all that any node had committed before the read began.
+ * A run in which reads on the secondaries and the standby follow appends closely. First the network
+ * repeats and reorders messages. Then it cuts the master and one secondary off, so that a standby
+ * may take over. A confirmed read must show all that any node had committed before the read began.
  */
 final class LinkReadsRun {
   /** Stands for a profile in {@link Mutation#LIST}. */
@@ -18,6 +18,9 @@ final class LinkReadsRun {
 
   private static final NetworkConditions DISORDER =
       new NetworkConditions(50_000, 2_000_000, 0.01, 0.2, 0.2, 30_000_000);
+
+  /** So many reads make a standby ask again before it has a reply. */
+  private static final int CROWD = 16;
 
   private final SplittableRandom random;
   private final Scenario scenario;
@@ -38,7 +41,8 @@ final class LinkReadsRun {
     try {
       scenario.start();
       scenario.keepAppending(Duration.ofMillis(20));
-      scenario.cluster().secondaries().forEach(this::keepReading);
+      scenario.cluster().secondaries().forEach(node -> keepReading(node, 1));
+      keepReading(scenario.node("master-1"), CROWD);
       scenario.cluster().network().setConditions(DISORDER);
       scenario.pass(Duration.ofSeconds(2));
       scenario.cluster().network().heal();
@@ -52,26 +56,28 @@ final class LinkReadsRun {
     }
   }
 
-  /** Returns the number of confirmed reads. */
+  /** Returns the number of reads that the secondaries have confirmed. */
   int confirmed() {
     return confirmed;
   }
 
-  private void keepReading(SimNode node) {
+  private void keepReading(SimNode node, int readers) {
     scenario.cluster().nodes().forEach(any -> committed = Math.max(committed, any.committed()));
     long newest = committed;
     Consumer<View> check =
         view -> {
           long applied = view.appliedSequence();
           if (view.doubt() == null) {
-            confirmed++;
+            confirmed += readers == 1 ? 1 : 0;
             if (applied < newest) {
               throw new Violation(
                   "S3", "%s confirms %d, after %d".formatted(node.id(), applied, newest));
             }
           }
         };
-    node.reads().index().confirm(check);
-    scenario.later(Duration.ofNanos(random.nextLong(20_000_000)), () -> keepReading(node));
+    for (int i = 0; i < readers; i++) {
+      node.reads().index().confirm(check);
+    }
+    scenario.later(Duration.ofNanos(random.nextLong(20_000_000)), () -> keepReading(node, readers));
   }
 }

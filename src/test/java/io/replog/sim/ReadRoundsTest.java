@@ -87,6 +87,42 @@ class ReadRoundsTest implements PlantedPortBug {
     assertThat(Collections.frequency(heartbeatsTo, learner.id())).isBetween(1, OTHER_HEARTBEATS);
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, 15, 1", "1, 16, 2", "4, 8, 3", "6, 16, 4"})
+  void aStandbyAsksAgainBeforeTheReplyOnlyForManyReads(int bursts, int reads, int calls) {
+    start(2);
+    scenario.cluster().network().setConditions(FAR);
+    long before = calls();
+    List<View> views = new ArrayList<>();
+    for (int burst = 0; burst <= bursts; burst++) {
+      for (int i = 0; i < (burst == 0 ? 1 : reads); i++) {
+        scenario.node("master-1").reads().index().confirm(views::add);
+      }
+      scenario.pass(Duration.ofMillis(2));
+    }
+    assertThat(views).isEmpty();
+    assertThat(calls() - before).isEqualTo(calls);
+
+    scenario.await("all are answered", () -> views.size() == 1 + bursts * reads);
+    assertThat(views).allMatch(view -> view.doubt() == null);
+  }
+
+  @Test
+  void oneReaderOnAStandbyAsksAtOnceAndOnceForEachRead() {
+    start(2);
+    long before = calls();
+    long beganNanos = scenario.clock().nowNanos();
+    read("master-1", READS);
+    assertThat(calls() - before).isEqualTo(READS);
+    assertThat(Duration.ofNanos(scenario.clock().nowNanos() - beganNanos).dividedBy(READS))
+        .as("four message delays, and the turns of three nodes")
+        .isLessThan(Duration.ofNanos(4 * NEAR.maxNanos()).plusMillis(1));
+  }
+
+  private long calls() {
+    return scenario.cluster().network().calls();
+  }
+
   private void start(int secondaries) {
     scenario = new Scenario(2, secondaries, 7, this);
     scenario.start();

@@ -1,5 +1,6 @@
 package io.replog.node.read;
 
+import io.replog.core.NodeRole;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node;
@@ -18,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Confirms reads on every role (the read index of Raft, section 6.4 of the dissertation). A round
  * gets the committed sequence through {@link MasterContact}, waits until this node has applied it,
- * and shows the table to its reads. One round asks at a time. A read joins the next round, never
- * one that has already asked, so no clock decides what is current.
+ * and shows the table to its reads. A read joins the next round, never one that has already asked,
+ * so no clock decides what is current. The next round waits for the reply to the last one, unless
+ * it is on a standby and has many reads.
  *
  * <p>Any thread may call it. Callbacks run on the node's thread, and must neither block nor throw.
  */
@@ -33,6 +35,11 @@ public final class ReadIndex {
   /** A larger round continues in another task, so that it does not delay heartbeats. */
   private static final int MAX_STEPS_PER_TASK = 512;
 
+  /** So many reads are worth a request of their own. A busy or distant master replies late. */
+  private static final int FULL_ROUND = 16;
+
+  private static final int MAX_ASKING_ROUNDS = 4;
+
   private final Node node;
   private final NodeLoop loop;
   private final MasterContact master;
@@ -44,7 +51,8 @@ public final class ReadIndex {
   private final Set<Round> open = new LinkedHashSet<>();
 
   private Round next = new Round();
-  private boolean isAsking;
+  private int askingRounds;
+  private boolean isAskDue;
   private boolean isSweepDue;
 
   /**
@@ -109,17 +117,27 @@ public final class ReadIndex {
       scheduleSweep();
     }
     next.reads.add(read);
-    if (!isAsking) {
-      isAsking = true;
+    if (!isAskDue && mayAsk()) {
+      isAskDue = true;
       loop.execute(this::ask); // after the other reads of this turn
     }
   }
 
+  /** A secondary's link carries one request at a time, and the master's rounds are short. */
+  private boolean mayAsk() {
+    return askingRounds == 0
+        ? !next.reads.isEmpty()
+        : askingRounds < MAX_ASKING_ROUNDS
+            && next.reads.size() >= FULL_ROUND
+            && node.role() == NodeRole.STANDBY;
+  }
+
   private void ask() {
-    isAsking = !next.reads.isEmpty();
-    if (!isAsking) {
+    isAskDue = false;
+    if (!mayAsk()) {
       return;
     }
+    askingRounds++;
     Round round = next;
     next = new Round();
     round.resets = resets;
@@ -129,6 +147,7 @@ public final class ReadIndex {
             case Index index -> awaitApplied(round, index.sequence());
             case Doubt doubt -> finish(round, doubt);
           }
+          askingRounds--;
           ask();
         });
   }

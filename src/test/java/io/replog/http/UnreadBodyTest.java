@@ -2,9 +2,12 @@ package io.replog.http;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -49,24 +52,29 @@ class UnreadBodyTest {
   }
 
   @Test
-  void aRefusalBeforeAShortBodyKeepsTheConnection() throws IOException {
+  void aRefusalWaitsForAShortBodyAndKeepsTheConnection() throws IOException {
     try (Socket client = api.connect()) {
-      assertThat(refusal(client, "Content-Encoding: br\r\nContent-Length: 1"))
-          .startsWith("HTTP/1.1 415")
-          .doesNotContainIgnoringCase("connection: close");
+      sendHead(client, "Content-Encoding: br\r\nContent-Length: 1");
+      await().during(Duration.ofMillis(200)).until(() -> client.getInputStream().available() == 0);
 
       send(client, "x" + NEXT);
 
-      assertThat(Api.answers(client, 1).getFirst()).startsWith("HTTP/1.1 200");
+      List<String> answers = Api.answers(client, 2);
+      assertThat(answers.getFirst()).startsWith("HTTP/1.1 415");
+      assertThat(answers.getLast()).startsWith("HTTP/1.1 200");
     }
   }
 
   private static String refusal(Socket client, String headers) throws IOException {
+    sendHead(client, headers);
+    return Api.answers(client, 1).getFirst();
+  }
+
+  private static void sendHead(Socket client, String headers) throws IOException {
     send(
         client,
         "POST /messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\n%s\r\n\r\n"
             .formatted(headers));
-    return Api.answers(client, 1).getFirst();
   }
 
   private static void send(Socket client, String text) throws IOException {

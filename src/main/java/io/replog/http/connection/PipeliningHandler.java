@@ -195,7 +195,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       return;
     }
     if (part instanceof HttpResponse head) {
-      if (oldest.equals(receiving) && !oldest.isLast() && !expectsContinue) {
+      if (isAnsweredEarly(oldest)) {
         isClosing |= unreadBody.endsConnection(head);
       }
       // without a status 100, the client may send the body or the next request (RFC 9110, 10.1.1)
@@ -233,6 +233,11 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
         : unanswered.peek() instanceof FrameworkExchange) {
       cutOff();
     }
+  }
+
+  /** Returns whether a response now would overtake its body, on a connection that could go on. */
+  private boolean isAnsweredEarly(Exchange exchange) {
+    return exchange.equals(receiving) && !exchange.isLast() && !expectsContinue;
   }
 
   /** Lists for HTTP/1.0 have neither a length nor chunks. An event stream may end anywhere. */
@@ -293,7 +298,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     }
     isAdvancing = true;
     try {
-      while (!unanswered.isEmpty() && unanswered.getFirst().send()) {
+      while (!unanswered.isEmpty()
+          && !(unreadBody.isShort() && isAnsweredEarly(unanswered.getFirst()))
+          && unanswered.getFirst().send()) {
         // the next response may be ready too
       }
     } catch (RuntimeException failure) {

@@ -12,12 +12,12 @@ import io.netty.handler.codec.http.LastHttpContent;
  * only.
  *
  * <p>A client may give up its upload after a refusal. HAProxy then sends the next request on the
- * same connection, where the node would discard it as the rest of the body. So such a refusal ends
- * the connection. The node still takes the body first, because many clients read nothing before
- * they have sent all of it.
+ * same connection, where the node would discard it as the rest of the body. So a refusal waits for
+ * a short rest, and otherwise ends the connection. The node then still takes the body before it
+ * closes, because many clients read nothing before they have sent all of it.
  */
 final class UnreadBody {
-  /** A client sends so much without a pause, and a new connection would cost an overloaded node. */
+  /** An overloaded node would pay more for a new connection than for so many bytes. */
   private static final long SHORT_BYTES = 64 << 10;
 
   private long missingBytes;
@@ -35,6 +35,11 @@ final class UnreadBody {
               ? Long.MAX_VALUE
               : HttpUtil.getContentLength(head, 0L);
     }
+  }
+
+  /** Returns whether a response should wait for the rest, and so keep the connection. */
+  boolean isShort() {
+    return missingBytes > 0 && missingBytes <= SHORT_BYTES;
   }
 
   /** Returns whether the response to the request whose body arrives must end the connection. */

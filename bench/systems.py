@@ -14,7 +14,8 @@ from harness import HOME, Cluster, java, view
 from turns import Figures
 
 MESSAGE = "########".ljust(100, "x")
-CLIENTS = {"64 clients": 64, "one client": 1, "pipelined": 64, "batches of 64": 16}
+KEYED = "64 clients with keys"
+CLIENTS = {"64 clients": 64, KEYED: 64, "one client": 1, "pipelined": 64, "batches of 64": 16}
 STREAMS = {"1 stream": 1, "10,000 streams": 10_000}
 PRODUCERS = {"Java producer": "messages", "Java producer, stream": "stream"}
 RATE, COST, MEDIAN, SLOW = "appends/s", "core-µs", "median, ms", "99th percentile, ms"
@@ -76,6 +77,8 @@ class Replog(System):
             print(PRODUCERS[load], seconds, file=self.producer.stdin, flush=True)
             return json.loads(self.producer.stdout.readline())
         content: dict[str, object] = {"messages": [MESSAGE] * 64} if load == "batches of 64" else {"message": MESSAGE}
+        if load == KEYED:
+            content["key"] = f"{secrets.token_hex(13)}-########"
         body = json.dumps(content | {"w": "majority"}, separators=(",", ":"))
         return self.drive(clients=CLIENTS[load], depth=16 if load == "pipelined" else 1, seconds=seconds,
                           request=self.http("POST", "/messages", "application/json; charset=utf-8", body),

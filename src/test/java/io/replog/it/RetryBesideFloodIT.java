@@ -43,6 +43,15 @@ class RetryBesideFloodIT {
       // the window has lost the key, or else it would reject another message
       assertThat(next.api().append(Append.of("other").key("k")).expect(201).sequence())
           .isEqualTo(3 + WINDOW);
+      Wait.untilAsserted(
+          "the keys count against their share of the heap",
+          TestNode.TO_START,
+          () ->
+              assertThat(next.api().get("/prometheus").body())
+                  .containsPattern(
+                      "replog_limit_used_ratio\\{limit=\"recent-keys\".*}"
+                          + " (0\\.0+[1-9]|\\d\\.\\d+E-[3-5]\\n"
+                          + ")"));
     } finally {
       old.process().kill();
     }

@@ -12,9 +12,11 @@ import io.replog.http.follow.TailStreams;
 import io.replog.http.forward.Forwarder;
 import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.Permits;
+import io.replog.node.api.KeyMemory;
 import io.replog.node.api.Node;
 import io.replog.observability.Meters;
 import jakarta.inject.Singleton;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
@@ -44,22 +46,27 @@ final class LimitMetrics {
   record Near(String limit, long usedPercent) {}
 
   private final MeterRegistry registry;
-  private final List<Limit> limits;
+  private final List<Limit> limits = new ArrayList<>();
 
   LimitMetrics(
       MeterRegistry registry,
       ConnectionLimit connections,
       TailStreams tails,
       Forwarder forwarder,
-      MemoryBudget memory) {
+      MemoryBudget memory,
+      Node node) {
     this.registry = registry;
-    this.limits =
+    limits.addAll(
         List.of(
             new Limit("connections", connections::usedRatio, connections::evictions),
             new Limit("followers", tails.openStreams()),
             new Limit("forwarded-appends", forwarder.permits(true)),
             new Limit("forwarded-requests", forwarder.permits(false)),
-            new Limit("memory", memory::usedRatio, memory::refusals));
+            new Limit("memory", memory::usedRatio, memory::refusals)));
+    KeyMemory keys = node.recentKeys();
+    if (keys != null) {
+      limits.add(new Limit("recent-keys", keys::usedRatio, keys::evictedKeys));
+    }
   }
 
   @EventListener

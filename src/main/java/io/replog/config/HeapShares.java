@@ -63,10 +63,12 @@ public record HeapShares(long heapBytes) {
 
   /**
    * Returns the limit of the recent idempotency keys: up to a quarter of the heap. They take what
-   * the budget does not use now, and give it back, so they lower no other limit.
+   * the budget does not use now, and give it back, so they lower no other limit. A sixteenth stays
+   * theirs during large uploads, unless all shares together nearly fill the heap.
    */
   public long recentKeys(long usedBytes, long usedOfBudget) {
-    return Math.clamp(spare(usedBytes) - readCache(usedBytes) - usedOfBudget, 0, heapBytes / 4);
+    long least = Math.clamp((heapBytes - total(usedBytes)) / 2, 0, heapBytes / 16);
+    return Math.clamp(spare(usedBytes) - readCache(usedBytes) - usedOfBudget, least, heapBytes / 4);
   }
 
   /** Returns the sum of all shares. The argument is that of {@link #budget}. */

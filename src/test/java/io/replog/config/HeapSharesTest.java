@@ -46,14 +46,16 @@ class HeapSharesTest {
 
   @ParameterizedTest
   @ValueSource(longs = {187, 256, 374, 1024})
-  void recentKeysTakeOnlyWhatTheOthersLeaveOfTwoThirds(long mib) {
+  void recentKeysFitTheHeapAndLeaveMostOfItsFreeThird(long mib) {
     HeapShares shares = new HeapShares(mib * MIB);
     for (long used = 0; used <= shares.heapBytes(); used += MIB) {
       long withoutBudget = shares.total(used) - shares.budget(used);
       for (long ofBudget : new long[] {0, shares.budget(used) / 2, shares.budget(used)}) {
         long others = withoutBudget + ofBudget;
+        long heap = shares.heapBytes();
         assertThat(others + shares.recentKeys(used, ofBudget))
-            .isLessThanOrEqualTo(Math.max(others, shares.heapBytes() - shares.heapBytes() / 3));
+            .isLessThanOrEqualTo(Math.max(others + heap / 16, heap - heap / 3))
+            .isLessThanOrEqualTo(Math.max(others, heap));
       }
     }
   }
@@ -64,8 +66,11 @@ class HeapSharesTest {
     long bytesOfOneASecond = 76 * 120;
     long someClients = 1000L * HeapShares.CONNECTION_BYTES;
     assertThat(CHART.recentKeys(someClients, 20 * MIB)).isGreaterThan(10_000 * bytesOfOneASecond);
-    assertThat(CHART.recentKeys(CHART.table() + someClients, 2 * MIB))
-        .isGreaterThan(2500 * bytesOfOneASecond);
+    long most = CHART.table() + connections(CHART, 1024 * MIB, false);
+    for (long used = 0; used <= most; used += MIB) {
+      assertThat(CHART.recentKeys(used, CHART.budget(used)))
+          .isGreaterThan(2500 * bytesOfOneASecond);
+    }
   }
 
   @Test

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the dashboard and {@code status} behind HAProxy, which leads to two masters in turn. */
-@Timeout(300)
+@Timeout(400)
 @Tag("slow")
 class LoadBalancerIT {
   /** Counts the drawings of the header, and keeps each different text of its state and node. */

@@ -50,6 +50,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
   private final GossipLinks gossipLinks;
   private volatile ClusterView view;
   private volatile boolean ready;
+  private volatile boolean removed;
   private volatile boolean wantsRegistration = true;
   private boolean missingMasterLogged;
 
@@ -138,6 +139,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
   private void updateView() {
     ClusterView now = role.view();
     ready = role.isReady();
+    removed = role.isRemoved();
     wantsRegistration = role.wantsRegistration();
     logMissingMaster(wantsRegistration && !role.isWithdrawn());
     boolean changed = !now.equalsIgnoringContact(view);
@@ -289,6 +291,11 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
   @Override
   public boolean isReady() {
     return ready;
+  }
+
+  @Override
+  public boolean isRemoved() {
+    return removed;
   }
 
   /** Does nothing, since a secondary does not lead. */

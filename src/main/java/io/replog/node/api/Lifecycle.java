@@ -18,6 +18,11 @@ public interface Lifecycle {
     return isReady();
   }
 
+  /** Returns whether a master has removed this secondary from the cluster since its start. */
+  default boolean isRemoved() {
+    return false;
+  }
+
   /** Returns whether this master is sick, and has found a standby to take its place. */
   default boolean mayHandOver() {
     return false;

@@ -205,6 +205,10 @@ public final class SecondaryRole {
     return !heard && !readiness.isRemoved();
   }
 
+  public boolean isRemoved() {
+    return readiness.isRemoved();
+  }
+
   public ClusterView view() {
     return statusReporter
         .view(active, manualEntries.lastSequence(), withdrawn)

@@ -71,6 +71,7 @@ final class HttpSetup {
                     settings.messages(),
                     settings.streams()),
                 Timeouts.DEFAULT,
+                settings.detection(),
                 new ReadFactory.Loop(thread),
                 endpoint);
     registration().ifPresent(builder::singletons);

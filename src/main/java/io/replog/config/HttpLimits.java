@@ -29,7 +29,14 @@ public record HttpLimits(
         @Doc(
             "The node closes the connection of a client that reads nothing of its response for"
                 + " this long. A client can resume an event stream with `Last-Event-ID`.")
-        Duration slowReaderTimeout) {
+        Duration slowReaderTimeout,
+    @Setting(name = "http.max-connection-age", byDefault = "0", min = "0", max = "24h")
+        @Doc(
+            "After a random half to all of this time, the node answers a client with `Connection:"
+                + " close`, so that a load balancer can [spread busy"
+                + " connections](../operate/proxies.md#a-balancer-of-connections) over new nodes."
+                + " The node cuts no response. `0`: no limit.")
+        Duration maxConnectionAge) {
   /** The default limits of a node with a small heap. */
   public static final HttpLimits DEFAULT = Settings.defaults(HttpLimits.class, 2000, 1000);
 
@@ -49,6 +56,16 @@ public record HttpLimits(
   // What a stream whose client has stopped reading takes beside the heap, also in the kernel.
   private static final int OTHER_BYTES_PER_STREAM = 64 << 10;
   private static final int OTHER_BYTES_PER_TLS_STREAM = 128 << 10;
+
+  /** Creates limits under which a connection may have any age. */
+  public HttpLimits(
+      int connections,
+      int streams,
+      Duration idleTimeout,
+      Duration requestTimeout,
+      Duration slowReaderTimeout) {
+    this(connections, streams, idleTimeout, requestTimeout, slowReaderTimeout, Duration.ZERO);
+  }
 
   /** Returns the default of {@link #connections} for the memory and file limit of this process. */
   static int defaultConnections(boolean hasTls) {
@@ -94,7 +111,8 @@ public record HttpLimits(
             Math.min(streams, defaultStreams((int) fitting)),
             idleTimeout,
             requestTimeout,
-            slowReaderTimeout);
+            slowReaderTimeout,
+            maxConnectionAge);
   }
 
   /** Returns the interval of the timeout checks: a quarter of the shortest limit. */

@@ -92,6 +92,12 @@ final class RequestRouter implements Exchange.Router {
     return exchange(request, caller, isAllowedPage).from(use, isAllowedPage ? origin : null);
   }
 
+  @Override
+  public boolean letsGoAfterRefusal() {
+    reads.isolation().checkSoon();
+    return reads.isolation().letsGo();
+  }
+
   private Exchange exchange(HttpRequest request, Caller caller, boolean isAllowedPage) {
     boolean isAppend = AppendEndpoint.serves(request);
     Problem problem = check.rejection(request, connection.channel());

@@ -1,12 +1,14 @@
 package io.replog.server;
 
 import io.micronaut.context.annotation.Factory;
+import io.replog.config.NodeSettings.Detection;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.settings.Timeouts;
 import io.replog.node.api.Node;
 import io.replog.node.claim.ClaimLimits;
 import io.replog.node.claim.Claims;
 import io.replog.node.local.NodeLoop;
+import io.replog.node.read.IsolationWatch;
 import io.replog.node.read.MasterCalls;
 import io.replog.node.read.MasterContact;
 import io.replog.node.read.ReadIndex;
@@ -44,5 +46,10 @@ public final class ReadFactory {
       ReadIndex readIndex,
       @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
     return new Claims(node, loop.thread(), readIndex, longReaders, ClaimLimits.DEFAULT);
+  }
+
+  @Singleton
+  IsolationWatch isolationWatch(Node node, Loop loop, ReadIndex readIndex, Detection detection) {
+    return new IsolationWatch(node, loop.thread(), readIndex, detection.unhealthy());
   }
 }

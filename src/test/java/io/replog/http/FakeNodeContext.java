@@ -72,6 +72,7 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
         directory,
         node,
         new ReadFactory.Loop(node.loop),
+        Settings.defaults(NodeSettings.Detection.class),
         new HttpSettings(
             Settings.defaults(NodeSettings.Appends.class),
             faults,

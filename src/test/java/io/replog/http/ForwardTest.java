@@ -303,6 +303,7 @@ class ForwardTest {
 
     assertThat(answer.status()).isEqualTo(503);
     assertThat(answer.problem()).isEqualTo("overloaded");
+    assertThat(answer.header("Connection")).isEqualTo("close");
     assertThat(answer.json()).containsEntry("active", "http://127.0.0.1:" + master.port());
     for (Socket client : clients) {
       client.close();

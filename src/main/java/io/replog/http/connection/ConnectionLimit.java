@@ -72,6 +72,10 @@ public final class ConnectionLimit {
       sinceNanos = nanoClock.getAsLong();
     }
 
+    boolean isUsedByNode() {
+      return use == Use.NODE;
+    }
+
     /** Without the grace, new connections would evict each other while all others are in use. */
     private Use rank(long nowNanos) {
       return use == Use.IDLE && nowNanos - sinceNanos < GRACE_NANOS ? Use.CLIENT : use;

@@ -66,6 +66,11 @@ public abstract class Exchange {
 
     /** Returns who counts the responses of the connection. */
     ResponseWatch watch();
+
+    /** Notes that a client gets a 503. Returns whether the node lets go of that client. */
+    default boolean letsGoAfterRefusal() {
+      return false;
+    }
   }
 
   final Route route;

@@ -66,6 +66,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   private final ConnectionLimit.Place place;
   private final Deadlines deadlines;
   private final SlowReaderWatch slowReader;
+  private final ClientTurnover turnover;
   private final UnreadBody unreadBody = new UnreadBody();
   private final ArrayDeque<Exchange> unanswered = new ArrayDeque<>();
 
@@ -112,6 +113,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     this.router = router;
     this.place = place;
     this.deadlines = new Deadlines(limits);
+    this.turnover = new ClientTurnover(router);
     this.slowReader = new SlowReaderWatch(limits.slowReaderTimeout());
   }
 
@@ -120,15 +122,18 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
     return unanswered.stream().anyMatch(Exchange::mayRead);
   }
 
-  /** Returns whether the node ends this connection, because it stops. Any thread may ask. */
+  /** Returns whether the node stops, or the connection is too old. Any thread may ask. */
   public boolean isDraining() {
-    return isDraining;
+    return isDraining || turnover.isDue();
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext added) {
     context = added;
     every(limits.tick(), this::checkDeadlines);
+    if (limits.maxConnectionAge().toMillis() > 0) {
+      every(ClientTurnover.drawAge(limits.maxConnectionAge()), turnover::onAgeReached);
+    }
   }
 
   @Override
@@ -139,6 +144,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext from, Object message) {
     HttpObject part = (HttpObject) message;
+    if (part instanceof HttpRequest && !unanswered.isEmpty()) {
+      turnover.onPipelining();
+    }
     if (held.isEmpty() && mayAccept(part)) {
       accept(part);
     } else {
@@ -198,6 +206,9 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       if (isAnsweredEarly(oldest)) {
         isClosing |= unreadBody.endsConnection(head);
       }
+      if (unanswered.size() == 1) {
+        isClosing |= turnover.endsConnection(head, oldest.use(), from.channel());
+      }
       // without a status 100, the client may send the body or the next request (RFC 9110, 10.1.1)
       boolean isLast = unanswered.size() == 1 && (isClosing || expectsContinue);
       isClosing |= !oldest.prepare(head, !isLast);
@@ -247,7 +258,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
         && !isEventStream(head);
   }
 
-  private static boolean isEventStream(HttpResponse head) {
+  static boolean isEventStream(HttpResponse head) {
     return head.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith("text/event-stream");
   }
 
@@ -269,6 +280,11 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   /** Any thread may ask. */
   boolean isFinished() {
     return isFinished;
+  }
+
+  /** Any thread may ask. */
+  boolean servesNode() {
+    return place.isUsedByNode();
   }
 
   ChannelHandlerContext context() {
@@ -391,6 +407,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
       request.headers().remove(HttpHeaderNames.EXPECT);
     }
     place.mark(exchange.use());
+    turnover.onRequest(exchange.use());
     deadlines.restart();
   }
 

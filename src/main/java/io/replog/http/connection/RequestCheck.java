@@ -133,7 +133,9 @@ public final class RequestCheck {
 
   /** Returns whether a request is a replication stream, or one that a node forwards. */
   public static boolean isBetweenNodes(HttpRequest request) {
-    return opensReplicationStream(request) || request.headers().contains(TOKEN_NAME);
+    return opensReplicationStream(request)
+        || request.headers().contains(TOKEN_NAME)
+        || request.uri().equals("/read-index");
   }
 
   /**

@@ -38,14 +38,15 @@ public final class EventSourceRetry {
         : response;
   }
 
-  /** Returns the response in place of a 503. */
+  /** Returns the response in place of a 503. A new connection may lead to a better node. */
   public static MutableHttpResponse<?> response(ClientConnection client, Failure cause) {
     ResponseWatch.hides(client, cause);
     int millis = ThreadLocalRandom.current().nextInt(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS);
     return HttpResponse.ok(
             (": unavailable\nretry: " + millis + "\n\n").getBytes(StandardCharsets.UTF_8))
         .contentType(TailStreams.CONTENT_TYPE)
-        .header(HttpHeaders.CACHE_CONTROL, TailStreams.CACHE_CONTROL);
+        .header(HttpHeaders.CACHE_CONTROL, TailStreams.CACHE_CONTROL)
+        .header(HttpHeaders.CONNECTION, "close");
   }
 
   public static boolean isEventSource(Function<String, @Nullable String> headers) {

@@ -65,6 +65,7 @@ final class TailSource implements ChunkSource {
   private final int chunkBytes;
   private final Share memory;
   private final ClientConnection client;
+  private final NoMasterNotice notice;
   private @Nullable ChunkPublisher stream;
   private SharedTail.@Nullable Follower follower;
 
@@ -113,7 +114,9 @@ final class TailSource implements ChunkSource {
       SharedTail tail,
       FanOut fanOut,
       Share memory,
+      NoMasterNotice notice,
       ClientConnection client) {
+    this.notice = notice;
     this.node = node;
     this.log = log;
     this.cursors = cursors;
@@ -171,6 +174,7 @@ final class TailSource implements ChunkSource {
   @Override
   public void opened(ChunkPublisher publisher) {
     stream = publisher;
+    notice.start(publisher::wake);
     follower =
         tail.follow(
             () -> {
@@ -181,7 +185,25 @@ final class TailSource implements ChunkSource {
   }
 
   @Override
+  public byte[] heartbeat(byte[] usual) {
+    return notice.inPlaceOf(usual);
+  }
+
+  @Override
+  @SuppressWarnings("ReferenceEquality") // the constants are compared by identity
   public byte @Nullable [] next() throws IOException {
+    byte[] chunk = nextEvents();
+    if (chunk == null || chunk == AGAIN || chunk == LONG_READ) {
+      return chunk;
+    }
+    if (chunk.length == 0 && (entries == null || !entries.isPaused())) {
+      return notice.whileIdle();
+    }
+    notice.onAdvance();
+    return chunk;
+  }
+
+  private byte @Nullable [] nextEvents() throws IOException {
     if (remaining == 0) {
       return null;
     }
@@ -295,7 +317,7 @@ final class TailSource implements ChunkSource {
     return switch (location.join()) {
       case Location.Found found -> {
         continueAfter(found);
-        yield readsOldData() ? AGAIN : next();
+        yield readsOldData() ? AGAIN : nextEvents();
       }
       case Location.Truncated(Problem problem, Location.Found common) -> {
         if (common == null) {
@@ -357,6 +379,7 @@ final class TailSource implements ChunkSource {
 
   @Override
   public void closed() {
+    notice.close();
     memory.close();
     if (follower != null) {
       follower.close();

@@ -20,6 +20,7 @@ import io.replog.http.response.ServerSentEvents;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.read.IsolationWatch;
 import io.replog.node.read.ReadQuery;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
@@ -47,6 +48,7 @@ public final class TailStreams {
   private final CursorLocator cursors;
   private final OpenResponses openResponses;
   private final MemoryBudget memory;
+  private final IsolationWatch isolation;
 
   private final Permits openStreams;
   private final ReadExecutor readers;
@@ -62,6 +64,7 @@ public final class TailStreams {
       OpenResponses openResponses,
       HttpSettings settings,
       MemoryBudget memory,
+      IsolationWatch isolation,
       @Named(ReaderThreads.READERS) ReadExecutor readers,
       @Named(ReaderThreads.LONG_READERS) ReadExecutor longReaders) {
     this.node = node;
@@ -70,6 +73,7 @@ public final class TailStreams {
     this.openStreams = new Permits(settings.limits().streams());
     this.openResponses = openResponses;
     this.memory = memory;
+    this.isolation = isolation;
     this.readers = readers;
     this.longReaders = longReaders;
     this.local = new SharedTail(node, ReadConcern.LOCAL, readers);
@@ -93,6 +97,7 @@ public final class TailStreams {
             query.concern() == ReadConcern.LOCAL ? local : committed,
             fanOut(connection),
             memory.newShare(),
+            new NoMasterNotice(node, isolation, connection),
             connection),
         connection);
   }
@@ -112,8 +117,9 @@ public final class TailStreams {
    *
    * @throws ProblemException 503, if the maximum number is open
    */
-  public Cancellable admit() {
+  public Cancellable admit(ClientConnection connection) {
     if (!openStreams.tryAcquire()) {
+      connection.letGo();
       throw new ProblemException(openStreams.exceeded("open event streams and polls"));
     }
     return openStreams::release;
@@ -125,7 +131,7 @@ public final class TailStreams {
    * @throws ProblemException 503, if the maximum number of streams is open
    */
   public MutableHttpResponse<?> events(ChunkSource events, ClientConnection connection) {
-    Cancellable place = admit();
+    Cancellable place = admit(connection);
     ChunkPublisher stream =
         new ChunkPublisher(
             null,

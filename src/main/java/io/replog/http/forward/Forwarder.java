@@ -128,6 +128,7 @@ public final class Forwarder {
         RequestAuthenticator.onBehalfOf(caller).set(FORWARDED_BY, node.id()).add(request.headers());
     Permits permits = permits(request.isAppend());
     if (!permits.tryAcquire()) {
+      connection.letGo();
       return CompletableFuture.completedFuture(
           permits
               .exceeded(

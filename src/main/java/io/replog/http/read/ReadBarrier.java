@@ -12,8 +12,10 @@ import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node;
 import io.replog.node.read.Bounds;
+import io.replog.node.read.IsolationWatch;
 import io.replog.node.read.ReadQuery;
 import jakarta.inject.Singleton;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -34,8 +36,10 @@ public final class ReadBarrier {
   private final Permits unconfirmed = new Permits(MAX_UNCONFIRMED);
   private final Node node;
   private final OpenResponses openResponses;
+  private final IsolationWatch isolation;
 
-  ReadBarrier(Node node, OpenResponses openResponses) {
+  ReadBarrier(Node node, OpenResponses openResponses, IsolationWatch isolation) {
+    this.isolation = isolation;
     this.node = node;
     this.openResponses = openResponses;
   }
@@ -132,6 +136,7 @@ public final class ReadBarrier {
                 }
               }));
       pending.closeWhenDone(connection.after(query.maxWait(), finish));
+      pending.closeWhenDone(isolation.watch(Duration.ZERO, connection::letGo));
       pending.closeWhenDone(openResponses.add(() -> connection.execute(finish)));
       if (!mayAnswer.getAsBoolean()) {
         return;

@@ -50,6 +50,11 @@ public interface ChunkSource {
    */
   byte @Nullable [] next() throws IOException;
 
+  /** Returns the comment that keeps an idle stream of events alive, in place of the usual one. */
+  default byte[] heartbeat(byte[] usual) {
+    return usual;
+  }
+
   /** Returns whether {@link ChunkPublisher#end} may end the body before the next chunk. */
   default boolean mayEnd() {
     return true;

@@ -37,6 +37,7 @@ public final class ClientConnection {
   public static final AttributeKey<Caller> CALLER = AttributeKey.valueOf("replog-caller");
 
   private static final AttributeKey<Boolean> IS_NODE = AttributeKey.valueOf("replog-is-node");
+  private static final AttributeKey<Boolean> IS_LET_GO = AttributeKey.valueOf("replog-let-go");
   private static final AttributeKey<@Nullable Runnable> END_OF_WAIT =
       AttributeKey.valueOf("replog-end-of-wait");
 
@@ -219,6 +220,19 @@ public final class ClientConnection {
     if (end != null) {
       end.run();
     }
+  }
+
+  /**
+   * Ends the connection after the next response that can say so, because another node may serve the
+   * client better. From any thread.
+   */
+  public void letGo() {
+    channel.attr(IS_LET_GO).set(true);
+  }
+
+  /** Returns true after {@link #letGo}. */
+  public static boolean isLetGo(Channel channel) {
+    return channel.hasAttr(IS_LET_GO);
   }
 
   /** Takes a half-close for a disconnection, until the result is closed. On the event loop only. */

@@ -92,7 +92,7 @@ public final class ServerSentEvents implements ChunkSource {
     }
     // LONG_READ can occur inside an event, which the heartbeat's empty line would end
     boolean isIdle = chunk != null && chunk.length == 0 && chunk != LONG_READ;
-    return isIdle && due ? HEARTBEAT : chunk;
+    return isIdle && due ? events.heartbeat(HEARTBEAT) : chunk;
   }
 
   @Override

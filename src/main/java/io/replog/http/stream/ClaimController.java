@@ -51,6 +51,7 @@ final class ClaimController {
 
   private CompletableFuture<HttpResponse<?>> forward(HttpRequest<?> request) {
     if (!forwarded.tryAcquire()) {
+      ClientConnection.of(request).letGo();
       throw new ProblemException(
           forwarded.exceeded("forwarded claims (the active master takes more)"));
     }

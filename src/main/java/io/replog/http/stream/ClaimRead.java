@@ -6,6 +6,7 @@ import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.claim.Claim;
 import io.replog.node.claim.Claims;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -32,6 +33,7 @@ final class ClaimRead {
             outcome -> client.execute(() -> finish(outcome)));
     pending.closeWhenDone(ticket);
     pending.closeWhenDone(client.after(query.maxWait(), ticket::endWait));
+    pending.closeWhenDone(reads.isolation().watch(Duration.ZERO, ticket::endWait));
     pending.closeWhenDone(
         reads.openResponses().add(() -> pending.answer(ClaimRouting.ROLE_LOST::response)));
     return page.closeAfter(pending.response());

@@ -68,17 +68,18 @@ final class PollController {
     ContentType type = ContentType.of(request.getHeaders().get("Content-Type"));
     byte[] body = FrameworkExchange.body(client);
     Map<String, Start> starts = PollBody.parse(type.toUtf8(body));
-    Cancellable admission = admit(starts.size(), body.length);
+    Cancellable admission = admit(starts.size(), body.length, client);
     boolean mayCompress =
         client.acceptsGzip() && !ClientConnection.version(request).equals(HttpVersion.HTTP_1_0);
     return poll(starts, limit, wait, mayCompress, client).whenComplete((_, _) -> admission.close());
   }
 
   /** A poll counts as one event stream, and each of its streams as a waiter. */
-  private Cancellable admit(int streams, int bodyBytes) {
-    Cancellable place = reads.tails().admit();
+  private Cancellable admit(int streams, int bodyBytes, ClientConnection client) {
+    Cancellable place = reads.tails().admit(client);
     if (!polledStreams.tryAcquire(streams)) {
       place.close();
+      client.letGo();
       throw new ProblemException(polledStreams.exceeded("streams in open polls"));
     }
     long heapBytes = (long) streams * HeapShares.POLLED_STREAM_BYTES;
@@ -93,6 +94,7 @@ final class PollController {
         };
     if (!heap.fits()) {
       admission.close();
+      client.letGo();
       throw new ProblemException(NO_HEAP);
     }
     // the session and the row each have a copy of a name
@@ -123,7 +125,7 @@ final class PollController {
       }
     }
     PageLoader loader = reads.loader(client);
-    ReadSession session = new ReadSession(reads, client, loader, allowed, limit, wait);
+    ReadSession session = new ReadSession(reads, client, loader, allowed, limit, wait, true);
     CompletableFuture<MutableHttpResponse<?>> response =
         session
             .next(forbidden.isEmpty() && !allowed.containsValue(Start.NOW) ? Goal.NEWS : Goal.PAGES)

@@ -90,6 +90,7 @@ final class ReadSession implements Cancellable {
   /**
    * @param loader holds the memory of the results, so the caller releases and closes it
    * @param patience how long the session may wait for a master and for news
+   * @param isLive whether the wait also ends when the node lets go of its clients
    */
   ReadSession(
       StreamReads reads,
@@ -97,13 +98,15 @@ final class ReadSession implements Cancellable {
       PageLoader loader,
       Map<String, Start> starts,
       int maxAppends,
-      Duration patience) {
+      Duration patience,
+      boolean isLive) {
     this.maxAppends = maxAppends;
     this.reads = reads;
     this.client = client;
     this.loader = loader;
     this.loop = client::execute;
-    this.limit = new WaitLimit(client, reads.openResponses(), patience, this::onEndOfWait);
+    this.limit =
+        new WaitLimit(reads, client, patience, this::onEndOfWait, isLive ? this::onLetGo : null);
     starts.forEach((name, start) -> positions.add(new Position(name, start)));
   }
 
@@ -270,6 +273,16 @@ final class ReadSession implements Cancellable {
     if (state == State.WAITING || state == State.PAUSED) {
       step.close();
       page();
+    }
+  }
+
+  /** A further attempt to confirm would only hang like the last one. */
+  private void onLetGo() {
+    if (state == State.CONFIRMING && doubt != null) {
+      step.close();
+      answered().completeExceptionally(new ProblemException(doubt));
+    } else {
+      onEndOfWait();
     }
   }
 

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 final class StreamEvents implements ChunkSource {
   private static final Logger LOG = LoggerFactory.getLogger(StreamEvents.class);
 
-  /** A client that reconnects gets a new confirmation, so a node that is cut off loses it. */
+  /** The protocol asks for an end after about a minute. */
   private static final Duration LIFETIME = Duration.ofSeconds(60);
 
   /** Bytes of a page that become base64 at a time. Only a multiple of 3 needs no padding. */

@@ -51,7 +51,8 @@ final class StreamRead {
             loader,
             Map.of(query.name(), query.start()),
             Links.PAGE_APPENDS,
-            patience);
+            patience,
+            query.isLive());
   }
 
   CompletableFuture<MutableHttpResponse<?>> start() {

@@ -15,6 +15,7 @@ import io.replog.http.response.ReaderThreads;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.read.IsolationWatch;
 import io.replog.node.read.ReadIndex;
 import io.replog.replication.http.StreamBody;
 import jakarta.inject.Named;
@@ -27,6 +28,7 @@ public record StreamReads(
     Node node,
     HttpSettings settings,
     ReadIndex index,
+    IsolationWatch isolation,
     StreamPages pages,
     StreamWaiters waiters,
     TailStreams tails,

@@ -10,6 +10,8 @@ import io.replog.http.response.ChunkSource;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.Node;
+import io.replog.node.local.NodeThread;
+import io.replog.node.read.IsolationWatch;
 import io.replog.node.read.ReadQuery;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -63,8 +65,12 @@ public final class SteppedTails {
         new ReadQuery(1, limit, concern, Duration.ZERO, null, null, null, null, false, false);
     var fanOut = new FanOut(client.channel().eventLoop(), node::watermarks);
     var log = new ReadableLog(node, readers::add, readers::add);
+    var neverRuns = new NodeThread(client.channel().eventLoop(), System::nanoTime, _ -> {});
+    var isolation = new IsolationWatch(node, neverRuns, null, Duration.ZERO);
+    var notice = new NoMasterNotice(node, isolation, client);
     var source =
-        new TailSource(node, log, null, query, null, shared, fanOut, memory.newShare(), client);
+        new TailSource(
+            node, log, null, query, null, shared, fanOut, memory.newShare(), notice, client);
     source.opened(new ChunkPublisher(source, client, readers::add));
     return new Tail(source);
   }

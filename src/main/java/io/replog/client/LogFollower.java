@@ -39,6 +39,9 @@ final class LogFollower {
   private @Nullable String cluster;
   private boolean wasConnected;
 
+  /** True after a node has said that it has no master. A mere connection does not end that. */
+  private boolean lacksMaster;
+
   LogFollower(
       ReplogClient client,
       Retries retries,
@@ -115,8 +118,10 @@ final class LogFollower {
     try (RecordStream stream = RecordStream.events(node, path)) {
       call.onProgress(Retries.Kind.ENDLESS_READ);
       wasConnected = true;
-      causes.end();
-      RecordStream.Event event = stream.nextEvent();
+      if (!lacksMaster) {
+        causes.end();
+      }
+      RecordStream.Event event = nextEvent(stream, node);
       while (event != null) {
         String common = stream.commonCursor(event);
         if (common != null) {
@@ -128,7 +133,7 @@ final class LogFollower {
           return false;
         }
         remember(entry);
-        event = stream.nextEvent();
+        event = nextEvent(stream, node);
       }
     } catch (ProblemException e) {
       if (!e.problem().name().equals("log-truncated") || countInLog(node) == 0) {
@@ -138,6 +143,28 @@ final class LogFollower {
       rewind(node, cursors.getFirst());
     }
     return true;
+  }
+
+  /** Skips comments, but fails if the node has no master, so that the call tries the next node. */
+  private RecordStream.@Nullable Event nextEvent(RecordStream stream, Transport node)
+      throws ClientException {
+    while (true) {
+      RecordStream.Event event = stream.nextEvent();
+      if (event == null) {
+        return null;
+      }
+      if (event.isComment() && event.data().equals("no master")) {
+        lacksMaster = true;
+        throw ActiveNode.unavailable(node.url() + " has no master");
+      }
+      if (lacksMaster && (!event.isComment() || event.data().isEmpty())) { // or a plain heartbeat
+        lacksMaster = false;
+        causes.end();
+      }
+      if (!event.isComment()) {
+        return event;
+      }
+    }
   }
 
   private void remember(LogRecord entry) {

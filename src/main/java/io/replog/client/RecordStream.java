@@ -45,8 +45,8 @@ final class RecordStream implements AutoCloseable {
     return new RecordStream(node, response);
   }
 
-  /** A server-sent event. The name is empty if the server sent none. */
-  record Event(String name, String data) {}
+  /** A server-sent event, or a comment. The name is empty if the server sent none. */
+  record Event(String name, String data, boolean isComment) {}
 
   /** Returns the record in the next non-empty line, or null at the end. */
   @Nullable LogRecord nextLine() throws ClientException {
@@ -58,8 +58,8 @@ final class RecordStream implements AutoCloseable {
   }
 
   /**
-   * Returns the next event with data, or null at the end. It ignores event ids, because the data
-   * contains them too.
+   * Returns the next event with data or comment between events, or null at the end. It ignores
+   * event ids, because the data contains them too.
    */
   @Nullable Event nextEvent() throws ClientException {
     String name = "";
@@ -72,9 +72,11 @@ final class RecordStream implements AutoCloseable {
         }
       } else if (line.startsWith("event:")) {
         name = line.substring(6).strip();
+      } else if (line.startsWith(":") && name.isEmpty() && data.isEmpty()) {
+        return new Event("", line.substring(1).strip(), true);
       } else if (line.isEmpty()) {
         if (!data.isEmpty()) {
-          return new Event(name, data.toString());
+          return new Event(name, data.toString(), false);
         }
         name = "";
       }

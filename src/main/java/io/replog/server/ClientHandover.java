@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Passes the clients of a stopping master to its successor, so that a planned change on Kubernetes
  * fails no request. The successor is a standby, or a new pod that needs this master's disk. Each
- * wait has a limit, after which the master stops anyway.
+ * wait has a limit, after which the master stops anyway. A stopping secondary only ends its
+ * connections in the same way.
  */
 final class ClientHandover {
   private static final Logger LOG = LoggerFactory.getLogger(ClientHandover.class);
@@ -40,6 +41,14 @@ final class ClientHandover {
   ClientHandover(MasterNode node, ConnectionDrain drain) {
     this.node = node;
     this.drain = drain;
+  }
+
+  /** Returns when the clients of a stopping secondary have had their last responses. */
+  static void toOtherSecondaries(ConnectionDrain drain) {
+    drain.begin();
+    pause(NOTICE);
+    drain.closeIdle();
+    await("requests", TO_FINISH, drain::isCompleteForClients);
   }
 
   boolean hasOtherMaster() {

@@ -110,6 +110,9 @@ final class KubernetesLifecycle implements ProcessLifecycle {
 
   @Override
   public boolean handOverClients(ApplicationContext context, Node node, Runnable stopNode) {
+    if (node instanceof SecondaryNode) {
+      ClientHandover.toOtherSecondaries(context.getBean(ConnectionDrain.class));
+    }
     if (reporter == null || !(node instanceof MasterNode master)) {
       handover.awaitRequest();
       return false;

@@ -80,4 +80,9 @@ public final class ConnectionDrain {
   public boolean isComplete() {
     return open.stream().allMatch(PipeliningHandler::isFinished);
   }
+
+  /** Like {@link #isComplete}, but for the connections of other nodes, whose links do not end. */
+  public boolean isCompleteForClients() {
+    return open.stream().allMatch(one -> one.isFinished() || one.servesNode());
+  }
 }

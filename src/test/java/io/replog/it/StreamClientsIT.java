@@ -93,6 +93,7 @@ class StreamClientsIT {
       compacting.start();
     }
     NodeApi master = cluster.awaitActive().api();
+    cluster.master().process().setVariable("REPLOG_HTTP_MAX_CONNECTION_AGE", "1s");
     cluster.master().start();
     cluster.awaitWhole();
     new LongLivedData(master).growAndCompact(master);

@@ -1,14 +1,12 @@
 package io.replog.server;
 
 import static java.util.Objects.requireNonNull;
-import static java.util.Objects.requireNonNullElse;
 
 import io.replog.cluster.kubernetes.ClusterObjects;
 import io.replog.cluster.kubernetes.ClusterObjects.Event;
 import io.replog.cluster.kubernetes.ClusterObjects.Pod;
 import io.replog.config.NodeSettings;
 import io.replog.core.NodeRole;
-import io.replog.core.NodeStatus;
 import io.replog.node.MasterNode;
 import io.replog.node.api.ClusterView;
 import java.io.IOException;
@@ -25,15 +23,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Tells Kubernetes what a master knows: Events, which master leads, which authorities clients must
- * trust, and which other masters are silent, so that the client Service drops a dead machine at
- * once. It also tells the master on which machines the nodes run. It has its own thread, and no
- * append waits for it.
+ * trust, and which other nodes are silent, so that the Services drop a dead machine at once. It
+ * also tells the master on which machines the nodes run. It has its own thread, and no append waits
+ * for it.
  */
 final class KubernetesReporter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KubernetesReporter.class);
@@ -137,6 +134,7 @@ final class KubernetesReporter implements AutoCloseable {
     silent = silentMasters(view);
     if (!before.containsAll(silent) || System.nanoTime() - refreshedAtNanos > REFRESH.toNanos()) {
       attempt("service", this::updateService);
+      attempt("service for reads", this::updateReadService);
       attempt("machines", this::locateNodes);
       attempt("events", this::sendEvents);
       refreshedAtNanos = System.nanoTime();
@@ -190,36 +188,13 @@ final class KubernetesReporter implements AutoCloseable {
     }
   }
 
-  /**
-   * Only a master that hears a majority judges others: one that is cut off hears nobody. After a
-   * takeover less silence is enough, and a silent predecessor has had its election timeout already.
-   */
-  private Set<String> silentMasters(ClusterView view) {
-    Duration usual = settings.detection().suspected().multipliedBy(2);
-    boolean hasJustTakenOver = System.nanoTime() - standbyAtNanos < usual.toNanos();
-    Duration limit = hasJustTakenOver ? settings.detection().heartbeat().multipliedBy(2) : usual;
-    long heard =
-        view.nodes().stream()
-            .filter(other -> other.voting() && other.status() == NodeStatus.HEALTHY)
-            .count();
-    if (!view.readWrite() || heard < view.membership().committed().writeQuorum()) {
-      return Set.of();
-    }
-    String predecessor = hasJustTakenOver ? node.silentPredecessor() : null;
-    return view.masters().stream()
-        .filter(
-            other ->
-                other.node().equals(predecessor)
-                    || (requireNonNullElse(other.lastContactMs(), 0L) >= limit.toMillis()
-                        && !isSlow(view, other.node())))
-        .map(ClusterView.Master::node)
-        .collect(Collectors.toSet());
+  private SilentPods silentPods(ClusterView view) {
+    return new SilentPods(
+        view, settings.detection(), Duration.ofNanos(System.nanoTime() - standbyAtNanos));
   }
 
-  /** A slow master is silent at times. If it dies, its condition expires. */
-  private static boolean isSlow(ClusterView view, String master) {
-    return view.conditions().stream()
-        .anyMatch(one -> one.node().equals(master) && !one.condition().stopsWork());
+  private Set<String> silentMasters(ClusterView view) {
+    return silentPods(view).masters(node.silentPredecessor());
   }
 
   private void updateService() throws IOException {
@@ -231,24 +206,52 @@ final class KubernetesReporter implements AutoCloseable {
       // with several masters, the node id is the name of the pod
       if (pod.isReady() && silentMasters(node.cluster()).contains(pod.name())) {
         String why = "no secondary hears %s on %s".formatted(pod.name(), pod.machine());
-        objects.markNotReady(pod.name(), why);
+        markNotReady(pod, new Event(true, "MasterSilent", why));
         LOG.info("took a silent master out of the Service master={}", pod.name());
-        report(new Event(true, "MasterSilent", why));
       }
     }
+  }
+
+  /** A single master has no right to patch pods. */
+  private void updateReadService() throws IOException {
+    if (!isNamedAfterPod || silentPods(node.cluster()).secondaries().isEmpty()) {
+      return;
+    }
+    List<Pod> ready = readySecondaries();
+    Set<String> silentNow = silentPods(node.cluster()).secondaries();
+    List<Pod> dead = ready.stream().filter(pod -> silentNow.contains(secondaryOf(pod))).toList();
+    if (dead.size() == ready.size()) {
+      return; // never empty the Service
+    }
+    for (Pod pod : dead) {
+      String why = "%s does not hear %s on %s".formatted(node.id(), pod.name(), pod.machine());
+      markNotReady(pod, new Event(true, "SecondarySilent", why));
+      LOG.info("took a silent secondary out of the Service secondary={}", pod.name());
+    }
+  }
+
+  private void markNotReady(Pod pod, Event why) throws IOException {
+    objects.markNotReady(pod.name(), why);
+    report(why);
   }
 
   private void locateNodes() throws IOException {
     Map<String, String> machines = new HashMap<>();
     masters.forEach(pod -> machines.put(isSelf(pod) ? node.id() : pod.name(), pod.machine()));
     for (Pod pod : objects.pods(names.service())) {
-      machines.put(pod.name().replace(names.statefulSet(), "secondary"), pod.machine());
+      machines.put(secondaryOf(pod), pod.machine());
     }
     node.machines(machines);
-    // the chart's Service for reads; the headless one calls every pod ready
-    hasReadySecondary =
-        !node.isReady()
-            && objects.pods(names.clientService() + "-read").stream().anyMatch(Pod::isReady);
+    hasReadySecondary = !node.isReady() && !readySecondaries().isEmpty();
+  }
+
+  /** Asks the chart's Service for reads, because the headless one calls every pod ready. */
+  private List<Pod> readySecondaries() throws IOException {
+    return objects.pods(names.clientService() + "-read").stream().filter(Pod::isReady).toList();
+  }
+
+  private String secondaryOf(Pod pod) {
+    return pod.name().replace(names.statefulSet(), "secondary");
   }
 
   private void sendEvents() throws IOException {

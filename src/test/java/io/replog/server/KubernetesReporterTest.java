@@ -34,11 +34,50 @@ class KubernetesReporterTest {
     assertThat(markedAfterTakeover(true)).isEmpty();
   }
 
+  @Test
+  void theActiveMasterCostsMoreToDeleteThanItsPredecessor() {
+    var _ = markedAfterTakeover(true);
+    assertThat(api.deletionCosts()).isEqualTo(Map.of("master-0", 0, "master-1", 1000));
+  }
+
+  @Test
+  void aSilentSecondaryLeavesTheServiceForReads() {
+    assertThat(markedWithoutTwoSecondaries("master-0", "sec-0", "sec-1", "sec-2"))
+        .containsOnly("sec-0", "sec-1");
+  }
+
+  @Test
+  void theServiceForReadsKeepsItsLastPods() {
+    assertThat(markedWithoutTwoSecondaries("master-0", "sec-0", "sec-1")).isEmpty();
+  }
+
+  @Test
+  void aSingleMasterPatchesNoPod() {
+    assertThat(markedWithoutTwoSecondaries("not-its-id", "sec-0", "sec-2")).isEmpty();
+    assertThat(api.requests()).noneMatch(request -> request.startsWith("PATCH"));
+  }
+
+  private List<String> markedWithoutTwoSecondaries(String ownPod, String... ready) {
+    api.master(ownPod, "127.0.0.1");
+    List.of(ready).forEach(api::readySecondary);
+    var node = NewMasters.withSilent("secondary-0", "secondary-1");
+    try (var reporter = new KubernetesReporter(node, settings(Duration.ofMillis(1)), () -> "")) {
+      reporter.start();
+      // The first round has two lists, and finds the own pod. The second judges, and ends with its
+      // second or third list.
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () -> api.requests().stream().filter(one -> one.endsWith("/endpoints")).count() >= 5);
+    }
+    return api.notReady();
+  }
+
   private List<String> markedAfterTakeover(boolean stepsDown) {
     api.master("master-0", "127.0.0.2");
     api.master("master-1", "127.0.0.1");
     var node = NewMasters.afterTakeover(stepsDown);
-    try (var reporter = new KubernetesReporter(node, settings(), () -> "")) {
+    try (var reporter = new KubernetesReporter(node, settings(LONG), () -> "")) {
       reporter.start();
       // the reporter labels the pods after it has updated the Service
       Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> api.roles().size() == 2);
@@ -46,7 +85,7 @@ class KubernetesReporterTest {
     return api.notReady();
   }
 
-  private NodeSettings settings() {
+  private NodeSettings settings(Duration silence) {
     NodeSettings plain =
         Settings.of(NodeKind.MASTER, Map.of(Property.ADVERTISE, "http://127.0.0.1:8080")).node();
     var names =
@@ -55,6 +94,6 @@ class KubernetesReporterTest {
     return Records.with(
         Records.with(plain, "kubernetes", names),
         "detection",
-        new NodeSettings.Detection(LONG, LONG, LONG, LONG, true));
+        new NodeSettings.Detection(silence, silence, silence, LONG, true));
   }
 }

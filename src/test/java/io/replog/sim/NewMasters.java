@@ -4,10 +4,11 @@ import io.replog.node.MasterNode;
 import io.replog.node.api.Faults;
 import java.time.Duration;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
- * Gives tests outside the simulator a real master that has just taken over from {@code master-0}.
- * Its simulated time then stands still, so any thread may read its view.
+ * Gives tests outside the simulator a real master, shortly after a fault. Its simulated time then
+ * stands still, so any thread may read its view.
  */
 public final class NewMasters {
   private NewMasters() {}
@@ -31,5 +32,14 @@ public final class NewMasters {
     SimNode second = run.node("master-1");
     run.awaitMaster(second);
     return (MasterNode) second.node();
+  }
+
+  /** Returns {@code master-0}, which has not heard these of its four secondaries for 10 s. */
+  public static MasterNode withSilent(String... secondaries) {
+    Scenario run = new Scenario(1, 4);
+    run.start();
+    run.partition(Stream.of(secondaries).map(run::node).toArray(SimNode[]::new));
+    run.pass(Duration.ofSeconds(10));
+    return (MasterNode) run.node("master-0").node();
   }
 }

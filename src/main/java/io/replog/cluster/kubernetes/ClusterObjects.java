@@ -63,7 +63,7 @@ public final class ClusterObjects {
    * Takes a pod out of its Services, as Kubernetes does about 50 s after the loss of its machine.
    * Nobody has to undo this: a kubelet that is alive restores the condition within 10 s.
    */
-  public void markNotReady(String pod, String why) throws IOException {
+  public void markNotReady(String pod, Event why) throws IOException {
     var condition =
         Map.of(
             "type",
@@ -71,17 +71,25 @@ public final class ClusterObjects {
             "status",
             "False",
             "reason",
-            "MasterSilent",
+            why.reason(),
             "message",
-            why,
+            why.message(),
             "lastTransitionTime",
             timestamp(Instant.now()));
     found(api.patchPodStatus(pod, Map.of("conditions", List.of(condition))));
   }
 
-  /** Shows in a label whether the master of this pod leads. */
+  /**
+   * Shows in a label whether the master of this pod leads, and makes a scale-down delete the
+   * standbys first. These all have the default cost, so Kubernetes prefers one that shares its
+   * machine.
+   */
   public void labelRole(String pod, boolean isActive) throws IOException {
-    found(api.labelPod(pod, "replog.io/role", isActive ? "active" : "standby"));
+    found(
+        api.patchPodMetadata(
+            pod,
+            Map.of("replog.io/role", isActive ? "active" : "standby"),
+            Map.of("controller.kubernetes.io/pod-deletion-cost", isActive ? "1000" : "0")));
   }
 
   /**

@@ -121,14 +121,14 @@ final class KubernetesApi {
     return send("PATCH", CORE, "pods/" + pod + "/status", List.of(), Map.of("status", status));
   }
 
-  /** Sets a label through the status, which the masters may patch anyway. */
-  Answer labelPod(String pod, String name, String value) {
+  /** Sets labels and annotations through the status, which the masters may patch anyway. */
+  Answer patchPodMetadata(String pod, Map<String, String> labels, Map<String, String> annotations) {
     return send(
         "PATCH",
         CORE,
         "pods/" + pod + "/status",
         List.of(),
-        Map.of("metadata", Map.of("labels", Map.of(name, value))));
+        Map.of("metadata", Map.of("labels", labels, "annotations", annotations)));
   }
 
   /** Reads a workload, such as {@code deployments/NAME}. */

@@ -48,7 +48,9 @@ public final class ApiServerStub implements AutoCloseable {
   private List<String> addresses = List.of();
   private int addressPort = 8081;
   private final Map<String, String> masters = new HashMap<>();
+  private final Map<String, String> readers = new HashMap<>();
   private final Map<String, String> roles = new HashMap<>();
+  private final Map<String, Integer> deletionCosts = new HashMap<>();
   private final List<String> notReady = new CopyOnWriteArrayList<>();
   private long version = 100;
 
@@ -140,6 +142,16 @@ public final class ApiServerStub implements AutoCloseable {
     masters.put(pod, ip);
   }
 
+  /** Adds a ready pod to the Service {@code clients-read}. */
+  public synchronized void readySecondary(String pod) {
+    readers.put(pod, "127.0.0.9");
+  }
+
+  /** The annotation {@code pod-deletion-cost} by pod. */
+  public synchronized Map<String, Integer> deletionCosts() {
+    return Map.copyOf(deletionCosts);
+  }
+
   /** The label {@code replog.io/role} by pod. */
   public synchronized Map<String, String> roles() {
     return Map.copyOf(roles);
@@ -150,11 +162,11 @@ public final class ApiServerStub implements AutoCloseable {
     return List.copyOf(notReady);
   }
 
-  private JsonObject clientEndpoints() {
+  private static JsonObject endpointsOf(Map<String, String> pods) {
     return JsonParser.parseString(
             "{subsets: [{addresses: %s}]}"
                 .formatted(
-                    masters.entrySet().stream()
+                    pods.entrySet().stream()
                         .map(
                             pod ->
                                 "{ip: '%s', nodeName: 'machine', targetRef: {name: '%s'}}"
@@ -256,8 +268,12 @@ public final class ApiServerStub implements AutoCloseable {
       send(exchange, 200, statefulSet);
     } else if (path.equals("/api/v1" + NAMESPACE + "/endpoints")) {
       JsonArray items = new JsonArray();
-      boolean ofClients = String.valueOf(exchange.getRequestURI().getQuery()).endsWith("=clients");
-      items.add(ofClients ? clientEndpoints() : endpoints());
+      items.add(
+          switch (String.valueOf(exchange.getRequestURI().getQuery())) {
+            case "fieldSelector=metadata.name=clients" -> endpointsOf(masters);
+            case "fieldSelector=metadata.name=clients-read" -> endpointsOf(readers);
+            default -> endpoints();
+          });
       send(exchange, 200, list("EndpointsList", items));
     } else if (path.endsWith("/events")) {
       send(exchange, 201, new JsonObject());
@@ -271,6 +287,13 @@ public final class ApiServerStub implements AutoCloseable {
                 .getAsJsonObject("labels")
                 .get("replog.io/role")
                 .getAsString());
+        deletionCosts.put(
+            path.split("/", -1)[6],
+            patch
+                .getAsJsonObject("metadata")
+                .getAsJsonObject("annotations")
+                .get("controller.kubernetes.io/pod-deletion-cost")
+                .getAsInt());
       }
       if (patch.has("status")) {
         JsonObject condition =

@@ -334,7 +334,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "9193f3d495"
+        replog.io/template: "66f0cdd015"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -412,6 +412,8 @@ spec:
               value: "true"
             - name: REPLOG_FAULTS_ENABLED
               value: "false"
+            - name: REPLOG_HTTP_MAX_CONNECTION_AGE
+              value: 2m
             # for replog commands run with `kubectl exec`
             - name: REPLOG_URL
               value: http://127.0.0.1:8080
@@ -590,6 +592,8 @@ spec:
               value: "true"
             - name: REPLOG_FAULTS_ENABLED
               value: "false"
+            - name: REPLOG_HTTP_MAX_CONNECTION_AGE
+              value: 2m
             # for replog commands run with `kubectl exec`
             - name: REPLOG_URL
               value: http://127.0.0.1:8080

@@ -5,7 +5,7 @@ nameOverride: ""
 # -- Replaces the release and chart name in the names of all objects. The chart cuts either prefix to 40 characters
 fullnameOverride: ""
 
-# -- Stop all pods and scheduled jobs, remove the autoscaler and the alerts, and keep every claim. `false` resumes with at least as many secondaries as ran. **Under Argo CD and `helm template`, nothing refuses a pause that loses the only copy of the log**, and your values alone decide that number: see "Argo CD and `helm template`" in docs/operate/kubernetes.md
+# -- Stop all pods and scheduled jobs, remove the autoscalers and the alerts, and keep every claim. `false` resumes with at least as many secondaries as ran. **Under Argo CD and `helm template`, nothing refuses a pause that loses the only copy of the log**, and your values alone decide that number: see "Argo CD and `helm template`" in docs/operate/kubernetes.md
 paused: false
 
 image:
@@ -23,6 +23,13 @@ image:
 master:
   # -- Number of master pods. One becomes the active master, the others are standbys. A single master stores its log on a PersistentVolumeClaim; with 2 or more masters each has a disk that ends with its pod
   replicaCount: 1
+  autoscaling:
+    # -- Let a HorizontalPodAutoscaler add standbys for more clients. Its minimum is `master.replicaCount`, which must be 2 or more. Requires a metrics server
+    enabled: false
+    # -- Maximum number of masters, at most 9
+    maxReplicas: 6
+    # -- Target for the average CPU use of a master's pod
+    targetCPU: 600m
   # -- Artificial latency before the master assigns a sequence to an append, in ms. For experiments
   delayMs: 0
   # -- Time for a new master's pod to become ready, in s. It may have to repair or copy the whole log. After this time, Kubernetes reports the rollout as failed, but lets the pod go on
@@ -72,14 +79,14 @@ secondaries:
     # -- Create a PodDisruptionBudget that allows one unavailable secondary
     enabled: true
   autoscaling:
-    # -- Let a HorizontalPodAutoscaler set the number of secondaries. Requires a metrics server
+    # -- Let a HorizontalPodAutoscaler set the number of secondaries, and so change the quorum. For more clients, use `master.autoscaling` instead. Requires a metrics server
     enabled: false
     # -- Minimum number of secondaries
     minReplicas: 2
     # -- Maximum number of secondaries
     maxReplicas: 6
-    # -- Target for the average CPU utilization, in % of the CPU request
-    targetCPUUtilizationPercentage: 80
+    # -- Target for the average CPU utilization, in % of the CPU request. Empty: 80 %, but at least `600m`
+    targetCPUUtilizationPercentage: ""
   # -- Annotations of the pods
   podAnnotations: {}
   # -- Node selector of the secondary pods
@@ -93,7 +100,7 @@ secondaries:
   # -- Init containers of each secondary's pod
   initContainers: []
 
-# -- Anti-affinity between the pods. `soft`: prefer different Kubernetes nodes. `hard`: require different nodes, else the pod stays pending. `perRole`: require different nodes among the masters and among the secondaries. `none`: no rule
+# -- Anti-affinity between the pods. `soft`: prefer different Kubernetes nodes. `hard`: require different nodes, else the pod stays pending. `perRole`: require different nodes among the masters and among the secondaries; with `master.autoscaling`, the masters spread evenly instead, and may share a node. `none`: no rule
 antiAffinity: soft
 # -- Affinity of all pods. Replaces the rule of `antiAffinity`
 affinity: {}
@@ -301,7 +308,7 @@ serviceAccount:
 rbac:
   # -- Create the Role of the masters. Secondaries do not need one
   create: true
-  # -- With standbys, let the masters patch the status of the namespace's pods, to label the active master and to take a dead master out of the Service at once. `false`: no label, and Kubernetes takes a dead master out after about 50 s
+  # -- With standbys, let the masters patch the status of the namespace's pods, to label the active master, to spare it in a scale-down, and to take a dead node out of its Service at once. `false`: no label, and Kubernetes takes a dead node out after about 50 s
   podStatus: true
 
 networkPolicy:

@@ -86,6 +86,7 @@ default
 {{- fail "enabled: false works only as the condition of a dependency in a parent's Chart.yaml. To stop a release and keep its log, set paused=true" -}}
 {{- end -}}
 {{- include "replog.checkContainers" . -}}
+{{- include "replog.checkAutoscaling" . -}}
 {{- if and .Values.service.loadBalancerSourceRanges (eq .Values.service.type "NodePort") -}}
 {{- fail "service.loadBalancerSourceRanges: a NodePort admits every address. Set service.type=LoadBalancer, or remove the ranges" -}}
 {{- end -}}
@@ -480,6 +481,13 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 - name: REPLOG_RETENTION_ABSENT_AFTER
   value: {{ quote . }}
 {{- end }}
+{{- /* A Service balances only new connections. A version before 0.9.0 would warn of an unknown setting. */}}
+{{- $setsAge := not (regexMatch ":0\\.[1-8]\\.[0-9]+$" (include "replog.image" .)) }}
+{{- range .Values.extraEnv }}{{ $setsAge = and $setsAge (ne .name "REPLOG_HTTP_MAX_CONNECTION_AGE") }}{{ end }}
+{{- if $setsAge }}
+- name: REPLOG_HTTP_MAX_CONNECTION_AGE
+  value: 2m
+{{- end }}
 {{- with .Values.http.origins }}
 - name: REPLOG_HTTP_ORIGINS
   value: {{ join "," . | quote }}
@@ -585,9 +593,12 @@ Spreads masters and secondaries over Kubernetes nodes and zones, because each po
 The new pod of a single master prefers the node of the old one, which has the claim.
 */}}
 {{- define "replog.placement" -}}
+{{- $spread := "" -}}
 {{- if .Values.affinity -}}
 affinity:
   {{- toYaml .Values.affinity | nindent 2 }}
+{{ else if and (eq .Values.antiAffinity "perRole") (eq .component "master") (.Values.master.autoscaling).enabled -}}
+{{- $spread = include "replog.master.spread" . -}}
 {{ else if ne .Values.antiAffinity "none" -}}
 {{- $others := include "replog.selectorLabels" . -}}
 {{- if .replacesMaster }}{{ $others = printf "%s\napp.kubernetes.io/component: secondary" $others }}{{ end -}}
@@ -635,6 +646,9 @@ topologySpreadConstraints:
     labelSelector:
       matchLabels:
         {{- include "replog.selectorLabels" . | nindent 8 }}
+  {{- end }}
+  {{- with $spread }}
+  {{- fromJson . | list | toYaml | nindent 2 }}
   {{- end }}
 {{- if .Values.tls.existingSecret }}
 hostAliases:

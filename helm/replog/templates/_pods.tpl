@@ -19,8 +19,7 @@ give it as names or as {name: ...}, so the schema prescribes no form.
 {{- $limits := dict "memory" "256Mi" -}}
 {{- with ((.Values.secondaries.resources).limits).cpu -}}
 {{- $_ := set $limits "cpu" . -}}
-{{- $millis := mulf (toString . | trimSuffix "m") (ternary 1 1000 (toString . | hasSuffix "m")) -}}
-{{- if lt $millis 100.0 }}{{ $_ := set $requests "cpu" . }}{{ end -}}
+{{- if lt (include "replog.millicores" . | int) 100 }}{{ $_ := set $requests "cpu" . }}{{ end -}}
 {{- end -}}
 {{- toYaml (dict "requests" $requests "limits" $limits) -}}
 {{- end -}}

@@ -8,8 +8,13 @@
 {{- if or .Values.paused (include "replog.recoverFrom" .) }}true{{ end -}}
 {{- end -}}
 
+{{/* An upgrade keeps the autoscaler's number of masters, but not one below the minimum: an autoscaler never raises 0. */}}
 {{- define "replog.master.replicas" -}}
-{{- if include "replog.stopped" . }}0{{ else }}{{ int .Values.master.replicaCount }}{{ end -}}
+{{- $live := dict -}}
+{{- if and .Release.IsUpgrade (.Values.master.autoscaling).enabled -}}
+{{- $live = lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-master" (include "replog.fullname" .)) -}}
+{{- end -}}
+{{- if include "replog.stopped" . }}0{{ else }}{{ max .Values.master.replicaCount (dig "spec" "replicas" 0 $live) }}{{ end -}}
 {{- end -}}
 
 {{/*

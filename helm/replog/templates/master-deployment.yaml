@@ -3,6 +3,9 @@
 {{- $single := eq (int .Values.master.replicaCount) 1 -}}
 {{- $pod := include "replog.master.pod" . -}}
 {{- $version := sha256sum $pod | trunc 10 -}}
+{{- /* also with an autoscaler, because the pods from before it keep new ones off their machines */ -}}
+{{- $needsOwnMachine := has .Values.antiAffinity (list "hard" "perRole") -}}
+{{- with .Values.affinity }}{{ $needsOwnMachine = (.podAntiAffinity).requiredDuringSchedulingIgnoredDuringExecution }}{{ end -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -16,7 +19,10 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
+  {{- /* Argo CD renders every change as an installation, and would undo the autoscaler's work with a number */}}
+  {{- if or (not (.Values.master.autoscaling).enabled) .Release.IsUpgrade (include "replog.stopped" .) }}
   replicas: {{ include "replog.master.replicas" . }}
+  {{- end }}
   progressDeadlineSeconds: {{ int (.Values.master.progressDeadlineSeconds | default 14400) }}
   strategy:
     {{- if and $single (not $claim) }}
@@ -26,8 +32,13 @@ spec:
     type: RollingUpdate
     rollingUpdate:
       maxSurge: 1
+      {{- if and (not $single) $needsOwnMachine }}
+      # If every machine has a master, one must go before a new one fits. Of two masters, none goes first.
+      maxUnavailable: 34%
+      {{- else }}
       # with a claim, the new pod can only become ready after the old one has released the disk
       maxUnavailable: {{ ternary 1 0 $single }}
+      {{- end }}
     {{- end }}
   selector:
     matchLabels:

@@ -29,7 +29,7 @@ rules:
     resources: [events]
     verbs: [create]
   {{- if and (gt (int .Values.master.replicaCount) 1) (ne (toString .Values.rbac.podStatus) "false") }}
-  # labels the masters with their roles, and marks a silent one as not ready; the pods of a Deployment have no fixed names
+  # labels the masters with their roles, and marks a silent node as not ready; the pods of a Deployment have no fixed names
   - apiGroups: [""]
     resources: [pods/status]
     verbs: [patch]

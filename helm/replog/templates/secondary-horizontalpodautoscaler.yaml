@@ -20,15 +20,14 @@ spec:
       resource:
         name: cpu
         target:
+          {{- with .targetCPUUtilizationPercentage }}
           type: Utilization
-          averageUtilization: {{ int .targetCPUUtilizationPercentage }}
+          averageUtilization: {{ int . }}
+          {{- else }}
+          type: AverageValue
+          averageValue: {{ include "replog.secondary.target" $ }}m
+          {{- end }}
   behavior:
-    # scale down slowly, because every new secondary must first copy the whole log
-    scaleDown:
-      stabilizationWindowSeconds: 600
-      policies:
-        - type: Pods
-          value: 1
-          periodSeconds: 60
+    {{- include "replog.scalingBehavior" $ | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -79,6 +79,14 @@ class ChartUpgradeTest {
   }
 
   @Test
+  void reusedValuesGetTheDefaultsOfTheMastersAutoscaler() throws IOException {
+    Path own = Chart.HOME.resolve("ci/elastic-values.yaml");
+    assertThat(
+            Chart.one(withReusedValues("0.8.0", own), "HorizontalPodAutoscaler", "replog-master"))
+        .isEqualTo(Chart.one(Chart.objects(own), "HorizontalPodAutoscaler", "replog-master"));
+  }
+
+  @Test
   void autoscalingKeepsTheNumberOfRunningSecondaries() throws IOException {
     try (ClusterStub cluster = new ClusterStub(Map.of("secondaries.replicaCount", 4))) {
       assertThat(cluster.upgrade(Map.of("secondaries.autoscaling.enabled", true)).part("spec"))

@@ -84,6 +84,19 @@ class ChartValuesTest {
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas
           networkPolicy: {clients: [{namespaceSelector: {}, podSelector: {matchLabels: {a: b}}}]} | security.allowAnonymous
+          secondaries: {autoscaling: {targetCPUUtilizationPercentage: '80%'}} | /secondaries/autoscaling/targetCPUUtilizationPercentage
+          secondaries: {autoscaling: {targetCPUUtilizationPercentage: 0}} | /secondaries/autoscaling/targetCPUUtilizationPercentage
+          master: {autoscaling: {enabled: true}}    | needs master.replicaCount=2 or more
+          master: {replicaCount: 7, autoscaling: {enabled: true}} | maxReplicas: 6 is below the minimum
+          master: {autoscaling: {maxReplicas: 10}}  | /master/autoscaling/maxReplicas
+          master: {autoscaling: {minReplicas: 2}}   | minReplicas
+          master: {autoscaling: {targetCPU: '80%'}} | /master/autoscaling/targetCPU
+          master: {autoscaling: {targetCPU: 0m}}    | /master/autoscaling/targetCPU
+          master: {autoscaling: {targetCPU: 0}}     | /master/autoscaling/targetCPU
+          master: {autoscaling: {targetCPU: 600}}   | /master/autoscaling/targetCPU
+          master: {replicaCount: 2, autoscaling: {enabled: true}, resources: {limits: {cpu: 650m}}} | limits.cpu=650m does not allow
+          master: {replicaCount: 2, autoscaling: {enabled: true, targetCPU: 1.5}, resources: {limits: {cpu: 1}}} | limits.cpu=1 does not allow
+          {master: {replicaCount: 2, autoscaling: {enabled: true}}, secondaries: {replicaCount: 0}} | secondaries.replicaCount is 0
           networkPolicy: {clients: [{pod: x}]}      | /networkPolicy/clients/0
           evidence: {existingSecret: k}             | evidence: existingSecret goes with
           evidence: {ringConfigMap: r}              | evidence: existingSecret goes with

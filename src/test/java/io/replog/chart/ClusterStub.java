@@ -20,8 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * A Kubernetes API server with one Helm release of the chart, of which only the StatefulSet exists.
- * Shows what an upgrade changes in the StatefulSet. It stores no change.
+ * A Kubernetes API server with one Helm release of the chart, of which at first only the
+ * StatefulSet exists. Shows what an upgrade changes in the workloads. It stores no change.
  */
 final class ClusterStub implements AutoCloseable {
   /** Kinds of the chart by API version. */
@@ -44,10 +44,13 @@ final class ClusterStub implements AutoCloseable {
   private static final String NAMESPACE = "/namespaces/" + Chart.NAMESPACE;
   private static final String STATEFUL_SET =
       "/apis/apps/v1" + NAMESPACE + "/statefulsets/replog-secondary";
+  private static final String DEPLOYMENT =
+      "/apis/apps/v1" + NAMESPACE + "/deployments/replog-master";
   private static final Map<String, ?> NOT_FOUND =
       Map.of("kind", "Status", "code", 404, "reason", "NotFound");
 
   private final HttpServer server;
+  private final String manifest;
 
   /** The pod that the last upgrade has run, or null. It succeeds at once. */
   volatile Manifest hookPod;
@@ -87,7 +90,7 @@ final class ClusterStub implements AutoCloseable {
         });
     responses.put("/apis", Map.of("kind", "APIGroupList", "groups", groups));
 
-    String manifest = Chart.text(set);
+    manifest = Chart.text(set);
     responses.put("/api/v1" + NAMESPACE + "/secrets", release(manifest));
     responses.put(
         STATEFUL_SET,
@@ -170,7 +173,28 @@ final class ClusterStub implements AutoCloseable {
    * @param operation how Helm has written the StatefulSet: Helm 3 by Update, Helm 4 by Apply
    */
   void scale(int replicas, String operation) {
-    Manifest set = new Manifest(new HashMap<>(responses.get(STATEFUL_SET)));
+    scale(STATEFUL_SET, replicas, operation);
+  }
+
+  /** Adds the masters' Deployment, and scales it like {@link #scale}. */
+  void scaleMasters(int replicas, String operation) {
+    responses.put(
+        DEPLOYMENT, Chart.one(Chart.parsed(manifest), "Deployment", "replog-master").fields());
+    scale(DEPLOYMENT, replicas, operation);
+  }
+
+  /**
+   * Returns the number of masters that the last upgrade would leave; null if it deletes the field.
+   */
+  Object masters() {
+    var spec =
+        new HashMap<>(new Manifest(new HashMap<>(responses.get(DEPLOYMENT))).part("spec").fields());
+    spec.putAll(new Manifest(patches.getOrDefault(DEPLOYMENT, Map.of())).part("spec").fields());
+    return spec.get("replicas");
+  }
+
+  private void scale(String workload, int replicas, String operation) {
+    Manifest set = new Manifest(new HashMap<>(responses.get(workload)));
     String managers =
         """
         - {manager: helm, operation: %s}

@@ -183,6 +183,8 @@ class Cluster:
             follows = view["role"] != "MASTER" and "active" in view
             return json.loads(self.fetch("/cluster", address=view["active"]["url"].partition("//")[2])) if follows else view
         status, answer = self.http("/cluster", seconds=5)
+        if status == 200 and answer["role"] != "MASTER" and answer.get("active", {}).get("node", "").startswith(f"{RELEASE}-master-"):
+            status, answer = self.ask(f"/api/v1/namespaces/{self.namespace}/pods/{answer['active']['node']}:8080/proxy/cluster", None, 5)
         if status != 200:
             raise Failed(f"GET /cluster: {status} {answer}")
         return answer
@@ -261,9 +263,9 @@ class Cluster:
             block = block.replace(old, new)
         return run("bash", "-euc", 'cd "$0"\n' + block, str(directory), seconds=seconds)
 
-    def serving(self) -> set[str]:
-        """The pods to which the client Service leads."""
-        slices = self.get("endpointslices", "-l", f"kubernetes.io/service-name={RELEASE}")["items"]
+    def serving(self, service: str = RELEASE) -> set[str]:
+        """The pods to which a Service leads."""
+        slices = self.get("endpointslices", "-l", f"kubernetes.io/service-name={service}")["items"]
         return {e["targetRef"]["name"] for s in slices for e in s["endpoints"] or [] if e["conditions"]["ready"]}
 
     def await_event(self, reason: str, text: str) -> None:

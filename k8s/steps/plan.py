@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Optional
 
-from . import basic, disks, first_hour, machines, operator, platforms, pods, production, recovery
+from . import basic, disks, first_hour, machines, operator, platforms, pods, production, recovery, scaling
 from .cluster import Cluster
 from .load import Load
 
@@ -55,6 +55,12 @@ STEPS: dict[Step, list[Step]] = {
     platforms.quota: [],
     platforms.subchart: [],
     platforms.applied: [],
+    scaling.full_machines: [],
+    scaling.autoscalers: [scaling.full_machines],
+    scaling.appends_alone: [scaling.autoscalers],
+    scaling.readers: [scaling.autoscalers],
+    scaling.fewer_machines: [scaling.autoscalers],
+    scaling.stopped: [scaling.autoscalers],
 }
 PARTS: dict[str, list[Step]] = {
     "basic": [basic.install, basic.helm_test, basic.readme, basic.image, basic.rights, basic.policy, basic.acceptance,
@@ -68,10 +74,12 @@ PARTS: dict[str, list[Step]] = {
     "operator": [operator.helm4, operator.operator],
     "operator-production": [operator.operator_production],
     "platforms": [first_hour.first_hour, platforms.same_objects, platforms.wrong_claims, platforms.quota, platforms.subchart, platforms.applied],
+    "scaling": [scaling.full_machines, scaling.autoscalers, scaling.appends_alone, scaling.readers, scaling.fewer_machines, scaling.stopped],
 }
 GATE = ("basic", "production")
 # what these steps need of the adapter
-FAULTS: dict[Step, str] = {pods.api_down: "api", machines.rescue: "node", machines.cut_link: "link", machines.lost_node: "node"}
+FAULTS: dict[Step, str] = {pods.api_down: "api", machines.rescue: "node", machines.cut_link: "link", machines.lost_node: "node",
+                           scaling.fewer_machines: "node"}
 
 if strays := set(STEPS) ^ {step for part in PARTS.values() for step in part}:
     raise ValueError(f"a step must be both in STEPS and in PARTS: {', '.join(sorted(step.__name__ for step in strays))}")

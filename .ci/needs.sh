@@ -169,4 +169,6 @@ load_release() { # VERSION TAG
 
 prepare_released-image() { load_release "$last_release" released; }
 
+prepare_metrics() { timeout 1200 "$adapter" metrics; }
+
 prepare_image-0.6.0() { load_release 0.6.0 0.6.0; }

@@ -2,6 +2,7 @@ package io.replog;
 
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,11 +10,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
  * A real disk on which a test can let one fsync fail. The test writes the beginning of a path to
@@ -22,16 +25,23 @@ import java.util.concurrent.locks.LockSupport;
  * for each further fsync of that file, which the node must not attempt.
  *
  * <p>A read waits while the file {@code DIR-holds} lists its path.
+ *
+ * <p>A hard link {@code DIR-sectors/BLOCK-ANYTHING} makes that block of 4 KiB unreadable in the
+ * linked file, but not in a file that replaces it.
  */
 final class FailingDisk implements Disk {
   private final Disk disk;
   private final Path order;
   private final Path record;
   private final Path holds;
+  private final Path data;
+  private final Path sectors;
   private final Set<String> failed = ConcurrentHashMap.newKeySet();
 
   FailingDisk(Disk disk, Path data) {
     this.disk = disk;
+    this.data = data;
+    this.sectors = data.resolveSibling(data.getFileName() + "-sectors");
     this.order = data.resolveSibling(data.getFileName() + "-fails");
     this.record = data.resolveSibling(data.getFileName() + "-forces");
     this.holds = data.resolveSibling(data.getFileName() + "-holds");
@@ -49,6 +59,24 @@ final class FailingDisk implements Disk {
     }
   }
 
+  private void checkBlocks(Object key, long from, long to) throws IOException {
+    if (!Files.exists(sectors)) {
+      return;
+    }
+    try (Stream<Path> links = Files.list(sectors)) {
+      for (Path link : links.toList()) {
+        long start = 4096 * Long.parseLong(link.getFileName().toString().split("-", 2)[0]);
+        if (from < start + 4096 && start < to && keyOf(link).equals(key)) {
+          throw new IOException("Input/output error");
+        }
+      }
+    }
+  }
+
+  private static Object keyOf(Path file) throws IOException {
+    return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+  }
+
   private void note(String what) throws IOException {
     Files.write(
         record,
@@ -60,12 +88,18 @@ final class FailingDisk implements Disk {
   @Override
   public DiskFile open(String path, Access access) throws IOException {
     DiskFile file = disk.open(path, access);
+    Object key = keyOf(data.resolve(path));
     return new DiskFile() {
       @Override
       public int read(ByteBuffer into, long position) throws IOException {
         while (Files.exists(holds) && Files.readAllLines(holds).contains(path)) {
           LockSupport.parkNanos(50_000_000);
         }
+        return UnreadableException.read(this::readBlocks, describe(path), into, position);
+      }
+
+      private int readBlocks(ByteBuffer into, long position) throws IOException {
+        checkBlocks(key, position, position + into.remaining());
         return file.read(into, position);
       }
 

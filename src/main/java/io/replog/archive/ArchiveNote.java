@@ -6,6 +6,7 @@ import io.replog.core.ArchiveState;
 import io.replog.core.ArchiveState.Use;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -62,6 +63,18 @@ public final class ArchiveNote {
     } catch (IOException | IllegalArgumentException e) {
       LOG.warn("cannot read {}: {}", disk.describe(FILE), e.toString());
       state = SOMEWHERE;
+      if (e instanceof UnreadableException) {
+        replaceFile();
+      }
+    }
+  }
+
+  /** An empty file stands for any URL, and takes the next write in place. */
+  private void replaceFile() {
+    try {
+      disk.replace(FILE, ByteBuffer.allocate(0));
+    } catch (IOException e) {
+      LOG.warn("cannot update {}: {}", disk.describe(FILE), e.toString());
     }
   }
 

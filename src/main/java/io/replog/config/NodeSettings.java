@@ -224,8 +224,8 @@ public record NodeSettings(
           long scrubBytesPerSecond,
       @Setting(name = "scrub.pause", byDefault = "1h", min = "10ms", max = "365d")
           @Doc(
-              "The pause before each background check. Unless you set it, the check of the"
-                  + " segments that a start has skipped begins 10 s after the node is ready.")
+              "The pause between two background checks. The first check begins 10 s after the node"
+                  + " is ready, or after this pause if that is shorter.")
           Duration scrubPause) {}
 
   /**

@@ -7,6 +7,8 @@ import io.replog.storage.log.RepairSource;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link RepairEnvironment} of a real process. */
@@ -20,6 +22,11 @@ public record HttpRepairEnvironment(NodeSettings settings, PeerHttp peers)
   @Override
   public RepairSource framesOf(URI replica) {
     return new PeerRepairSource(replica, peers);
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return new SplittableRandom();
   }
 
   @Override

@@ -7,9 +7,11 @@ import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFile;
 import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.IntPredicate;
+import java.util.random.RandomGenerator;
 
 /**
  * One round of the {@link LogScrubber} through the kept files. The node fetches a file again once
@@ -18,7 +20,7 @@ import java.util.function.IntPredicate;
 final class KeptScrubber {
   private final KeptDirectory directory;
   private final IntPredicate pace;
-  private final Deque<Catalog.File> files = new ArrayDeque<>();
+  private final List<Catalog.File> files = new ArrayList<>();
   private boolean isPaced;
 
   /**
@@ -26,23 +28,25 @@ final class KeptScrubber {
    *
    * @param pace waits after so many bytes; returns false if the caller needs its thread back soon
    */
-  KeptScrubber(KeptLog kept, IntPredicate pace) {
+  KeptScrubber(KeptLog kept, RandomGenerator random, IntPredicate pace) {
     this.directory = kept.directory();
     this.pace = pace;
     Catalog catalog = kept.published();
     if (catalog != null) {
       files.addAll(catalog.localFiles());
+      Collections.shuffle(files, random);
       Hash name = HashChain.ofContent(catalog.encode());
       check(name, () -> directory.readCatalog(name));
     }
   }
 
-  /** Checks the next file. Returns false if there was none. */
-  boolean checkNext() {
-    Catalog.File file = files.poll();
-    if (file == null) {
-      return false;
-    }
+  int remaining() {
+    return files.size();
+  }
+
+  /** Checks one of the remaining files. */
+  void checkNext() {
+    Catalog.File file = files.removeLast();
     isPaced = true;
     KeptFile.Source paced =
         (position, length) -> {
@@ -50,7 +54,6 @@ final class KeptScrubber {
           return directory.source(file.name()).read(position, length);
         };
     check(file.name(), () -> new KeptFile(file.name(), file.bytes(), paced).verify());
-    return true;
   }
 
   /** Skips a file that the node still fetches, or that a step has deleted. */

@@ -9,21 +9,27 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks and repairs the log of a running node on a thread of its own. It first reads the segments
- * that the start has skipped. Then it reads the closed segments and the kept files again and again
- * at a limited rate, and repairs damage that it or another reader finds.
+ * Checks and repairs the log of a running node on a thread of its own. It reads the closed segments
+ * and the kept files in rounds at a limited rate, and repairs damage that it or another reader
+ * finds. The first round begins soon after the start. Each round begins at a random segment, and
+ * mixes the kept files in, so that a node which restarts more often than it completes a round still
+ * checks all files in time.
  *
  * <p>While damage is being repaired, the node has withdrawn from all quorums, as if it had stopped;
  * the undamaged part of its log can still be read. Damage that cannot be repaired while the node
@@ -51,15 +57,19 @@ public final class LogScrubber implements AutoCloseable {
   private final BlockingQueue<DamagedLogException> reports = new ArrayBlockingQueue<>(MAX_REPORTS);
   private final Semaphore wakeUps = new Semaphore(0);
 
-  /** The first sequences of the segments that nothing has checked since the start. */
-  private final Deque<Long> skipped = new ArrayDeque<>();
+  private final RandomGenerator random;
 
-  /** The segments that the present round has yet to check; null between rounds. */
-  private @Nullable Deque<Long> round;
+  /** The first sequences of the segments that the present round has yet to check. */
+  private final Deque<Long> segments = new ArrayDeque<>();
 
+  /** Null between rounds. */
   private @Nullable KeptScrubber kept;
+
+  /** The last sequence that the start has skipped; 0 after the first round. */
+  private long uncheckedUpTo;
+
   private @Nullable SegmentRepair repair;
-  private boolean awaitsReadiness;
+  private boolean awaitsReadiness = true;
   private long dueNanos;
   private volatile boolean closed;
 
@@ -80,11 +90,9 @@ public final class LogScrubber implements AutoCloseable {
     this.settings = settings;
     this.stopNode = stopNode;
     this.sealedSegments = node.log().sealedSegments();
-    sealedSegments.firstSequences().stream()
-        .filter(first -> first <= directory.skippedUpTo())
-        .forEach(skipped::add);
-    this.awaitsReadiness = !skipped.isEmpty();
-    pauseFor(awaitsReadiness ? READY_TIMEOUT : settings.rounds().pause());
+    this.random = environment.random();
+    this.uncheckedUpTo = directory.skippedUpTo();
+    pauseFor(READY_TIMEOUT);
     node.onDamage(this::report);
   }
 
@@ -131,8 +139,6 @@ public final class LogScrubber implements AutoCloseable {
       pauseFor(settings.skipped().pause());
     } else if (waitNanos > 0) {
       return Duration.ofNanos(waitNanos);
-    } else if (!skipped.isEmpty()) {
-      checkSkipped();
     } else if (settings.rounds().bytesPerSecond() > 0) {
       continueRound();
     } else {
@@ -147,43 +153,25 @@ public final class LogScrubber implements AutoCloseable {
 
   // ---- checking
 
-  private void checkSkipped() {
-    if (!checkNext(skipped, settings.skipped())) {
-      skipped.addLast(skipped.removeFirst());
-      pauseFor(REPORT_RETRY_PAUSE);
-    } else if (skipped.isEmpty()) {
-      LOG.info(
-          "checked the segments that the start skipped node={} to={}",
-          node.id(),
-          directory.skippedUpTo());
-      pauseFor(settings.rounds().pause());
-    }
-  }
-
   private void continueRound() {
-    if (round == null) {
-      round = new ArrayDeque<>(sealedSegments.firstSequences());
-    } else if (!round.isEmpty()) {
-      if (!checkNext(round, settings.rounds())) {
-        round.removeFirst();
-      }
-    } else if (kept == null) {
-      kept = new KeptScrubber(node.kept(), bytes -> keep(settings.rounds(), bytes));
-    } else if (!kept.checkNext()) {
-      sealedSegments.recordRound(System.currentTimeMillis());
-      round = null;
-      kept = null;
-      pauseFor(settings.rounds().pause());
+    if (kept == null) {
+      List<Long> all = new ArrayList<>(sealedSegments.firstSequences());
+      Collections.rotate(all, random.nextInt(Math.max(1, all.size())));
+      segments.addAll(all);
+      kept = new KeptScrubber(node.kept(), random, this::keepPace);
+    } else if (segments.isEmpty() && kept.remaining() == 0) {
+      endRound();
+    } else if (random.nextInt(segments.size() + kept.remaining()) < kept.remaining()) {
+      kept.checkNext();
+    } else {
+      checkNextSegment();
     }
   }
 
-  /**
-   * A damaged segment stays in the queue, so that its replacement is checked too. Returns false if
-   * the file cannot be opened.
-   */
-  private boolean checkNext(Deque<Long> segments, RepairSettings.Pace pace) {
+  /** A damaged segment stays in the queue until it is repaired. */
+  private void checkNextSegment() {
     try {
-      if (sealedSegments.check(segments.getFirst(), bytes -> keep(pace, bytes))) {
+      if (sealedSegments.check(segments.getFirst(), this::keepPace)) {
         segments.removeFirst();
       }
     } catch (DamagedLogException damage) {
@@ -193,16 +181,31 @@ public final class LogScrubber implements AutoCloseable {
           "cannot check a segment, the next round retries: {} node={}",
           SegmentRepair.describe(e),
           node.id());
-      return false;
+      long first = segments.removeFirst();
+      if (first <= uncheckedUpTo) {
+        segments.addLast(first);
+        pauseFor(REPORT_RETRY_PAUSE);
+      }
     }
-    return true;
+  }
+
+  private void endRound() {
+    if (uncheckedUpTo > 0) {
+      LOG.info(
+          "checked the segments that the start skipped node={} to={}", node.id(), uncheckedUpTo);
+      uncheckedUpTo = 0;
+    }
+    sealedSegments.recordRound(System.currentTimeMillis());
+    kept = null;
+    pauseFor(settings.rounds().pause());
   }
 
   /**
    * Sleeps to keep the rate limit after {@code bytes} were read. Returns false if the check has to
    * end, since a report of damage is waiting or this scrubber is closed.
    */
-  private boolean keep(RepairSettings.Pace pace, int bytes) {
+  private boolean keepPace(int bytes) {
+    RepairSettings.Pace pace = uncheckedUpTo > 0 ? settings.skipped() : settings.rounds();
     environment.sleep(Duration.ofNanos((long) (bytes * NANOS / pace.bytesPerSecond())));
     return !closed && reports.isEmpty();
   }

@@ -5,9 +5,12 @@ import io.replog.storage.log.RepairSource;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Set;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The other nodes and the time, as checks and repairs see them. The simulator has its own. */
+/**
+ * The other nodes, chance and the time, as checks and repairs see them. The simulator has its own.
+ */
 public interface RepairEnvironment {
   /**
    * Returns the nodes that may have a copy of the log, the most likely source first.
@@ -17,6 +20,8 @@ public interface RepairEnvironment {
   Set<URI> replicas(@Nullable NodeState state);
 
   RepairSource framesOf(URI replica);
+
+  RandomGenerator random();
 
   long nanoTime();
 

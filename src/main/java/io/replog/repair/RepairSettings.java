@@ -4,13 +4,15 @@ import io.replog.config.NodeSettings;
 import io.replog.config.Property;
 import io.replog.config.Settings;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * When a node checks which part of its log.
  *
  * @param scannedBytes how much of the log's end a start reads, if it may skip the rest
- * @param skipped the pace of the one check of what the start has skipped
- * @param rounds the pace of all further checks
+ * @param skipped the pause before the first round, and its rate if the start has skipped segments
+ * @param rounds the pace of all further rounds
  * @param timeout how long a repair asks the other nodes
  */
 public record RepairSettings(long scannedBytes, Pace skipped, Pace rounds, Duration timeout) {
@@ -20,12 +22,12 @@ public record RepairSettings(long scannedBytes, Pace skipped, Pace rounds, Durat
   /** The pause before a check, and its rate. With the rate 0, there is no check. */
   public record Pace(Duration pause, long bytesPerSecond) {}
 
-  /** A pause or a rate that the operator has set also applies to the check after a start. */
+  /** A rate that the operator has set also applies to the first round. A long pause does not. */
   public static RepairSettings of(Settings all, NodeSettings.Storage storage) {
     Pace rounds = new Pace(storage.scrubPause(), storage.scrubBytesPerSecond());
     Pace skipped =
         new Pace(
-            (isSet(all, "replog.scrub.pause") ? rounds : AFTER_START).pause(),
+            Collections.min(List.of(rounds.pause(), AFTER_START.pause())),
             (isSet(all, "replog.scrub.rate") ? rounds : AFTER_START).bytesPerSecond());
     return new RepairSettings(SCANNED_BYTES, skipped, rounds, storage.repairTimeout());
   }

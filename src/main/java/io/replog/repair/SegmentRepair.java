@@ -18,11 +18,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The repair of one segment in a running node. It withdraws the node from its quorums, rebuilds the
- * segment with another node's frames, and lets the node's thread install it and rejoin. {@link
- * LogScrubber} calls {@link #step} until the repair has ended.
+ * segment with another node's frames, and lets the node's thread install it, reads it again, and
+ * lets the node rejoin. {@link LogScrubber} calls {@link #step} until the repair has ended.
  */
 final class SegmentRepair {
   static final Duration RETRY_PAUSE = Duration.ofMillis(250);
+  static final String DAMAGED_AGAIN = "the rebuilt file is damaged too, so replace the disk";
 
   /** Operators know the lines about damage under this name. */
   private static final Logger LOG = LoggerFactory.getLogger(LogScrubber.class);
@@ -98,8 +99,7 @@ final class SegmentRepair {
     long sequence = damage.sequence();
     if (sequence < node.log().firstSequence() || sequence > node.log().lastSequence()) {
       LOG.info("damage removed with its segment file={} node={}", damage.file(), node.id());
-      node.rejoin(() -> true);
-      isRepaired = true;
+      rejoin();
     } else if (replicas.isEmpty() || environment.nanoTime() - deadlineNanos >= 0) {
       giveUp.accept(why);
     } else {
@@ -132,29 +132,48 @@ final class SegmentRepair {
           try {
             node.log().sealedSegments().install(rebuilt);
             result.complete("");
-            return true;
           } catch (IOException e) {
             result.complete(describe(e));
-            return false;
           }
+          return false;
         });
     return await(
         result,
         "the node's thread does not answer",
         failure -> {
           if (failure.isEmpty()) {
-            LOG.warn(
-                "damage repaired file={} frames={} from={} node={}",
-                damage.file(),
-                rebuilt.frames(),
-                from,
-                node.id());
-            isRepaired = true;
+            checkAndRejoin(rebuilt, from);
           } else {
             why = failure;
             next = this::askNext;
           }
         });
+  }
+
+  /** Without this check, a node whose disk spoils every new file would repair for ever. */
+  private void checkAndRejoin(SealedSegments.Rebuilt rebuilt, URI from) {
+    try {
+      node.log().sealedSegments().check(rebuilt.first(), _ -> true);
+    } catch (DamagedLogException again) {
+      giveUp.accept(DAMAGED_AGAIN);
+      return;
+    } catch (IOException e) {
+      why = describe(e);
+      next = this::askNext;
+      return;
+    }
+    LOG.warn(
+        "damage repaired file={} frames={} from={} node={}",
+        damage.file(),
+        rebuilt.frames(),
+        from,
+        node.id());
+    rejoin();
+  }
+
+  private void rejoin() {
+    node.rejoin(() -> true);
+    isRepaired = true;
   }
 
   /** Lets the next steps wait for an answer of the node's thread. */

@@ -6,6 +6,7 @@ import io.replog.core.NodeState;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.RepairSource;
@@ -52,20 +53,30 @@ public final class StartupRepair {
    * skips.
    *
    * @throws DamagedLogException if the repair has failed
+   * @throws DamagedFileException if no repair is possible
    */
   public DataDirectory open(Function<LogOptions, DataDirectory> opener) {
     LogOptions chosen = maySkip() ? options.withScannedBytes(settings.scannedBytes()) : options;
     try {
       return opener.apply(chosen);
     } catch (DamagedLogException damage) {
-      if (!repair(damage)) {
-        OldSegments.distrust(disk, damage);
-        throw damage;
+      String failure = repair(damage);
+      if (failure != null) {
+        throw giveUp(damage, failure);
       }
     }
-    DataDirectory repaired = opener.apply(chosen);
-    repaired.log().sealedSegments().recordRepairAtStart();
-    return repaired;
+    try {
+      DataDirectory repaired = opener.apply(chosen);
+      repaired.log().sealedSegments().recordRepairAtStart();
+      return repaired;
+    } catch (DamagedLogException again) {
+      throw giveUp(again, SegmentRepair.DAMAGED_AGAIN);
+    }
+  }
+
+  private DamagedLogException giveUp(DamagedLogException damage, String why) {
+    OldSegments.distrust(disk, damage);
+    return damage.notRepaired(why, disk);
   }
 
   /** A node with the only copy would acknowledge appends, and then stop for good. */
@@ -93,9 +104,9 @@ public final class StartupRepair {
   /**
    * Repairs the log and logs the outcome.
    *
-   * @return whether the log is intact again
+   * @return null if the log is intact again, else the reason of the failure
    */
-  private boolean repair(DamagedLogException damage) {
+  private @Nullable String repair(DamagedLogException damage) {
     NodeState state = LogRepair.state(disk);
     Set<URI> peers = environment.replicas(state);
     LOG.error(
@@ -111,7 +122,7 @@ public final class StartupRepair {
       for (URI peer : peers) {
         String failure = repairFrom(damage, peer);
         if (failure == null) {
-          return true;
+          return null;
         }
         why = failure;
       }
@@ -124,7 +135,7 @@ public final class StartupRepair {
         damage.offset(),
         why,
         kind == NodeKind.MASTER ? "--secondaries" : "--master");
-    return false;
+    return why;
   }
 
   /**
@@ -140,6 +151,8 @@ public final class StartupRepair {
       LOG.warn(
           "damage repaired files={} frames={} from={}", repaired.files(), repaired.frames(), peer);
       return null;
+    } catch (DamagedFileException noPeerHelps) {
+      throw noPeerHelps;
     } catch (IOException | StorageException e) {
       return peer + ": " + SegmentRepair.describe(e);
     }

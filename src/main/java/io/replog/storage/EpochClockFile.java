@@ -23,7 +23,6 @@ import java.util.zip.CRC32C;
 public record EpochClockFile(Disk disk) {
   public static final String NAME = "epoch-clocks";
 
-  private static final String TEMPORARY = NAME + ".tmp";
   private static final int VERSION = 1;
   private static final int EMPTY_BYTES = 2 * Integer.BYTES + 2 * Long.BYTES;
   private static final int ROW_BYTES = 3 * Long.BYTES;
@@ -62,13 +61,7 @@ public record EpochClockFile(Disk disk) {
     out.putLong(cluster.getMostSignificantBits()).putLong(cluster.getLeastSignificantBits());
     clocks.forEach(one -> out.putLong(one.epoch()).putLong(one.millis()).putLong(one.byEpoch()));
     out.putInt(checksum(out));
-    disk.delete(TEMPORARY);
-    try (DiskFile file = disk.open(TEMPORARY, Disk.Access.CREATE)) {
-      file.write(out.flip(), 0);
-      file.force();
-    }
-    disk.rename(TEMPORARY, NAME);
-    disk.syncDirectory("");
+    disk.replace(NAME, out.flip());
   }
 
   private static int checksum(ByteBuffer file) {

@@ -3,6 +3,8 @@ package io.replog.storage;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
+import io.replog.storage.log.DamagedFileException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +47,10 @@ public final class ProofFiles {
           }
         }
       }
+    } catch (UnreadableException sector) {
+      throw new DamagedFileException(
+          sector,
+          "Replace this proof with the file of the same name from another node, or delete it");
     } catch (IOException e) {
       throw StorageException.of(disk.describe(DIRECTORY), e);
     }

@@ -2,6 +2,7 @@ package io.replog.http;
 
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -41,6 +42,9 @@ final class CountedReads {
             type.getClassLoader(),
             new Class<?>[] {type},
             (proxy, method, arguments) -> {
+              if (method.isDefault()) {
+                return InvocationHandler.invokeDefault(proxy, method, arguments);
+              }
               if (real instanceof DiskFile && method.getName().equals("read")) {
                 return read(real, method, arguments);
               }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /** Runs nodes on a {@code FailingDisk}. */
@@ -31,5 +32,12 @@ final class FailingDisks {
             ReplogProcess.jar() + File.pathSeparator + classes,
             "io.replog.FailingDiskNode"));
     return jvm;
+  }
+
+  /** Makes the block of 4 KiB with this byte unreadable, until the node replaces the file. */
+  static void spoil(TestNode node, Path file, long at) throws IOException {
+    Path links = node.data().resolveSibling(node.data().getFileName() + "-sectors");
+    Files.createLink(
+        Files.createDirectories(links).resolve(at / 4096 + "-" + UUID.randomUUID()), file);
   }
 }

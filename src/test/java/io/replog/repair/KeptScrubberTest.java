@@ -13,6 +13,7 @@ import io.replog.storage.kept.KeptLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class KeptScrubberTest {
@@ -38,11 +39,14 @@ class KeptScrubberTest {
     disk.delete(KeptDirectory.path(files.get(2).name()));
 
     List<Integer> paced = new ArrayList<>();
-    KeptScrubber round = new KeptScrubber(kept, paced::add);
-    assertThat(round.checkNext()).isTrue();
-    assertThat(paced.stream().mapToLong(bytes -> bytes).sum()).isEqualTo(files.getFirst().bytes());
-    assertThat(List.of(round.checkNext(), round.checkNext(), round.checkNext()))
-        .containsExactly(true, true, false);
+    KeptScrubber round = new KeptScrubber(kept, new SplittableRandom(1), paced::add);
+    List<Long> pacedOfEach = new ArrayList<>();
+    while (round.remaining() > 0) {
+      paced.clear();
+      round.checkNext();
+      pacedOfEach.add(paced.stream().mapToLong(bytes -> bytes).sum());
+    }
+    assertThat(pacedOfEach).hasSize(3).contains(files.getFirst().bytes());
 
     assertThat(directory.has(name)).isFalse();
     assertThat(files).map(file -> directory.has(file.name())).containsExactly(true, false, false);

@@ -12,14 +12,20 @@ import io.replog.core.NodeState;
 import io.replog.core.Seat;
 import io.replog.repair.RepairSettings.Pace;
 import io.replog.storage.DataDirectory;
+import io.replog.storage.Fate;
 import io.replog.storage.FrameSource;
 import io.replog.storage.SimDisk;
+import io.replog.storage.SimulatedCrash;
+import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.Mark;
 import io.replog.storage.log.MarkFile;
 import io.replog.storage.log.RepairSource;
+import io.replog.storage.recovery.LogRepair;
+import io.replog.storage.recovery.LogVerifier;
 import io.replog.storage.recovery.OldSegments;
 import java.io.IOException;
 import java.net.URI;
@@ -29,7 +35,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -41,6 +50,8 @@ class StartupRepairTest implements RepairEnvironment {
 
   /** Each segment has three entries. */
   private static final String OLD = LogFiles.segment(7);
+
+  private static final String NEWEST = LogFiles.segment(58);
 
   private final FrameSource source = new FrameSource();
   private SimDisk disk = new SimDisk("data");
@@ -155,12 +166,155 @@ class StartupRepairTest implements RepairEnvironment {
   }
 
   @Test
-  void anExplicitPauseOrRateAlsoAppliesAfterAStart() {
+  void anExplicitRateAppliesAfterAStartButNoLongPause() {
     assertThat(paceWith(Map.of())).isEqualTo(new Pace(Duration.ofSeconds(10), 16 << 20));
     assertThat(paceWith(Map.of("replog.scrub.rate", "1MiB")))
         .isEqualTo(new Pace(Duration.ofSeconds(10), 1 << 20));
     assertThat(paceWith(Map.of("replog.scrub.pause", "1h")))
-        .isEqualTo(new Pace(Duration.ofHours(1), 16 << 20));
+        .isEqualTo(new Pace(Duration.ofSeconds(10), 16 << 20));
+    assertThat(paceWith(Map.of("replog.scrub.pause", "1s", "replog.scrub.rate", "0")))
+        .isEqualTo(new Pace(Duration.ofSeconds(1), 0));
+  }
+
+  @Test
+  void aBadSectorInAnySegmentUpToTheMarkIsRepaired() {
+    settings = Records.with(settings, "skipped", new Pace(Duration.ofSeconds(1), 0));
+    peerAnswers = true;
+    SimDisk intact = disk;
+    for (String path : intact.paths().stream().filter(any -> any.endsWith(".log")).toList()) {
+      for (int at = 0; at < intact.content(path).length; at += 512) {
+        disk = intact.copy("data");
+        disk.spoilSector(path, at);
+
+        assertThat(skippedByAStart()).isZero();
+
+        assertThat(disk.hasBadSector(path)).as("%s at %d", path, at).isFalse();
+        assertThat(disk.content(path)).isEqualTo(intact.content(path));
+        assertThat(disk.content(LogFiles.STATE)).isEqualTo(intact.content(LogFiles.STATE));
+      }
+    }
+  }
+
+  @Test
+  void aBadSectorAtTheEndIsNoLostTailIfNobodyAnswers() {
+    disk.spoilSector(NEWEST, 900);
+    replicas = Set.of();
+    assertRefused(
+        DamagedLogException.class,
+        NEWEST,
+        "byte 512 cannot be read",
+        "no other node is known",
+        "replog verify data --repair-from OTHER");
+  }
+
+  @Test
+  void aBadSectorAboveTheMarkStopsTheNodeAlthoughAPeerHasTheEntries() throws IOException {
+    peerAnswers = true;
+    SimDisk intact = disk;
+    for (long marked = 54; marked < ENTRIES; marked++) {
+      for (int at : marked < 59 ? List.of(0, 900) : List.of(900)) {
+        for (boolean alsoBelow : List.of(false, true)) {
+          disk = intact.copy("data");
+          mark(marked, marked);
+          disk.spoilSector(NEWEST, at);
+          if (alsoBelow) {
+            disk.spoilSector(LogFiles.segment(52), 0);
+          }
+          assertRefused(DamagedFileException.class, NEWEST, "needs a new store");
+          assertThat(LogVerifier.verify(disk).damages()).anyMatch(d -> d.file().endsWith(NEWEST));
+        }
+      }
+    }
+  }
+
+  @Test
+  void aRepairBelowTheMarkKeepsTheEntriesAboveIt() throws IOException {
+    peerAnswers = true;
+    mark(59, 59);
+    disk.spoilSector(NEWEST, 0);
+    assertThat(skippedByAStart()).isEqualTo(51);
+    assertThat(disk.hasBadSector(NEWEST)).isFalse();
+  }
+
+  @Test
+  void aBadSectorBehindAFlippedBitIsNoLostTail() {
+    disk.damage(NEWEST, 400, 1);
+    disk.spoilSector(NEWEST, 900);
+    assertRefused(DamagedLogException.class, NEWEST, "is damaged at byte");
+  }
+
+  @Test
+  void aNodeStopsIfTheRebuiltFileIsUnreadableToo() {
+    peerAnswers = true;
+    disk.onOpen(
+        path -> {
+          if (path.equals(NEWEST)) {
+            disk.spoilSector(path, 0);
+          }
+        });
+    assertRefused(DamagedLogException.class, NEWEST, "the rebuilt file is damaged too");
+  }
+
+  @Test
+  void anUnreadableIndexIsRebuilt() {
+    disk.spoilSector(LogFiles.index(7), 0);
+    assertThat(skippedByAStart()).isEqualTo(51);
+    assertThat(disk.exists(LogFiles.index(7))).isTrue();
+    assertThat(disk.hasBadSector(LogFiles.index(7))).isFalse();
+  }
+
+  @Test
+  void aMarkWithOneUnreadableSlotIsReplacedAtomically() {
+    SimDisk intact = disk;
+    for (int slot : List.of(0, MarkFile.SLOT_DISTANCE)) {
+      for (int operation = 1; operation < 12; operation++) {
+        disk = intact.copy("data");
+        disk.spoilSector(LogFiles.MARK, slot);
+        assertThat(LogVerifier.verify(disk).notes()).singleElement().asString().contains("mark");
+        disk.crashAtOperation(operation);
+        assertThatThrownBy(this::skippedByAStart).isInstanceOf(SimulatedCrash.class);
+        disk.crash(Fate.MIXED, new SplittableRandom(operation));
+
+        skippedByAStart();
+        assertThat(disk.hasBadSector(LogFiles.MARK)).isFalse();
+        assertThat(disk.content(LogFiles.STATE)).isEqualTo(intact.content(LogFiles.STATE));
+      }
+    }
+  }
+
+  @Test
+  void withoutAReadableMarkOnlyTheOperatorGivesUpTheVote() {
+    disk.spoilSector(LogFiles.MARK, 0);
+    disk.spoilSector(LogFiles.MARK, MarkFile.SLOT_DISTANCE);
+    assertRefused(DamagedFileException.class, LogFiles.MARK, "Delete this file");
+    assertThat(LogVerifier.verify(disk).damages()).isNotEmpty();
+
+    UUID store = LogRepair.state(disk).store();
+    disk.remove(LogFiles.MARK);
+    assertThat(skippedByAStart()).isZero();
+    assertThat(LogRepair.state(disk).store()).isNotEqualTo(store);
+  }
+
+  @Test
+  void anUnreadableStateStopsTheNode() {
+    disk.spoilSector(LogFiles.STATE, 0);
+    assertRefused(DamagedFileException.class, LogFiles.STATE, "needs a new store");
+  }
+
+  /** Also checks that the start has changed nothing but indexes. */
+  private void assertRefused(Class<? extends StorageException> type, String path, String... text) {
+    Map<String, ByteBuffer> before = contents();
+    assertThatThrownBy(this::start)
+        .isInstanceOf(type)
+        .hasMessageStartingWith(disk.describe(path))
+        .hasMessageContainingAll(text);
+    assertThat(contents()).isEqualTo(before);
+  }
+
+  private Map<String, ByteBuffer> contents() {
+    return disk.paths().stream()
+        .filter(path -> !path.endsWith(".index"))
+        .collect(Collectors.toMap(path -> path, path -> ByteBuffer.wrap(disk.content(path))));
   }
 
   private static Pace paceWith(Map<String, String> byName) {
@@ -213,6 +367,11 @@ class StartupRepairTest implements RepairEnvironment {
   public RepairSource framesOf(URI replica) {
     return (from, _) ->
         peerAnswers ? source.frames().get((int) from - 1).bytes() : ByteBuffer.allocate(0);
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return new SplittableRandom(1);
   }
 
   @Override

@@ -114,6 +114,49 @@ class CompactionTest {
   }
 
   @Test
+  void aBadSectorInAnyFileBesideTheLogIsRepaired() {
+    compacted();
+    for (SimNode node : List.of(secondary, master)) {
+      for (boolean restarts : List.of(false, true)) {
+        List<String> paths =
+            node.disk().paths().stream()
+                .filter(path -> path.matches("kept/.*|streams|epoch-clocks|reserve"))
+                .toList();
+        assertThat(paths).contains("kept/current", "kept/spare", "streams");
+        for (String path : paths) {
+          node.disk().spoilSector(path, 0);
+          if (restarts) {
+            node.kill();
+            run.converge();
+          }
+          if (path.matches("kept/.{64}")) { // as the background check does
+            Hash name = Hash.parse(path.substring("kept/".length()));
+            boolean isCatalog =
+                HashChain.ofContent(run.active().node().kept().published().encode()).equals(name);
+            node.node().kept().directory().check(name, isCatalog);
+          }
+          if (path.matches("kept/.{64}") || (restarts && path.startsWith("kept/"))) {
+            run.await(path, () -> !node.disk().hasBadSector(path));
+          }
+          run.pass(Duration.ofSeconds(1));
+          assertThat(read(node)).as(path).isEqualTo(old);
+        }
+      }
+    }
+    secondary.kill(); // empties its cache of blocks
+    run.converge();
+    run.pass(Duration.ofSeconds(1));
+    String path = KeptDirectory.path(firstFile());
+    secondary.disk().spoilSector(path, secondary.disk().content(path).length - 9);
+    assertThatThrownBy(() -> read(secondary)).hasMessageContainingAll(path, "cannot be read");
+    run.await(path, () -> !secondary.disk().hasBadSector(path));
+    churn(20);
+    run.converge();
+    assertThat(secondary.disk().hasBadSector("streams")).isFalse();
+    assertThat(read(secondary)).isEqualTo(old);
+  }
+
+  @Test
   void withoutStreamsTheSwitchLeavesTrimmingAlone() {
     master.setCompacts(true);
     master.disableStreams();

@@ -171,7 +171,8 @@ final class KeptInvariants {
     if (keep != null) {
       givenUp.check(node, keep.lost());
     }
-    if (before != null && before.disk() == now.disk() && !node.wasHarmed()) {
+    boolean replaysEntry = now.saved() == null && node.disk().hasBadSector("kept/current");
+    if (before != null && before.disk() == now.disk() && !node.wasHarmed() && !replaysEntry) {
       checkChange(node, before, now);
     }
     if (now.epoch() >= Math.max(1, newestEpoch)) {

@@ -1,7 +1,9 @@
 package io.replog.sim;
 
 import io.replog.repair.RepairSettings;
+import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogFiles;
+import io.replog.storage.log.LogRead;
 import io.replog.storage.log.Mark;
 import io.replog.storage.log.SealedSegment;
 import java.time.Duration;
@@ -14,7 +16,8 @@ import java.util.random.RandomGenerator;
 /**
  * Damages old segments of a stopped node, whose next start skips most of them. Often a master fails
  * or loses its disk at the same time, so that the damaged node votes, leads or feeds that master.
- * Only one node is damaged at a time, and another secondary has the frames.
+ * Only one node is damaged at a time, and another secondary has the frames. Sectors also become
+ * unreadable while a node runs, and in all other files ({@link BadSectors}).
  */
 final class OldDamage extends RecurringFault {
   private final Trace trace;
@@ -45,7 +48,9 @@ final class OldDamage extends RecurringFault {
   }
 
   static boolean isRepaired(SimCluster cluster) {
-    return cluster.nodes().stream().allMatch(node -> node.repairs().damagedUpTo() == 0);
+    return cluster.nodes().stream()
+        .allMatch(
+            node -> node.repairs().damagedUpTo() == 0 && node.repairs().sectors().isRepaired());
   }
 
   @Override
@@ -55,13 +60,50 @@ final class OldDamage extends RecurringFault {
     if (old.isEmpty() || !isRepaired(cluster())) {
       return;
     }
-    SimNode active = LostDisks.activeMasterOfIntactCluster(cluster());
+    BadSectors sectors = victim.repairs().sectors();
+    trace.note(victim.id() + " gets a bad sector in " + sectors.spoilDispensableFile(random()));
+    switch (random().nextInt(5)) {
+      case 0 -> spoilWhileRunning(victim, anyOf(old));
+      case 1, 2 -> {
+        String path = sectors.spoilNeededFile(() -> end(victim), random());
+        trace.note(victim.id() + " gets a bad sector in " + path);
+        starter.accept(victim, random().nextLong(300_000_000L));
+      }
+      default -> damageWhileStopped(victim, old);
+    }
+  }
+
+  private void end(SimNode victim) {
     switch (random().nextInt(4)) {
       case 0 -> victim.powerFailure();
       case 1 -> victim.stop();
       default -> {}
     }
     victim.kill();
+  }
+
+  /** A client reads the segment later, unless a copy to another node has met the sector before. */
+  private void spoilWhileRunning(SimNode victim, SealedSegment segment) {
+    String path = LogFiles.segment(segment.first());
+    if (!victim.disk().exists(path)) {
+      return;
+    }
+    trace.note(victim.id() + " gets a bad sector in " + path);
+    victim.repairs().count("bad sector in a running node");
+    victim.repairs().expectDamage(segment);
+    victim.disk().spoilSector(path, random().nextInt(segment.end()));
+    Runnable read =
+        () -> {
+          LogCursor cursor = victim.directory().log().cursor(segment.first());
+          while (cursor.next(700, segment.last()) instanceof LogRead.Frames) {}
+        };
+    clock()
+        .in(random().nextLong(1_000_000_000L), "nemesis", "reads", path, () -> victim.read(read));
+  }
+
+  private void damageWhileStopped(SimNode victim, List<SealedSegment> old) {
+    SimNode active = LostDisks.activeMasterOfIntactCluster(cluster());
+    end(victim);
     for (int i = random().nextInt(3); i >= 0; i--) {
       damage(victim, anyOf(old));
     }
@@ -114,6 +156,8 @@ final class OldDamage extends RecurringFault {
     int at = random().nextInt(content.length);
     if (random().nextInt(10) == 0) {
       node.disk().overwrite(path, Arrays.copyOf(content, Math.max(1, at)));
+    } else if (random().nextBoolean()) {
+      node.disk().spoilSector(path, at);
     } else {
       node.disk().damage(path, at, 1 << random().nextInt(8));
     }

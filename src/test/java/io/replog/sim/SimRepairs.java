@@ -7,6 +7,7 @@ import io.replog.repair.RepairEnvironment;
 import io.replog.repair.RepairSettings;
 import io.replog.repair.StartupRepair;
 import io.replog.storage.DataDirectory;
+import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
@@ -22,9 +23,11 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -49,6 +52,7 @@ final class SimRepairs implements RepairEnvironment {
   private final RepairSettings settings;
   private final Map<String, Long> counts;
   private final Map<String, Intact> damaged = new TreeMap<>();
+  private final BadSectors sectors;
   private boolean hasStoppedForDamage;
 
   /** How far the sleeps of the present step are ahead of the simulated time. */
@@ -59,6 +63,11 @@ final class SimRepairs implements RepairEnvironment {
     this.cluster = cluster;
     this.settings = settings;
     this.counts = counts;
+    this.sectors = new BadSectors(node);
+  }
+
+  BadSectors sectors() {
+    return sectors;
   }
 
   /** Call before the file changes. */
@@ -81,6 +90,9 @@ final class SimRepairs implements RepairEnvironment {
     String last = LogFiles.segment(file.segment().last());
     for (String path : node.disk().paths()) {
       if (path.endsWith(".log") && path.compareTo(first) >= 0 && path.compareTo(last) <= 0) {
+        if (node.disk().hasBadSector(path)) {
+          return false;
+        }
         byte[] bytes = node.disk().onMedium(path);
         int from = path.equals(first) ? 0 : Math.min(bytes.length, SegmentHeader.BYTES);
         found.write(bytes, from, bytes.length - from);
@@ -92,17 +104,30 @@ final class SimRepairs implements RepairEnvironment {
   DataDirectory open(LogOptions options, Function<LogOptions, DataDirectory> opener) {
     boolean wasDamaged = damagedUpTo() > 0;
     NodeKind kind = node.master() ? NodeKind.MASTER : NodeKind.SECONDARY;
+    Map<String, ByteBuffer> before = sectors.snapshot();
     DataDirectory opened;
     try {
       opened = new StartupRepair(kind, settings, this, node.disk(), options).open(opener);
+    } catch (DamagedFileException refusal) {
+      sectors.onRefused(refusal, before);
+      count(refusal.file().endsWith(".log") ? "bad sector above the mark" : "unreadable state");
+      throw new GaveUp(refusal.getMessage());
     } catch (DamagedLogException damage) {
       count("failed start");
+      if (sectors.isPending()) {
+        sectors.mend();
+        throw new GaveUp(damage.getMessage());
+      }
       GaveUp stop = stopFor(damage, "the start has failed");
       undoDamageOfTrimmedEntries();
       throw stop;
     } finally {
       sleptNanos = 0;
     }
+    if (sectors.isPending()) {
+      count("start after a bad sector");
+    }
+    sectors.onOpened(opened);
     if (opened.skippedUpTo() >= Math.max(1, opened.log().mark().committedSequence())) {
       throw new Violation("7", node.id() + " has skipped a segment that a truncation may reach");
     }
@@ -204,6 +229,11 @@ final class SimRepairs implements RepairEnvironment {
           });
       return frames.get();
     };
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return new SplittableRandom(cluster.nowNanos());
   }
 
   @Override

@@ -116,7 +116,9 @@ class SimulatorTest {
     }
     assertThat(met)
         .contains("skipped damage", "empty master", "stop for damage", "failed start")
-        .contains("repair at a start", "fetch by a running master", "fetch by a running secondary");
+        .contains("repair at a start", "fetch by a running master", "fetch by a running secondary")
+        .contains("bad sector in a running node", "start after a bad sector")
+        .contains("bad sector above the mark", "unreadable state");
   }
 
   /** Each of these seeds has once revealed a bug of the nodes or of the checks. */

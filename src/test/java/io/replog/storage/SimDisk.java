@@ -4,6 +4,7 @@ import io.replog.storage.disk.DirectoryInUseException;
 import io.replog.storage.disk.DirectoryLockLostException;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import io.replog.storage.log.LogFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The disk keeps the content that programs see separate from the content on the medium. For each
  * write, create, rename and delete that was not fsynced, a {@link #crash} decides independently
  * whether the change is kept, lost or torn. The disk can also become full, fail an fsync, corrupt
- * bytes, and crash at a chosen operation. Its errors have German texts, as on a machine with that
- * locale: no code may depend on the text.
+ * bytes, have bad sectors, and crash at a chosen operation. Its errors have German texts, as on a
+ * machine with that locale: no code may depend on the text.
  *
  * <p>Several threads may call the methods of {@link Disk}. The other methods are for the test
  * thread only.
@@ -147,6 +148,25 @@ public final class SimDisk implements Disk {
   /** Flips bits of a byte, both in memory and on the medium. */
   public void damage(String path, long position, int xor) {
     file(path).damage((int) position, xor);
+  }
+
+  /**
+   * Makes every read and write fail as a whole that touches the sector with this byte. That lasts
+   * until the file is replaced or cut before the sector. Copies of this disk have no bad sectors.
+   *
+   * @return the position after the sector
+   */
+  public int spoilSector(String path, int position) {
+    return file(path).spoilSector(position);
+  }
+
+  public void mendSectors(String path) {
+    file(path).mendSectors();
+  }
+
+  /** Returns false if the file does not exist. */
+  public boolean hasBadSector(String path) {
+    return files.containsKey(path) && file(path).hasBadSector(0, Integer.MAX_VALUE);
   }
 
   public byte[] content(String path) {
@@ -453,9 +473,20 @@ public final class SimDisk implements Disk {
     public int read(ByteBuffer into, long position) throws IOException {
       synchronized (SimDisk.this) {
         check(false);
-        int bytes = file.read(into, position);
-        bytesRead += bytes;
-        return bytes;
+        return UnreadableException.read(this::readSectors, describe(path), into, position);
+      }
+    }
+
+    private int readSectors(ByteBuffer into, long position) throws IOException {
+      checkSectors(position, into.remaining());
+      int bytes = file.read(into, position);
+      bytesRead += bytes;
+      return bytes;
+    }
+
+    private void checkSectors(long position, int length) throws IOException {
+      if (file.hasBadSector(position, length)) {
+        throw new IOException("Eingabe-/Ausgabefehler");
       }
     }
 
@@ -463,6 +494,7 @@ public final class SimDisk implements Disk {
     public void write(ByteBuffer from, long position) throws IOException {
       synchronized (SimDisk.this) {
         check(true);
+        checkSectors(position, from.remaining());
         byte[] bytes = new byte[from.remaining()];
         from.get(bytes);
         long growth = position + bytes.length - file.size();

@@ -3,6 +3,7 @@ package io.replog.storage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -31,6 +32,7 @@ final class SimFile {
   private byte[] durable = {};
   private int durableSize;
   private final List<Change> unsynced = new ArrayList<>();
+  private final BitSet badSectors = new BitSet();
   private long changes;
   private long forceFailedIn = -1;
 
@@ -40,6 +42,23 @@ final class SimFile {
 
   byte[] onMedium() {
     return Arrays.copyOf(durable, durableSize);
+  }
+
+  /** Returns the end of the sector. */
+  int spoilSector(int position) {
+    badSectors.set(position / SECTOR);
+    return (position / SECTOR + 1) * SECTOR;
+  }
+
+  void mendSectors() {
+    badSectors.clear();
+  }
+
+  /** Returns whether a bad sector has one of these bytes. */
+  boolean hasBadSector(long position, long length) {
+    long end = Math.min(seenSize, position + length);
+    int bad = position < end ? badSectors.nextSetBit((int) (position / SECTOR)) : -1;
+    return bad >= 0 && (long) bad * SECTOR < end;
   }
 
   int read(ByteBuffer into, long position) {
@@ -71,6 +90,7 @@ final class SimFile {
     if (size < seenSize) {
       Arrays.fill(seen, (int) size, seenSize, (byte) 0);
       seenSize = (int) size;
+      badSectors.clear(Math.ceilDiv(seenSize, SECTOR), Integer.MAX_VALUE);
       add(new Change(size, TRUNCATION));
     }
   }

@@ -18,6 +18,7 @@ import io.replog.core.NodeState;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.recovery.OfflineKeptFiles;
 import io.replog.storage.recovery.OfflineLog;
@@ -160,6 +161,10 @@ public final class RecoverCommand extends ReplogCommand {
     OfflineLog offlineLog;
     try {
       offlineLog = OfflineLog.read(new FileDisk(data));
+    } catch (DamagedLogException e) {
+      throw new CommandFailedException(
+          "%s; nothing was changed. %s"
+              .formatted(e.getMessage(), DamagedLogException.remedy(new FileDisk(data))));
     } catch (StorageException e) {
       throw new CommandFailedException(e.getMessage() + "; nothing was changed");
     }

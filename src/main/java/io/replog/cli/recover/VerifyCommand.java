@@ -21,6 +21,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -42,6 +43,14 @@ public final class VerifyCommand extends ReplogCommand {
       description = "The data directory of a stopped node.")
   private @Nullable Path directory;
 
+  @Option(
+      names = "--repair-from",
+      paramLabel = "OTHER",
+      description =
+          "First repair the log in DIR with the entries in OTHER, the data directory of another"
+              + " stopped node. OTHER may be damaged in other entries, and stays unchanged.")
+  private @Nullable Path repairSource;
+
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
 
   @Option(
@@ -56,6 +65,9 @@ public final class VerifyCommand extends ReplogCommand {
   public Integer call() throws ClientException {
     if (directory != null && node.hasUrl()) {
       throw usageError("give a data directory, or --url for the running nodes, not both");
+    }
+    if (directory == null && repairSource != null) {
+      throw usageError("--repair-from needs DIR, the data directory to repair");
     }
     PrintWriter out = out();
     return directory == null
@@ -102,6 +114,8 @@ public final class VerifyCommand extends ReplogCommand {
     if (!Files.isDirectory(data)) {
       throw new CommandFailedException(data + " is not a directory");
     }
+    List<String> repaired =
+        repairSource == null ? List.of() : OfflineRepair.repair(data, repairSource);
     VerifyReport report;
     try {
       report = LogVerifier.verify(new FileDisk(data));
@@ -109,12 +123,13 @@ public final class VerifyCommand extends ReplogCommand {
       throw new CommandFailedException(String.valueOf(e.getMessage()));
     }
     if (output == OutputFormat.json) {
-      out.println(json(report));
+      out.println(json(report, repaired));
       return report.damages().isEmpty() ? ExitCodes.DONE : ExitCodes.FAILED;
     }
     for (VerifyReport.Damage damage : report.damages()) {
       err.println("replog: " + damage);
     }
+    repaired.forEach(file -> out.println("repaired " + file));
     report.notes().forEach(out::println);
     Hash hash = report.lastHash();
     out.printf(
@@ -138,7 +153,7 @@ public final class VerifyCommand extends ReplogCommand {
     return ExitCodes.FAILED;
   }
 
-  private static String json(VerifyReport report) {
+  private String json(VerifyReport report, List<String> repaired) {
     Hash hash = report.lastHash();
     Map<String, @Nullable Object> json = new LinkedHashMap<>();
     json.put("whole", report.damages().isEmpty());
@@ -149,6 +164,9 @@ public final class VerifyCommand extends ReplogCommand {
     json.put("bytes", report.bytes());
     json.put("damages", report.damages().stream().map(VerifyReport.Damage::toString).toList());
     json.put("notes", report.notes());
+    if (repairSource != null) {
+      json.put("repaired", repaired);
+    }
     return JsonText.of(json);
   }
 }

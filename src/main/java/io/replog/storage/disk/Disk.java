@@ -2,6 +2,7 @@ package io.replog.storage.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 
@@ -45,6 +46,21 @@ public interface Disk {
 
   /** Renames a file. Replaces an existing file of the new name. */
   void rename(String from, String to) throws IOException;
+
+  /**
+   * Durably replaces a file at the top of the directory with a new one. A write in place would fail
+   * at a bad sector, because the system first reads the rest of the page.
+   */
+  default void replace(String name, ByteBuffer content) throws IOException {
+    String temporary = name + ".tmp";
+    delete(temporary);
+    try (DiskFile file = open(temporary, Access.CREATE)) {
+      file.write(content, 0);
+      file.force();
+    }
+    rename(temporary, name);
+    syncDirectory("");
+  }
 
   /** Deletes a file, if it exists. */
   void delete(String path) throws IOException;

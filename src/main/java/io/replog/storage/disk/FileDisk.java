@@ -246,6 +246,10 @@ public final class FileDisk implements Disk {
 
     @Override
     public int read(ByteBuffer into, long position) throws IOException {
+      return UnreadableException.read(this::readChannel, path.toString(), into, position);
+    }
+
+    private int readChannel(ByteBuffer into, long position) throws IOException {
       int start = into.position();
       boolean interrupted = false;
       try {

@@ -46,6 +46,7 @@ public class StorageException extends RuntimeException {
     return switch (cause) {
       case AccessDeniedException denied ->
           denied(denied.getFile() == null ? file : denied.getFile());
+      case UnreadableException sector -> String.valueOf(sector.getMessage());
       case NoSuchFileException missing -> missing.getFile() + " does not exist";
       case NotDirectoryException other ->
           other.getFile() + " is a file or a broken symbolic link, not a directory";

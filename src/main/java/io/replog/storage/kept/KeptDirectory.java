@@ -10,6 +10,7 @@ import io.replog.core.stream.CatalogEntry;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -256,6 +257,8 @@ public final class KeptDirectory {
         return null;
       }
       bytes = read(CURRENT, 0, 2 * FrameCodec.MAX_PAYLOAD);
+    } catch (UnreadableException sector) {
+      throw new KeptFileException(CURRENT + " is damaged: " + sector.problem());
     } catch (IOException e) {
       throw StorageException.of(disk.describe(CURRENT), e);
     }
@@ -322,6 +325,8 @@ public final class KeptDirectory {
       return sequence == 0
           || (disk.exists(REBUILT)
               && new String(read(REBUILT, 0, 20), US_ASCII).equals(Long.toString(sequence)));
+    } catch (UnreadableException likeAnotherNumber) {
+      return false;
     } catch (IOException e) {
       throw StorageException.of(disk.describe(REBUILT), e);
     }

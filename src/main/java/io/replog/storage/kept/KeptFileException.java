@@ -2,6 +2,7 @@ package io.replog.storage.kept;
 
 import io.replog.core.Hash;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +22,11 @@ public final class KeptFileException extends StorageException {
   static KeptFileException unreadable(Hash name, IOException cause) {
     return new KeptFileException(
         name,
-        cause instanceof NoSuchFileException
-            ? "is missing"
-            : "cannot be read: " + cause.getMessage(),
+        switch (cause) {
+          case NoSuchFileException _ -> "is missing";
+          case UnreadableException sector -> "is damaged: " + sector.problem();
+          default -> "cannot be read: " + cause.getMessage();
+        },
         cause);
   }
 }

@@ -1,5 +1,6 @@
 package io.replog.storage.log;
 
+import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.StorageException;
 
 /**
@@ -21,6 +22,24 @@ public final class DamagedLogException extends StorageException {
         null);
     this.offset = offset;
     this.sequence = sequence;
+  }
+
+  private DamagedLogException(DamagedLogException damage, String more) {
+    super(damage.file(), damage.getMessage() + more, damage);
+    this.offset = damage.offset;
+    this.sequence = damage.sequence;
+  }
+
+  /** Returns this damage with the reason why no repair has succeeded, and with the remedy. */
+  public DamagedLogException notRepaired(String why, Disk disk) {
+    return new DamagedLogException(this, "; not repaired: %s. %s".formatted(why, remedy(disk)));
+  }
+
+  /** Says how an operator repairs a log that no running node can repair. */
+  public static String remedy(Disk disk) {
+    return ("If no running node has the entries, run 'replog verify %s --repair-from OTHER', where"
+            + " OTHER is the data directory of another stopped node")
+        .formatted(disk.describe(""));
   }
 
   /** Returns the position of the damage in the file, in bytes. */

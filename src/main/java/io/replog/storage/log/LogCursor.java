@@ -4,6 +4,7 @@ import io.replog.core.DamagedFrameException;
 import io.replog.core.FrameCodec;
 import io.replog.core.FrameHeader;
 import io.replog.core.Hash;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -135,21 +136,25 @@ public final class LogCursor {
   private LogRead frames(OpenSegment segment, int maxBytes, int maxFrameBytes, long upTo)
       throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(Math.min(maxBytes, segment.end() - position));
-    segment.file().read(bytes, position);
+    UnreadableException sector = segment.file().readUpToDamage(bytes, position);
     bytes.flip();
     try {
+      if (!bytes.hasRemaining()) {
+        throw new DamagedFrameException("the file ends before this frame");
+      }
       int size = FrameCodec.frameSize(bytes);
       if (size > bytes.remaining() && size <= segment.end() - position) {
         if (size > maxFrameBytes) {
           return new LogRead.TooLong(size);
         }
         bytes = ByteBuffer.allocate(size);
-        segment.file().read(bytes, position);
+        sector = segment.file().readUpToDamage(bytes, position);
         bytes.flip();
       }
       return completeFrames(bytes, upTo);
     } catch (DamagedFrameException e) {
-      throw segment.damaged(position, nextSequence, String.valueOf(e.getMessage()));
+      String what = sector == null ? String.valueOf(e.getMessage()) : sector.problem();
+      throw segment.damaged(position, nextSequence, what);
     }
   }
 

@@ -4,6 +4,7 @@ import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +13,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code mark}: up to which sequence the log is fsynced and committed, and where the log
@@ -40,6 +43,7 @@ public final class MarkFile {
   public static final int SLOT_DISTANCE = 4096;
   public static final int FILE_BYTES = SLOT_DISTANCE + SLOT_BYTES;
   static final int VERSION = 1;
+  private static final Logger LOG = LoggerFactory.getLogger(MarkFile.class);
 
   private static final byte[] MAGIC = "RPLGMRK\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -71,8 +75,9 @@ public final class MarkFile {
   }
 
   /**
-   * Opens the file, or creates it if it is missing. A missing file can mean that entries are lost:
-   * {@code LogRecovery} checks this before it calls this method.
+   * Opens the file, creates it if it is missing, or replaces it if one slot is unreadable. A
+   * missing file can mean that entries are lost: {@code LogRecovery} checks this before it calls
+   * this method.
    *
    * @param fallback the mark to assume if both slots are invalid
    */
@@ -81,31 +86,63 @@ public final class MarkFile {
       return create(disk);
     }
     DiskFile file = disk.open(LogFiles.MARK, Disk.Access.WRITE);
-    Slot newest = newest(file, disk.describe(LogFiles.MARK));
+    Slots slots = slots(file, disk.describe(LogFiles.MARK));
+    Slot newest = slots.newest();
+    if (newest != null && slots.unreadable() != null) {
+      try (DiskFile old = file) {
+        ByteBuffer copy = ByteBuffer.allocate(FILE_BYTES);
+        int at = (int) (newest.counter & 1) * SLOT_DISTANCE;
+        old.read(copy.slice(at, SLOT_BYTES), at);
+        disk.replace(LogFiles.MARK, copy);
+      }
+      LOG.warn("replaced the file of the mark why={}", slots.unreadable().getMessage());
+      file = disk.open(LogFiles.MARK, Disk.Access.WRITE);
+    }
     return newest == null
         ? new MarkFile(file, 0, fallback)
         : new MarkFile(file, newest.counter, newest.mark);
   }
 
-  /** Reads the mark. Returns empty if the file is missing or both slots are invalid. */
+  /**
+   * Reads the mark. Returns empty if the file is missing or both slots are invalid.
+   *
+   * @throws DamagedFileException if no slot is valid, and one is unreadable. That may pass, so the
+   *     store does not give up its vote by itself
+   */
   public static Optional<Mark> read(Disk disk) throws IOException {
     if (!disk.exists(LogFiles.MARK)) {
       return Optional.empty();
     }
     try (DiskFile file = disk.open(LogFiles.MARK, Disk.Access.READ)) {
-      return Optional.ofNullable(newest(file, disk.describe(LogFiles.MARK))).map(Slot::mark);
+      return Optional.ofNullable(slots(file, disk.describe(LogFiles.MARK)).newest())
+          .map(Slot::mark);
     }
   }
 
   private record Slot(long counter, Mark mark) {}
 
-  private static @Nullable Slot newest(DiskFile file, String name) throws IOException {
-    Slot first = slot(file, 0, name);
-    Slot second = slot(file, 1, name);
-    if (first == null || second == null) {
-      return first == null ? second : first;
+  private record Slots(@Nullable Slot newest, @Nullable UnreadableException unreadable) {}
+
+  private static Slots slots(DiskFile file, String name) throws IOException {
+    Slot newest = null;
+    UnreadableException unreadable = null;
+    for (int number = 0; number < 2; number++) {
+      try {
+        Slot slot = slot(file, number, name);
+        if (slot != null && (newest == null || slot.counter >= newest.counter)) {
+          newest = slot;
+        }
+      } catch (UnreadableException sector) {
+        unreadable = sector;
+      }
     }
-    return first.counter > second.counter ? first : second;
+    if (newest == null && unreadable != null) {
+      throw new DamagedFileException(
+          unreadable,
+          "Delete this file. The node then keeps its log, but counts as a lost disk"
+              + " (docs/operate/troubleshooting.md#a-disk-was-lost)");
+    }
+    return new Slots(newest, unreadable);
   }
 
   /** Returns whether a slot (0 or 1) is valid. */

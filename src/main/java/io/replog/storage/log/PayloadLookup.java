@@ -125,7 +125,8 @@ public final class PayloadLookup {
     }
     windowStart = start;
     windowEnd = 0; // in case the read fails
-    segment.file().read(window.clear().limit(end - start), start);
+    // the caller's cursor reports a bad sector, if the entry lies in it
+    var _ = segment.file().readUpToDamage(window.clear().limit(end - start), start);
     windowEnd = start + window.position();
   }
 

@@ -8,6 +8,7 @@ import io.replog.core.Hash;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,6 +17,8 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A file with the entries that a truncation or a restart removed from the log. Before the removal,
@@ -24,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * these files when a client continues after an entry that was rolled back.
  */
 public final class RollbackFile {
+  private static final Logger LOG = LoggerFactory.getLogger(RollbackFile.class);
   public static final Pattern NAME =
       Pattern.compile("rolled-back-([0-9]{1,18})-([0-9]{1,18})-.*\\.ndjson");
 
@@ -138,6 +142,11 @@ public final class RollbackFile {
       return before == null
           ? null
           : new Truncation(Cursor.of(first - 1, Hash.parse(before)), line.epoch());
+    } catch (UnreadableException sector) {
+      LOG.warn(
+          "ignoring rolled-back entries why={}. Save what you need of this file, and delete it",
+          sector.getMessage());
+      return null;
     }
   }
 

@@ -6,6 +6,7 @@ import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.StreamEntry;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -52,6 +53,8 @@ public final class RolledBackStreams {
           }
         }
       }
+    } catch (UnreadableException mayHideAnything) {
+      return Content.MIXED;
     }
     if (line.size() > 0) {
       found.add(line.toByteArray());

@@ -7,6 +7,7 @@ import io.replog.core.FrameCodec;
 import io.replog.core.UncheckedFrameHeader;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,9 @@ final class SalvagedFrames {
   /** Reads on at {@link #position}; null behind damage. */
   private @Nullable SegmentScanner scanner;
 
+  /** The bad sector that has made the last call of {@link #next} fail, or null. */
+  private @Nullable UnreadableException unreadable;
+
   SalvagedFrames(DiskFile file) throws IOException {
     this.file = file;
     this.size = file.size();
@@ -47,6 +51,7 @@ final class SalvagedFrames {
         scanner == null ? new SegmentScanner(file, position, size, SegmentScanner.LARGE) : scanner;
     Frame frame = at.next() == SegmentScanner.Step.FRAME ? continuing(chain, at.bytes()) : null;
     scanner = frame == null ? null : at;
+    unreadable = at.unreadable();
     if (frame != null) {
       position += frame.size();
       intactEnd = position;
@@ -55,12 +60,20 @@ final class SalvagedFrames {
   }
 
   private boolean claims(long sequence) throws IOException {
-    ByteBuffer head = ByteBuffer.allocate(FrameCodec.CLAIM_BYTES);
-    if (position < size) {
-      file.read(head, position);
+    if (unreadable != null
+        && unreadable.offset() <= position
+        && position < Math.min(unreadable.end(), size)) {
+      return false; // a disk may need seconds for each attempt
     }
+    ByteBuffer head = ByteBuffer.allocate(FrameCodec.CLAIM_BYTES);
+    unreadable = position < size ? file.readUpToDamage(head, position) : null;
     UncheckedFrameHeader claim = FrameCodec.claim(head.flip());
     return claim != null && claim.sequence() == sequence;
+  }
+
+  /** Returns the bad sector that hides the next frame after {@link #next} found none, or null. */
+  @Nullable UnreadableException unreadable() {
+    return unreadable;
   }
 
   /** Moves behind a damaged frame, whose copy has come from another replica. */

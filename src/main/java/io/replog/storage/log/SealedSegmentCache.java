@@ -144,8 +144,8 @@ public final class SealedSegmentCache {
   }
 
   /**
-   * Reads the index file of a segment. Returns null if the file is missing or does not match the
-   * segment.
+   * Reads the index file of a segment. Returns null if the file is missing, unreadable or does not
+   * match the segment.
    */
   public static @Nullable SparseIndex readIndexFile(Disk disk, SealedSegment segment)
       throws IOException {
@@ -159,8 +159,9 @@ public final class SealedSegmentCache {
         return null;
       }
       ByteBuffer bytes = ByteBuffer.allocate((int) size);
-      file.read(bytes, 0);
-      return SparseIndex.decode(bytes.array(), segment);
+      return file.readUpToDamage(bytes, 0) == null
+          ? SparseIndex.decode(bytes.array(), segment)
+          : null;
     }
   }
 

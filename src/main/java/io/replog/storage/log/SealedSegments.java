@@ -6,6 +6,7 @@ import io.replog.core.FrameCodec;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
@@ -164,18 +165,14 @@ public final class SealedSegments {
 
   private boolean read(SealedSegment segment, IntPredicate pace) throws IOException {
     FrameChecker start = new FrameChecker(segment.first() - 1, segment.hashBefore());
-    DiskFile file;
-    try {
-      file = disk.open(LogFiles.segment(segment.first()), Disk.Access.READ);
+    try (DiskFile file = disk.open(LogFiles.segment(segment.first()), Disk.Access.READ)) {
+      return read(file, segment, pace);
     } catch (NoSuchFileException e) {
       throw damaged(segment, 0, start, "the file is missing");
     }
-    try (file) {
-      return read(file, segment, pace);
-    }
   }
 
-  private boolean read(DiskFile file, SealedSegment segment, IntPredicate pace) {
+  private boolean read(DiskFile file, SealedSegment segment, IntPredicate pace) throws IOException {
     String path = LogFiles.segment(segment.first());
     FrameChecker checker = new FrameChecker(segment.first() - 1, segment.hashBefore());
     long position = 0;
@@ -216,8 +213,8 @@ public final class SealedSegments {
       return pace.test((int) (position - reported));
     } catch (DamagedFrameException e) {
       throw damaged(segment, position, checker, String.valueOf(e.getMessage()));
-    } catch (IOException e) {
-      throw damaged(segment, position, checker, "it cannot be read: " + e.getMessage());
+    } catch (UnreadableException e) {
+      throw damaged(segment, position, checker, e.problem());
     }
   }
 

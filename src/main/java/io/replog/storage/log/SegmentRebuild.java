@@ -8,6 +8,7 @@ import io.replog.core.Hash;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,7 @@ public final class SegmentRebuild {
    *     gap, up to the start of the next segment file
    * @return the position in the hash chain after the last frame written
    * @throws StorageException if the replicas do not have the missing frames, or have different ones
+   * @throws DamagedFileException if a bad sector may hide frames behind the goal
    */
   public FrameChecker rebuild(long first, Hash hashBefore, long goal) throws IOException {
     FrameChecker checker = new FrameChecker(first - 1, hashBefore);
@@ -90,6 +92,10 @@ public final class SegmentRebuild {
     while (checker.sequence() < goal || !disk.exists(LogFiles.segment(checker.sequence() + 1))) {
       long next = checker.sequence() + 1;
       Frame frame = own == null ? null : own.next(checker);
+      UnreadableException sector = own == null ? null : own.unreadable();
+      if (sector != null && next > goal) {
+        throw DamagedFileException.aboveMark(sector);
+      }
       if (frame == null && next <= goal && !fetched.hasRemaining()) {
         fetched = source.frames(next, goal).duplicate();
       }

@@ -4,6 +4,7 @@ import io.replog.core.DamagedFrameException;
 import io.replog.core.FrameCodec;
 import io.replog.core.FrameHeader;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ public final class SegmentScanner {
     FRAME,
     /** The end of the frames: a zero byte, since files are preallocated, or the end of the file. */
     END,
-    /** An invalid frame: see {@link #problem()}. */
+    /** An invalid or unreadable frame: see {@link #problem()}. */
     BAD
   }
 
@@ -34,6 +35,11 @@ public final class SegmentScanner {
   private long position;
   private @Nullable FrameHeader found;
   private String problem = "no frame found";
+
+  /** The sector at which the buffer ends. It matters only once a frame needs its bytes. */
+  private @Nullable UnreadableException ahead;
+
+  private @Nullable UnreadableException unreadable;
 
   /**
    * Starts at a position where a frame begins.
@@ -61,7 +67,11 @@ public final class SegmentScanner {
         return Step.END;
       }
       if (size < 0 || size > end - position || !fill(size)) {
-        return bad("the frame is incomplete at the end of the file");
+        unreadable = size > end - position ? null : ahead;
+        return bad(
+            unreadable == null
+                ? "the frame is incomplete at the end of the file"
+                : unreadable.problem());
       }
       found = FrameCodec.header(buffer);
       return Step.FRAME;
@@ -98,11 +108,11 @@ public final class SegmentScanner {
 
   /**
    * Reads until the buffer has this many bytes from the current position. Returns false if the file
-   * ends before.
+   * or its readable part ends before.
    */
   private boolean fill(int bytes) throws IOException {
-    if (buffer.remaining() >= bytes) {
-      return true;
+    if (buffer.remaining() >= bytes || ahead != null) {
+      return buffer.remaining() >= bytes;
     }
     if (bytes > buffer.capacity()) {
       buffer = ByteBuffer.allocate(bytes).put(buffer);
@@ -113,7 +123,7 @@ public final class SegmentScanner {
     if (buffer.remaining() > end - at) {
       buffer.limit(buffer.position() + (int) Math.max(0, end - at));
     }
-    file.read(buffer, at);
+    ahead = file.readUpToDamage(buffer, at);
     buffer.flip();
     return buffer.remaining() >= bytes;
   }
@@ -141,5 +151,10 @@ public final class SegmentScanner {
   /** Describes the error at {@link #position()} after {@code BAD}. */
   public String problem() {
     return problem;
+  }
+
+  /** Returns the bad sector if one has caused {@code BAD}, else null. */
+  public @Nullable UnreadableException unreadable() {
+    return unreadable;
   }
 }

@@ -5,6 +5,7 @@ import io.replog.core.FrameCodec;
 import io.replog.core.FrameHeader;
 import io.replog.core.UncheckedFrameHeader;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -42,6 +43,7 @@ public final class ValidFrameSearch {
   private final long sequence;
   private final long epoch;
   private long checked;
+  private boolean hasSkippedSector;
 
   /**
    * @param sequence the next sequence that the log needs; frames that end before it are ignored
@@ -57,15 +59,15 @@ public final class ValidFrameSearch {
   /** Where the search ended: at a valid frame, or where it gave up (the header is then null). */
   public record Found(long position, @Nullable FrameHeader header) {}
 
-  /** Returns the first valid frame that begins at or after a position. */
+  /** Returns the first valid frame that begins at or after a position. Skips bad sectors. */
   public Optional<Found> from(long start) throws IOException {
     ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
     long at = start;
     while (at < end) {
       window.clear();
-      file.read(window, at);
+      UnreadableException sector = file.readUpToDamage(window, at);
       window.flip();
-      boolean last = at + window.limit() >= end;
+      boolean last = sector != null || at + window.limit() >= end;
       int usable = last ? window.limit() : window.limit() - FrameCodec.CLAIM_BYTES;
       for (int i = 0; i < usable; i++) {
         if (window.get(i) != 0) {
@@ -78,9 +80,15 @@ public final class ValidFrameSearch {
           }
         }
       }
-      at += Math.max(1, usable);
+      hasSkippedSector |= sector != null;
+      at = sector == null ? at + Math.max(1, usable) : sector.end();
     }
     return Optional.empty();
+  }
+
+  /** Returns whether a search has passed a bad sector, which may hide a valid frame. */
+  public boolean hasSkippedSector() {
+    return hasSkippedSector;
   }
 
   private @Nullable FrameHeader check(ByteBuffer window, long position) throws IOException {
@@ -96,7 +104,9 @@ public final class ValidFrameSearch {
     ByteBuffer bytes = window;
     if (claim.size() > window.remaining()) {
       bytes = ByteBuffer.allocate(claim.size());
-      file.read(bytes, position);
+      if (file.readUpToDamage(bytes, position) != null) {
+        return null;
+      }
       bytes.flip();
     }
     checked += claim.size();

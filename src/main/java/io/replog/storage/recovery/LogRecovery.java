@@ -4,7 +4,9 @@ import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import io.replog.storage.log.ActiveSegment;
+import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
@@ -44,6 +46,9 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>A log that ends cleanly below the mark has also lost its tail.
+ *
+ * <p>An unreadable sector is never a torn or a lost tail. Up to the mark, it is damage. Above the
+ * mark, it may hide acknowledged entries, so recovery throws {@link DamagedFileException}.
  *
  * <p>A missing mark counts as damaged, since every formatted directory has one. Recovery then does
  * not know where the acknowledged part ends. It treats every invalid place as if it were below the
@@ -93,6 +98,7 @@ public final class LogRecovery {
    * Scans the log of a formatted directory.
    *
    * @throws DamagedLogException if the middle of the log is damaged
+   * @throws DamagedFileException if the log above the mark, or the mark, is unreadable
    */
   public static LogRecovery scan(Disk disk) throws IOException {
     return scan(disk, LogOptions.WHOLE_LOG);
@@ -148,6 +154,12 @@ public final class LogRecovery {
     long durable = mark.map(Mark::durableSequence).orElse(Long.MAX_VALUE);
     LogScan.Break broken = scan.broken();
     if (broken != null) {
+      UnreadableException sector = broken.unreadable();
+      if (sector != null) {
+        throw next <= durable
+            ? damaged(scan, broken, next, "")
+            : DamagedFileException.aboveMark(sector);
+      }
       // The node never writes such a segment. The file may come from a backup, or the file system
       // may have lost its deletion.
       boolean overlapsPreviousSegment =
@@ -177,11 +189,15 @@ public final class LogRecovery {
     for (int i = broken.segment(); i < segmentStarts.size(); i++) {
       try (DiskFile file = disk.open(LogFiles.segment(segmentStarts.get(i)), Disk.Access.READ)) {
         long from = i == broken.segment() && broken.offset() > 0 ? broken.offset() : 0;
-        Optional<ValidFrameSearch.Found> found =
-            new ValidFrameSearch(file, scan.last() + 1, scan.epoch()).from(from);
+        ValidFrameSearch search = new ValidFrameSearch(file, scan.last() + 1, scan.epoch());
+        Optional<ValidFrameSearch.Found> found = search.from(from);
         if (found.isPresent()) {
           String where =
               " (%s has a valid frame at byte %d)".formatted(scan.path(i), found.get().position());
+          throw damaged(scan, broken, scan.last() + 1, where);
+        }
+        if (search.hasSkippedSector()) {
+          String where = " (a later part of %s cannot be read)".formatted(scan.path(i));
           throw damaged(scan, broken, scan.last() + 1, where);
         }
       }

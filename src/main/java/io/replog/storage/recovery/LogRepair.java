@@ -13,6 +13,7 @@ import io.replog.storage.disk.DirectoryInUseException;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
@@ -37,8 +38,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repairs damage in the middle of a log with frames from other replicas. {@code StartupRepair} runs
- * this repair before the node joins the cluster. Follows Alagappan et al., <i>Protocol-Aware
- * Recovery for Consensus-Based Storage</i>, FAST 2018.
+ * this repair before the node joins the cluster, and {@code replog verify} on request. Follows
+ * Alagappan et al., <i>Protocol-Aware Recovery for Consensus-Based Storage</i>, FAST 2018.
  *
  * <p>A store must never return with fewer or different entries than it acknowledged. The repair
  * therefore proves that the result is identical to the original log. The hash of each entry covers
@@ -91,7 +92,7 @@ public final class LogRepair {
    *
    * @throws DirectoryInUseException if a node has the directory open
    * @throws DamagedFileException if the state file is damaged: no other replica knows what the node
-   *     promised
+   *     promised. Also if the log is unreadable above the mark; the files are unchanged
    * @throws StorageException if the replicas do not have the missing frames, or the directory
    *     belongs to no cluster; the files are unchanged
    * @throws IOException if no replica can be reached, or on a disk error
@@ -206,6 +207,10 @@ public final class LogRepair {
               null);
         }
       }
+      UnreadableException sector = scanner.unreadable();
+      if (sector != null) {
+        throw sector;
+      }
       boolean clean =
           ValidFrameSearch.firstNonZero(file, scanner.position(), size) == size
               || (markKnown && checker.sequence() >= mark.durableSequence());
@@ -213,6 +218,11 @@ public final class LogRepair {
       return clean && some ? checker : null;
     } catch (DamagedFrameException e) {
       return markKnown && checker.sequence() >= mark.durableSequence() ? checker : null;
+    } catch (UnreadableException sector) {
+      if (markKnown && checker.sequence() >= mark.durableSequence()) {
+        throw DamagedFileException.aboveMark(sector);
+      }
+      return null;
     }
   }
 

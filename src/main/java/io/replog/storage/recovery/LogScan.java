@@ -7,6 +7,7 @@ import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.Mark;
@@ -47,8 +48,13 @@ final class LogScan {
    * @param segment position of the segment in the list of files, from 0
    * @param offset position in the segment in bytes, 0 if the complete segment does not belong there
    * @param what the reason
+   * @param unreadable the bad sector, if that is the reason
    */
-  record Break(int segment, long offset, String what) {}
+  record Break(int segment, long offset, String what, @Nullable UnreadableException unreadable) {
+    Break(int segment, long offset, String what) {
+      this(segment, offset, what, null);
+    }
+  }
 
   private final Disk disk;
   private final List<Long> files;
@@ -100,6 +106,8 @@ final class LogScan {
       }
       try (DiskFile file = disk.open(LogFiles.segment(first), Disk.Access.READ)) {
         scanSegment(i, file);
+      } catch (UnreadableException sector) { // in the header, or behind the last frame
+        broken = new Break(i, sector.offset(), sector.problem(), sector);
       }
     }
   }
@@ -156,7 +164,7 @@ final class LogScan {
     }
     long end = scanner.position();
     if (step == SegmentScanner.Step.BAD) {
-      broken = new Break(fileIndex, end, scanner.problem());
+      broken = new Break(fileIndex, end, scanner.problem(), scanner.unreadable());
     } else if (step == SegmentScanner.Step.END) {
       long garbage = ValidFrameSearch.firstNonZero(file, end, size);
       if (garbage < size) {
@@ -224,7 +232,7 @@ final class LogScan {
       return header.first() == files.getFirst()
           ? new LogStart(header.first(), header.hashBefore(), 0, 0)
           : LogStart.ORIGIN;
-    } catch (DamagedFrameException e) {
+    } catch (DamagedFrameException | UnreadableException e) {
       return LogStart.ORIGIN;
     }
   }

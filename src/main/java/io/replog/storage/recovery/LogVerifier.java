@@ -13,6 +13,7 @@ import io.replog.storage.disk.DirectoryInUseException;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFileException;
@@ -168,7 +169,12 @@ public final class LogVerifier {
       return;
     }
     String name = disk.describe(LogFiles.MARK);
-    Optional<Mark> read = MarkFile.read(disk);
+    Optional<Mark> read = Optional.empty();
+    try {
+      read = MarkFile.read(disk);
+    } catch (DamagedFileException e) {
+      addDamage(LogFiles.MARK, 0, String.valueOf(e.getMessage()));
+    }
     markKnown = read.isPresent();
     try (DiskFile file = disk.open(LogFiles.MARK, Disk.Access.READ)) {
       for (int slot = 0; slot < 2; slot++) {
@@ -186,6 +192,10 @@ public final class LogVerifier {
       }
       if (file.size() > MarkFile.FILE_BYTES) {
         addDamage(LogFiles.MARK, MarkFile.FILE_BYTES, "the file is too long; this is harmless");
+      }
+    } catch (UnreadableException sector) {
+      if (markKnown) {
+        addNote(sector.getMessage() + "; the node uses the readable slot");
       }
     }
     mark =
@@ -268,6 +278,9 @@ public final class LogVerifier {
     } catch (DamagedFrameException e) {
       addProblem(path, 0, String.valueOf(e.getMessage()));
       return null;
+    } catch (UnreadableException sector) {
+      addUnreadable(path, 0, sector);
+      return null;
     }
     if (header.first() != first) {
       addProblem(
@@ -300,9 +313,14 @@ public final class LogVerifier {
         valid &= checkFrame(path, scanner);
       }
       long position = scanner.position();
-      if (step == SegmentScanner.Step.END
-          && ValidFrameSearch.firstNonZero(file, position, size) == size) {
-        return valid ? position : 0;
+      UnreadableException sector = scanner.unreadable();
+      try {
+        if (step == SegmentScanner.Step.END
+            && ValidFrameSearch.firstNonZero(file, position, size) == size) {
+          return valid ? position : 0;
+        }
+      } catch (UnreadableException behindFrames) {
+        sector = behindFrames;
       }
       valid = false;
       Optional<ValidFrameSearch.Found> next = new ValidFrameSearch(file, 1, 0).from(position + 1);
@@ -311,7 +329,11 @@ public final class LogVerifier {
               ? "invalid bytes after the last frame"
               : scanner.problem();
       long upTo = next.map(ValidFrameSearch.Found::position).orElse(size);
-      addProblem(path, position, what + "; no valid frame before byte " + upTo);
+      if (sector == null) {
+        addProblem(path, position, what + "; no valid frame before byte " + upTo);
+      } else {
+        addUnreadable(path, position, sector);
+      }
       hashKnown = false;
       if (next.isEmpty()) {
         return 0;
@@ -387,6 +409,18 @@ public final class LogVerifier {
     } else {
       addDamage(path, offset, what);
     }
+    intact = false;
+  }
+
+  /** A bad sector is damage also above the mark, where no repair can prove its entries. */
+  private void addUnreadable(String path, long offset, UnreadableException sector) {
+    boolean isAboveMark = markKnown && checker.sequence() >= mark.durableSequence();
+    addDamage(
+        path,
+        offset,
+        isAboveMark
+            ? String.valueOf(DamagedFileException.aboveMark(sector).getMessage())
+            : sector.problem());
     intact = false;
   }
 

@@ -5,6 +5,7 @@ import io.replog.storage.disk.DirectoryLockLostException;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.disk.UnreadableException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
@@ -88,8 +89,8 @@ public final class OldSegments {
               header.hashBefore(),
               next.hashBefore());
       return SparseIndex.describes(index, segment) ? segment : null;
-    } catch (DamagedFrameException e) {
-      return null; // the scan reports this header when it gets there
+    } catch (DamagedFrameException | UnreadableException e) {
+      return null; // the scan rebuilds the index, or reports the header when it gets there
     }
   }
 }

@@ -5,6 +5,7 @@ import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
 import io.replog.storage.log.EntryJsonLine;
 import io.replog.storage.log.RollbackFile;
 import java.io.ByteArrayOutputStream;
@@ -47,6 +48,8 @@ final class RollbackFileVerifier {
     RollbackFileVerifier check = new RollbackFileVerifier(Long.parseLong(range.group(1)));
     try (DiskFile file = disk.open(name, Disk.Access.READ)) {
       return check.lines(file, Long.parseLong(range.group(2)));
+    } catch (UnreadableException sector) {
+      return new Problem(sector.offset(), sector.problem());
     }
   }
 

@@ -8,6 +8,7 @@ import io.replog.core.Seat;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
 import io.replog.storage.disk.DiskFullException;
+import io.replog.storage.disk.UnreadableException;
 import io.replog.storage.log.Checksum;
 import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.LogFiles;
@@ -49,7 +50,7 @@ public final class StateFile {
   /**
    * Reads the state. Returns empty if there is no state file.
    *
-   * @throws DamagedFileException if the file is malformed; the message names the line
+   * @throws DamagedFileException if the file is unreadable or malformed
    * @throws UnsupportedFormatException if a later release wrote the file
    */
   public Optional<NodeState> read() throws IOException {
@@ -60,6 +61,8 @@ public final class StateFile {
       ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
       file.read(bytes, 0);
       return Optional.of(parse(disk.describe(LogFiles.STATE), bytes.flip()));
+    } catch (UnreadableException sector) {
+      throw DamagedFileException.inState(sector);
     }
   }
 

@@ -117,7 +117,10 @@ class PayloadLookupTest {
     private DiskFile of(DiskFile file) {
       return proxy(
           DiskFile.class,
-          (_, method, arguments) -> {
+          (self, method, arguments) -> {
+            if (method.isDefault()) {
+              return InvocationHandler.invokeDefault(self, method, arguments);
+            }
             Object result = method.invoke(file, arguments);
             if (method.getName().equals("read")) {
               count++;

@@ -100,6 +100,41 @@ class SealedSegmentsTest {
   }
 
   @Test
+  void everyBadSectorIsReportedByReadersAndRepairedExactly() throws IOException {
+    byte[] before = bytes();
+    for (int at = 0; at < before.length; at += 512) {
+      disk.spoilSector(FIRST, at);
+      reportedDamage.clear();
+
+      assertThatThrownBy(this::readAll)
+          .isInstanceOf(DamagedLogException.class)
+          .hasMessageContainingAll(disk.describe(FIRST), "cannot be read");
+      assertThat(reportedDamage).hasSize(1);
+      long hidden = reportedDamage.getFirst().sequence();
+      assertThatThrownBy(() -> log.entryAt(hidden)).isInstanceOf(DamagedLogException.class);
+      if (at > 0) {
+        assertThat(log.entryAt(1)).as("before the sector").isPresent();
+        assertThat(log.cursor(1).next(10_000, Long.MAX_VALUE))
+            .isInstanceOfSatisfying(
+                LogRead.Frames.class,
+                read -> assertThat(read.lastSequence()).isEqualTo(hidden - 1));
+      }
+
+      assertThat(cold.install(cold.rebuild(found().sequence(), this::copy))).isTrue();
+      assertThat(bytes()).isEqualTo(before);
+      readAll();
+    }
+  }
+
+  @Test
+  void aReaderRebuildsAnUnreadableIndex() {
+    disk.spoilSector(LogFiles.index(1), 0);
+    assertThat(log.entryAt(3)).isPresent();
+    assertThat(disk.hasBadSector(LogFiles.index(1))).isFalse();
+    assertThat(reportedDamage).isEmpty();
+  }
+
+  @Test
   void aMissingTruncatedOrExtendedFileIsDetectedAndRepaired() throws IOException {
     byte[] before = bytes();
     List<Damage> damages =

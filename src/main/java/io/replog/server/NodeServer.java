@@ -32,6 +32,7 @@ import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.DirectoryLockLostException;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.StorageException;
+import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.recovery.OldSegments;
@@ -174,7 +175,14 @@ public final class NodeServer {
       return USAGE;
     }
     boolean knowsMembers = directory.state().membership().newest().version() > 0;
-    Node node = node(directory, thread, syncThread, transport, keys);
+    Node node;
+    try {
+      node = node(directory, thread, syncThread, transport, keys);
+    } catch (DamagedFileException e) {
+      System.err.println(e.getMessage());
+      directory.close();
+      return FAILED;
+    }
     ArchiveSetup.apply(settings.archive(), directory, node);
     created = node;
     HttpSetup.shareHeap(context, node);
@@ -356,9 +364,10 @@ public final class NodeServer {
    */
   private void stopForDamage(DamagedLogException damage, String why) {
     LOG.error(
-        "the node stops: {}; not repaired: {}. The next start asks the other nodes again",
+        "the node stops: {}; not repaired: {}. The next start asks the other nodes again. {}",
         damage.getMessage(),
-        why);
+        why,
+        DamagedLogException.remedy(disk));
     damaged = true;
     System.exit(FAILED);
   }

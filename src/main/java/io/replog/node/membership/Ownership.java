@@ -7,6 +7,8 @@ import io.replog.core.Era;
 import io.replog.core.NodeState;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.DiskFile;
+import io.replog.storage.disk.UnreadableException;
+import io.replog.storage.log.DamagedFileException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -113,6 +115,13 @@ public final class Ownership {
         return new Note(Long.parseLong(words[0]), new Home(words[1], words[2], words[3]));
       }
     } catch (IOException | NumberFormatException e) {
+      if (e instanceof UnreadableException sector
+          && state.get().membership().inForce().stream().allMatch(c -> c.seats().isEmpty())) {
+        throw new DamagedFileException(
+            sector,
+            "Delete this file. If this cluster is a copy of another one, first give it an archive"
+                + " of its own");
+      }
       LOG.warn("cannot read {}: {}", disk.describe(FILE), e.toString());
       return null;
     }

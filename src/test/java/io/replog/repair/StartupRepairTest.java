@@ -296,6 +296,18 @@ class StartupRepairTest implements RepairEnvironment {
   }
 
   @Test
+  void withoutAMarkARepairThatDropsEntriesAlsoDropsTheVote() {
+    peerAnswers = true;
+    UUID store = LogRepair.state(disk).store();
+    disk.remove(LogFiles.MARK);
+    disk.damage(NEWEST, 400, 1);
+    try (DataDirectory directory = start()) {
+      assertThat(directory.log().lastSequence()).isLessThan(ENTRIES);
+      assertThat(directory.state().store()).isNotEqualTo(store);
+    }
+  }
+
+  @Test
   void anUnreadableStateStopsTheNode() {
     disk.spoilSector(LogFiles.STATE, 0);
     assertRefused(DamagedFileException.class, LogFiles.STATE, "needs a new store");

@@ -7,6 +7,7 @@ import io.replog.repair.RepairEnvironment;
 import io.replog.repair.RepairSettings;
 import io.replog.repair.StartupRepair;
 import io.replog.storage.DataDirectory;
+import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogFiles;
@@ -121,6 +122,11 @@ final class SimRepairs implements RepairEnvironment {
       GaveUp stop = stopFor(damage, "the start has failed");
       undoDamageOfTrimmedEntries();
       throw stop;
+    } catch (StorageException failed) {
+      if (failed.getCause() instanceof IOException && sectors.isPending() && !node.harmed()) {
+        throw new Violation("7", node.id() + " fails at a bad sector without a remedy", failed);
+      }
+      throw failed;
     } finally {
       sleptNanos = 0;
     }

@@ -16,6 +16,8 @@ import io.replog.storage.recovery.LogVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -73,7 +75,11 @@ class UnreadableFilesTest {
 
       disk.spoilSector(name, 0);
 
+      List<String> opened = new ArrayList<>();
+      disk.onOpen(opened::add);
       assertThat(directory.log().truncationOf(cursor)).isEmpty();
+      assertThat(directory.log().truncationOf(cursor)).isEmpty();
+      assertThat(opened).as("one attempt, and so one warning").containsExactly(name);
       assertThat(RolledBackStreams.in(disk, name, 0)).isEqualTo(RolledBackStreams.Content.MIXED);
     }
     assertThat(LogVerifier.verify(disk).damages())

@@ -7,6 +7,7 @@ import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
+import io.replog.storage.log.MarkFile;
 import io.replog.storage.recovery.DirectoryRepairSource;
 import io.replog.storage.recovery.LogRepair;
 import io.replog.storage.recovery.StateFile;
@@ -29,6 +30,13 @@ final class OfflineRepair {
       UUID cluster = new StateFile(disk).read().map(NodeState::clusterId).orElse(null);
       if (cluster == null) {
         throw new CommandFailedException(data + " has no log of a cluster to repair");
+      }
+      if (MarkFile.read(disk).isEmpty()) {
+        // LogRepair would end the newest segment at its first damage
+        throw new CommandFailedException(
+            ("%s has no valid mark, so nothing proves a repair; nothing was changed. Repair another"
+                    + " node's directory from this one instead")
+                .formatted(data));
       }
       if (!Files.isDirectory(other.resolve(LogFiles.LOG))) {
         throw new CommandFailedException(other + " is not a data directory");

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -110,18 +111,32 @@ public final class RollbackFile {
    */
   public record Truncation(Cursor after, long epoch) {}
 
-  /** Finds the truncation that removed an entry. Returns empty if no file has this entry. */
-  static Optional<Truncation> cutOf(Disk disk, Cursor rolledBack) {
+  /**
+   * Finds the truncation that removed an entry. Returns empty if no file has this entry.
+   *
+   * @param unreadable the files with a bad sector, which this method adds to and reads no more
+   */
+  static Optional<Truncation> cutOf(Disk disk, Cursor rolledBack, Set<String> unreadable) {
     try {
       for (String name : disk.list("")) {
         Matcher range = NAME.matcher(name);
         if (range.matches()
             && !isLastCopy(name)
+            && !unreadable.contains(name)
             && Long.parseLong(range.group(1)) <= rolledBack.sequence()
             && rolledBack.sequence() <= Long.parseLong(range.group(2))) {
-          Truncation cut = cutOf(disk, name, Long.parseLong(range.group(1)), rolledBack);
-          if (cut != null) {
-            return Optional.of(cut);
+          try {
+            Truncation cut = cutOf(disk, name, Long.parseLong(range.group(1)), rolledBack);
+            if (cut != null) {
+              return Optional.of(cut);
+            }
+          } catch (UnreadableException sector) {
+            if (unreadable.add(name)) {
+              LOG.warn(
+                  "ignoring rolled-back entries why={}. Save what you need of this file, and delete"
+                      + " it",
+                  sector.getMessage());
+            }
           }
         }
       }
@@ -142,11 +157,6 @@ public final class RollbackFile {
       return before == null
           ? null
           : new Truncation(Cursor.of(first - 1, Hash.parse(before)), line.epoch());
-    } catch (UnreadableException sector) {
-      LOG.warn(
-          "ignoring rolled-back entries why={}. Save what you need of this file, and delete it",
-          sector.getMessage());
-      return null;
     }
   }
 

@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +47,7 @@ public final class SegmentedLog {
   private final SealedSegments sealedSegments;
   private final FsyncGuard fsyncGuard;
   private final int segmentBytes;
+  private final Set<String> unreadableRollbacks = ConcurrentHashMap.newKeySet();
   private volatile LogView view;
   private volatile @Nullable SparseIndex lastSealedIndex;
 
@@ -505,7 +508,7 @@ public final class SegmentedLog {
 
   /** Returns the truncation in which this node rolled back an entry, or empty if it never did. */
   public Optional<RollbackFile.Truncation> truncationOf(Cursor entry) {
-    return RollbackFile.cutOf(disk, entry);
+    return RollbackFile.cutOf(disk, entry, unreadableRollbacks);
   }
 
   /** Returns the sealed and fsynced segments, for verification and repair. */

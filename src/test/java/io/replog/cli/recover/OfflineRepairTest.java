@@ -84,6 +84,21 @@ class OfflineRepairTest {
   }
 
   @Test
+  void aDirectoryWithoutAValidMarkIsOnlyASource() throws IOException {
+    flip(data, 5);
+    flip(other, 9);
+    byte[] damaged = Files.readAllBytes(segment(data));
+    Files.writeString(data.resolve(LogFiles.MARK), "garbage");
+    assertThat(repair(1, data, other)).contains(data + " has no valid mark");
+    Files.delete(data.resolve(LogFiles.MARK));
+    assertThat(repair(1, data, other)).contains(data + " has no valid mark");
+    assertThat(segment(data)).hasBinaryContent(damaged);
+
+    repair(0, other, data);
+    assertThat(segment(other)).hasBinaryContent(intact);
+  }
+
+  @Test
   void wrongDirectoriesAreNamed() throws IOException {
     Path empty = Files.createDirectory(root.resolve("empty"));
     assertThat(replog(2, "verify", "--repair-from", other)).contains("--repair-from needs DIR");

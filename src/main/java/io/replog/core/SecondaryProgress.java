@@ -18,6 +18,9 @@ public final class SecondaryProgress {
   private long durable;
   private long waitingSinceNanos;
 
+  /** The end of the master's log when the master had first sent all of it. */
+  private long firstEnd = Long.MAX_VALUE;
+
   /**
    * @param lastSequence last sequence that the secondary has in common with the master
    */
@@ -54,6 +57,22 @@ public final class SecondaryProgress {
       waitingSinceNanos = nowNanos;
     }
     next = lastSequence + 1;
+  }
+
+  /** Called whenever the master has sent what it can, with the last sequence of its log. */
+  public void paused(long lastSequence) {
+    if (next > lastSequence) {
+      firstEnd = Math.min(firstEnd, lastSequence);
+    }
+  }
+
+  /**
+   * Returns whether the secondary keeps pace: the master has sent its whole log, and the secondary
+   * has on disk what the log had when that first held. A number of missing entries would say
+   * nothing about their size or their rate.
+   */
+  public boolean hasCaughtUp(long lastSequence) {
+    return next > lastSequence && durable >= firstEnd;
   }
 
   /**

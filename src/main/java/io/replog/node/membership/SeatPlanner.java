@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
  * <p>On the node's thread only.
  */
 final class SeatPlanner {
-  /** Maximum lag of a learner, in entries, when it gets a seat. */
-  private static final long MAX_LEARNER_LAG = 1000;
-
   private final MasterContext context;
   private final Replicators replicators;
   private final long createdAtNanos;
@@ -216,7 +213,8 @@ final class SeatPlanner {
   }
 
   private boolean caughtUp(SecondaryReplicator replicator) {
-    return context.localLog().lastSequence() - replicator.progress().durable() <= MAX_LEARNER_LAG
+    return replicator.progress().hasCaughtUp(context.localLog().lastSequence())
+        && context.health().canSave(replicator.node())
         && replicators.hasAllFiles(replicator);
   }
 

@@ -270,6 +270,7 @@ public final class SecondaryReplicator {
       }
       sendBatch();
     }
+    progress().paused(localLog.lastSequence());
   }
 
   /** Continues in the next turn, so that a long catch-up does not delay appends. */

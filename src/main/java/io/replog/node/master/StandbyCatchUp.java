@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * that. Its log epoch stays the same: only a takeover changes it.
  *
  * <p>At the end of the log the standby stays subscribed to its source, which sends new entries and
- * commits unasked. A secondary of an earlier release has to be polled.
+ * commits unasked. A secondary of an earlier release has to be polled. Among current sources,
+ * {@link AssignedSource} decides.
  *
  * <p>On the node's thread only.
  */
@@ -43,6 +44,9 @@ final class StandbyCatchUp {
 
   /** A read waits only for a moment, but the next one is likely to follow. */
   private static final int HEARTBEATS_TO_EXPECT_READERS = 40;
+
+  /** No log reaches this position, so a source of any release sends nothing more. */
+  private static final Subscribe UNSUBSCRIBE = new Subscribe(Long.MAX_VALUE, false, false);
 
   private sealed interface Step {
     record Idle() implements Step {}
@@ -67,6 +71,7 @@ final class StandbyCatchUp {
   private final MasterContext context;
   private final StoreSteps storeSteps;
   private final SourcePace pace;
+  private final AssignedSource assigned;
   private Step step = new Step.Idle();
 
   /** The source whose parts this standby takes even while it is idle. */
@@ -88,6 +93,7 @@ final class StandbyCatchUp {
     this.context = context;
     this.storeSteps = context.storeSteps();
     this.pace = new SourcePace(context.config().batchBytes());
+    this.assigned = new AssignedSource(context);
   }
 
   /** Called at every heartbeat. */
@@ -97,6 +103,7 @@ final class StandbyCatchUp {
     }
     watchSource();
     follow();
+    moveToAssignedSource();
     PeerSession source = source();
     ReplicaStatus status = source == null ? null : source.replicaStatus();
     if (source != null && status != null) {
@@ -167,6 +174,18 @@ final class StandbyCatchUp {
     // The entry before the source's first one is the lowest that can be compared.
     long low = Math.max(floor, status.start().before() - 1);
     compare(source, status, PrefixSearch.fromEnd(low, high, floor));
+  }
+
+  /** Both sources have the log of one epoch, so the move needs no comparison. */
+  private void moveToAssignedSource() {
+    PeerSession former = subscription;
+    PeerSession next = assigned.tick(sources().stream().map(Source::session).toList(), former);
+    if (next != null && former != null && !(step instanceof Step.Comparing)) {
+      former.send(UNSUBSCRIBE);
+      restartTimeout(next);
+      beginFetching(next);
+      assigned.onMoved(next);
+    }
   }
 
   private void renewSubscription() {
@@ -291,6 +310,10 @@ final class StandbyCatchUp {
    * than this node. One that has been slow yields to any other with news. Null if there is none.
    */
   private @Nullable PeerSession source() {
+    return sources().stream().max(PREFERENCE).map(Source::session).orElse(null);
+  }
+
+  private List<Source> sources() {
     List<Source> sources = new ArrayList<>();
     for (PeerSession session : context.secondaries().all()) {
       ReplicaStatus status = session.replicaStatus();
@@ -306,7 +329,7 @@ final class StandbyCatchUp {
         sources.add(new Source(session, status, hasQuickNews(session), session == subscription));
       }
     }
-    return sources.stream().max(PREFERENCE).map(Source::session).orElse(null);
+    return sources;
   }
 
   private void compare(PeerSession source, ReplicaStatus status, PrefixSearch search) {

@@ -55,7 +55,7 @@ class OperatorTest {
     String remedy =
         "secondary-0, secondary-1, secondary-2; scale the workload from 0 to 3 replicas";
     assertThat(view(cluster).readOnlyReason()).isEqualTo(ClusterView.ReadOnlyReason.NO_QUORUM);
-    assertThat(view(cluster).readOnlyDetail()).endsWith(remedy);
+    assertThat(view(cluster).readOnlyDetail()).contains(remedy + "; at least 2 of");
     assertThat(view(cluster).discovery().warning()).isNull();
     assertThat(cluster.append("refused").toString()).contains("NoQuorum", remedy);
 
@@ -66,7 +66,8 @@ class OperatorTest {
     cluster.scale(1);
     cluster.run(A_WHILE);
     assertThat(view(cluster).readOnlyDetail())
-        .endsWith(": secondary-1, secondary-2; scale the workload from 1 to 3 replicas");
+        .contains(
+            ": secondary-1, secondary-2; scale the workload from 1 to 3 replicas; at least 1");
 
     cluster.scale(3);
     cluster.awaitVoting(3);

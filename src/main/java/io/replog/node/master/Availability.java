@@ -17,6 +17,7 @@ import io.replog.node.kept.CompleteStores.Standing;
 import io.replog.node.kept.KeptCopies;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
+import io.replog.node.membership.MissingSecondaries;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
@@ -130,6 +131,20 @@ final class Availability {
     return reason == ReadOnlyReason.NOT_ACTIVE ? whyNotActive() : null;
   }
 
+  /** For operators. A client that is refused has no use for the way out. */
+  private @Nullable String detailWithWayOut() {
+    String missing = detail(ReadOnlyReason.NO_QUORUM);
+    String wayOut =
+        MissingSecondaries.wayOut(
+            context.state().membership(),
+            Configuration::writeQuorum,
+            store -> replicators.meets(store, replicators::isAnswering));
+    if (wayOut == null) {
+      return missing;
+    }
+    return missing == null ? wayOut : missing + "; " + wayOut;
+  }
+
   private String whyNotActive() {
     return Objects.requireNonNullElse(handover.refusal(), NO_CONFIGURATION);
   }
@@ -211,7 +226,7 @@ final class Availability {
         context.config().id(),
         NodeRole.MASTER,
         reason,
-        detail(reason),
+        reason == ReadOnlyReason.NO_QUORUM ? detailWithWayOut() : detail(reason),
         mastership.epoch(),
         localLog.log().firstSequence(),
         localLog.lastSequence(),

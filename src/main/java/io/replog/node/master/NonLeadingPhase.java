@@ -18,6 +18,7 @@ import io.replog.node.api.Node.Cancellable;
 import io.replog.node.health.Health;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
+import io.replog.node.membership.MissingSecondaries;
 import io.replog.node.membership.SecondaryRegistry;
 import io.replog.node.replicator.PeerSession;
 import java.time.Duration;
@@ -75,21 +76,36 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
    */
   @Nullable String missingVoters() {
     Membership membership = context.newestMembership();
-    long led = context.state().incumbentEpoch();
-    boolean ledLast =
-        led > 0
-            && membership.newest().epoch() <= led
-            && context.secondaries().all().stream()
-                .map(PeerSession::replicaStatus)
-                .allMatch(status -> status == null || status.logEpoch() <= led);
     boolean enough =
-        ledLast
+        hasLedLast(membership)
             ? membership.writeQuorum(this::hasReported)
             : membership.takeoverQuorum(this::hasReported);
     if (enough || context.timeWithoutMaster().compareTo(PATIENCE) < 0) {
       return null;
     }
     return context.missingSecondaries().forCandidate(membership, this::hasReported);
+  }
+
+  private boolean hasLedLast(Membership membership) {
+    long led = context.state().incumbentEpoch();
+    return led > 0
+        && membership.newest().epoch() <= led
+        && context.secondaries().all().stream()
+            .map(PeerSession::replicaStatus)
+            .allMatch(status -> status == null || status.logEpoch() <= led);
+  }
+
+  /** For operators. A client that is refused has no use for the way out. */
+  private String reasonWithWayOut(Membership membership) {
+    String reason = notLeadingReason();
+    String wayOut =
+        reason.equals(missingVoters())
+            ? MissingSecondaries.wayOut(
+                membership,
+                hasLedLast(membership) ? Configuration::writeQuorum : Configuration::takeoverQuorum,
+                this::hasReported)
+            : null;
+    return wayOut == null ? reason : reason + "; " + wayOut;
   }
 
   /** Answers {@link #copiedSequence} for the phases that lead to a takeover. */
@@ -208,7 +224,7 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
         context.config().id(),
         NodeRole.STANDBY,
         reason(),
-        context.active() == null ? notLeadingReason() : null,
+        context.active() == null ? reasonWithWayOut(membership) : null,
         newestEpoch(),
         localLog.log().firstSequence(),
         localLog.lastSequence(),

@@ -4,15 +4,18 @@ import io.replog.cluster.ClusterRecord;
 import io.replog.cluster.ClusterRecords.Answer;
 import io.replog.cluster.Member;
 import io.replog.cluster.Workload;
+import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.NodeStatus;
 import io.replog.core.Seat;
 import io.replog.node.replicator.PeerSession;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +67,7 @@ public final class MissingSecondaries {
   public String forCandidate(Membership membership, Predicate<UUID> answers) {
     List<String> missing =
         seats(membership)
-            .filter(seat -> seat.store() == null || !answers.test(seat.store()))
+            .filter(seat -> seat.store() != null && !answers.test(seat.store()))
             .map(Seat::node)
             .distinct()
             .toList();
@@ -101,6 +104,30 @@ public final class MissingSecondaries {
             .distinct()
             .toList();
     return missing.isEmpty() ? null : "these secondaries do not answer: " + withRemedy(missing);
+  }
+
+  /**
+   * Tells an operator how many voters a quorum lacks, and the way out if they are lost. Returns
+   * null if it lacks none, or if not even all voters would be enough.
+   *
+   * @param answers whether the secondary with this store answers
+   */
+  public static @Nullable String wayOut(
+      Membership membership, ToIntFunction<Configuration> quorum, Predicate<UUID> answers) {
+    long lacking = 0;
+    for (Configuration configuration : membership.inForce()) {
+      List<UUID> voters =
+          configuration.seats().stream().map(Seat::store).filter(Objects::nonNull).toList();
+      int needed = quorum.applyAsInt(configuration);
+      if (voters.size() < needed) {
+        return null;
+      }
+      lacking = Math.max(lacking, needed - voters.stream().filter(answers).count());
+    }
+    return lacking == 0
+        ? null
+        : "at least %d of the missing voters must return with %s data, or else run 'replog recover' on the newest copy of the log"
+            .formatted(lacking, lacking == 1 ? "its" : "their");
   }
 
   /** Returns the silent secondaries that may know a newer configuration than this one. */

@@ -1,12 +1,17 @@
 package io.replog.server;
 
+import io.replog.core.NodeRole;
+import io.replog.core.NodeStatus;
+import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.local.NodeLoop;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs how far a node has copied the log, until the node is ready for the first time. */
+/**
+ * Logs how far a node has copied the log, until it is ready and has caught up for the first time.
+ */
 final class CopyProgress {
   private static final Logger LOG = LoggerFactory.getLogger(CopyProgress.class);
   private static final Duration INTERVAL = Duration.ofSeconds(10);
@@ -19,7 +24,7 @@ final class CopyProgress {
     loop.schedule(
         INTERVAL,
         () -> {
-          if (node.isReady()) {
+          if (node.isReady() && !isStandbyBehind(node.cluster())) {
             return;
           }
           long last = node.log().lastSequence();
@@ -28,5 +33,15 @@ final class CopyProgress {
           }
           watch(node, loop);
         });
+  }
+
+  /** A standby is ready while it copies, because it can forward requests. */
+  private static boolean isStandbyBehind(ClusterView view) {
+    return view.role() == NodeRole.STANDBY
+        && view.nodes().stream()
+            .anyMatch(
+                secondary ->
+                    secondary.status() == NodeStatus.HEALTHY
+                        && secondary.lastSequence() > view.lastSequence());
   }
 }

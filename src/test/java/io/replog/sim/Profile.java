@@ -112,6 +112,12 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .flatMap(plain -> Stream.of(plain.withStreams(), plain.withCompaction()))
           .toList();
 
+  /** Up to eight standbys, which choose their sources and compete in each takeover. */
+  static final List<Profile> STANDBYS =
+      Stream.of(new Profile("standbys", 9, 4, Set.of(FAULTS, MEMBERS, STOPS, TRIMS), LENGTH))
+          .flatMap(plain -> Stream.of(plain, plain.withStreams()))
+          .toList();
+
   /** An operator scales, stops and starts the nodes ({@link OperatorRun}). */
   static final List<Profile> OPERATORS =
       Stream.of(new Profile("operator", 2, 4, Set.of(Hazard.OPERATOR), Duration.ofSeconds(40)))
@@ -141,7 +147,14 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
 
   static Profile named(String name) {
     return Stream.of(
-            ALL, WITH_COMPACTION, WITH_ABSENCES, WITH_OLD_DAMAGE, LIVENESS, OPERATORS, TIME)
+            ALL,
+            WITH_COMPACTION,
+            WITH_ABSENCES,
+            WITH_OLD_DAMAGE,
+            LIVENESS,
+            STANDBYS,
+            OPERATORS,
+            TIME)
         .flatMap(List::stream)
         .filter(profile -> profile.name().equals(name))
         .findFirst()

@@ -66,7 +66,7 @@ final class Simulation {
   private final @Nullable LivenessPhase liveness;
   private final int clientCount;
   private final boolean steady;
-  private long eventLimit = EVENT_LIMIT;
+  private long eventLimit;
 
   private Simulation(long seed, Profile profile, PlantedPortBug portBug, Trace trace) {
     this.seed = seed;
@@ -123,6 +123,7 @@ final class Simulation {
     if (!profile.has(Hazard.CLOCKS) && !profile.has(Hazard.TRIMS)) {
       invariants.kept().keepAllMessages();
     }
+    this.eventLimit = EVENT_LIMIT * Math.ceilDiv(masters, 3);
     this.clientCount = 1 + shapes.nextInt(5);
     this.clients =
         new SimClients(

@@ -106,6 +106,16 @@ class SimulatorTest {
 
   @Tag("slow")
   @Tag("simulated")
+  @ParameterizedTest
+  @FieldSource("io.replog.sim.Profile#STANDBYS")
+  void keepsEveryPropertyWithUpToEightStandbys(Profile profile) {
+    for (long seed = 1; seed <= 10; seed++) {
+      runWithoutViolation(seed, profile);
+    }
+  }
+
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void repairsDamageInSegmentsThatAStartHasSkipped() {
     Set<String> met = new TreeSet<>();

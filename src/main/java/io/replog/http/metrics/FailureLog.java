@@ -1,6 +1,8 @@
 package io.replog.http.metrics;
 
 import io.replog.http.response.ClientConnection;
+import io.replog.trust.Caller;
+import io.replog.trust.Scope;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -10,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs why clients get 403 or 5xx, or are evicted. Each cause gets one line in ten seconds, so
- * clients can neither fill the disk nor hide another cause. A line has no path, because the name of
- * a stream can be personal. Thread-safe.
+ * Logs why clients lack a permission, get a 5xx, or are evicted. Each cause gets one line in ten
+ * seconds, so clients can neither fill the disk nor hide another cause. A line has neither the path
+ * nor the token. It quotes the response's detail, which can name a stream, a token's prefix or a
+ * page's origin. Thread-safe.
  */
 final class FailureLog {
   private static final Logger LOG = LoggerFactory.getLogger(FailureLog.class);
@@ -31,7 +34,7 @@ final class FailureLog {
   }
 
   void onFailure(Route route, Failure failure, ClientConnection client) {
-    if (failure.status() != 403 && failure.status() < 500) {
+    if (failure.status() < 500 && !lacksPermission(failure, client.caller())) {
       return;
     }
     long total = count(failure.status() + failure.problem());
@@ -58,6 +61,13 @@ final class FailureLog {
           client.channel().remoteAddress(),
           total);
     }
+  }
+
+  /** A producer gets 401 in place of 403. Credentials that are not valid have their own line. */
+  private static boolean lacksPermission(Failure failure, Caller caller) {
+    return failure.status() == 403
+        || (failure.status() == 401
+            && (caller.role() != null || caller.scope() instanceof Scope.Signed));
   }
 
   /** Returns how often the cause has occurred if a line is due, and otherwise 0. */

@@ -84,6 +84,20 @@ class FailuresTest {
                 + " from=embedded total=101");
   }
 
+  @Test
+  void a401IsLoggedOnlyIfItDeniesAValidToken() {
+    fail(Route.STREAM_WRITE, Kind.UNAUTHENTICATED, "permission required: append");
+    client.channel().attr(ClientConnection.CALLER).set(Caller.ANONYMOUS);
+    nowNanos += Duration.ofMinutes(1).toNanos();
+    fail(Route.STREAM_WRITE, Kind.UNAUTHENTICATED, "send a token");
+
+    assertThat(logged.list)
+        .extracting(ILoggingEvent::getFormattedMessage)
+        .singleElement()
+        .asString()
+        .contains("status=401 problem=unauthenticated token=shop", "permission required");
+  }
+
   private void fail(Route route, Kind kind, String detail) {
     metrics.recordFailure(route, Failure.of(new Problem(kind, detail)), 0, client);
   }

@@ -178,6 +178,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   @Override
   public void userEventTriggered(ChannelHandlerContext from, Object event) {
     if (event instanceof SslCloseCompletionEvent) { // the engine sends nothing after close_notify
+      router.watch().onClientLeft();
       var _ = from.close();
     } else if (event instanceof ChannelInputShutdownEvent) {
       onEndOfInput();

@@ -84,8 +84,12 @@ public final class ResponseWatch {
   /** The framework closes a connection that its client has reset. That is no failure. */
   void onException(Throwable cause) {
     if (cause instanceof IOException) {
-      sending = null;
+      onClientLeft();
     }
+  }
+
+  void onClientLeft() {
+    sending = null;
   }
 
   void onCutOff() {

@@ -16,9 +16,17 @@ import io.replog.http.settings.Timeouts;
  * Passes each request to the end of the pipeline, where a test answers it. POST requests overlap.
  */
 public final class PassingRouter implements Exchange.Router {
-  private final ResponseWatch watch =
-      new ResponseWatch(
-          new ResponseMetrics(new SimpleMeterRegistry(), () -> 0), new EmbeddedChannel());
+  private final ResponseWatch watch;
+
+  PassingRouter() {
+    this(
+        new ResponseWatch(
+            new ResponseMetrics(new SimpleMeterRegistry(), () -> 0), new EmbeddedChannel()));
+  }
+
+  PassingRouter(ResponseWatch watch) {
+    this.watch = watch;
+  }
 
   public static PipeliningHandler newHandler(HttpLimits limits, Channel channel) {
     return new PipeliningHandler(

@@ -122,13 +122,14 @@ groups:
           description: For five minutes, it has lacked entries that are over five minutes old. Appends that want all copies wait for it.
           runbook: docs/operate/troubleshooting.md#a-secondary-falls-behind
       - alert: ReplogStandbyFallsBehind
-        expr: min_over_time(replog_standby_lag[5m]) > 1000 and on (instance) replog_writable == 1 unless delta(replog_standby_lag[5m]) < 0
+        # resets() counts falls. A standby that catches up has a lag that falls and never rises.
+        expr: min_over_time(replog_standby_lag[5m]) > 1000 and on (instance) replog_writable == 1 unless resets(replog_standby_lag[5m]) >= clamp_min(changes(replog_standby_lag[5m]), 1)
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: A standby of replog does not catch up
-          description: It has been more than 1000 entries behind for ten minutes, and its lag does not fall. In a takeover, appends wait until it has copied them. replog status names the standby.
+          description: It has been more than 1000 entries behind for ten minutes, and its lag does not fall steadily. In a takeover, appends wait until it has copied them. replog status names the standby.
           runbook: docs/operate/troubleshooting.md#a-standby-falls-behind
       - alert: ReplogAppendsWait
         expr: max(replog_appends_waiting) > 1000
@@ -283,7 +284,7 @@ groups:
           description: It has not ended within 30 hours. replog status names the cause.
           runbook: docs/operate/erasure.md#what-an-erasure-waits-for
       - alert: ReplogKeptFileMissing
-        expr: max(replog_compaction_missing_files unless delta(replog_compaction_missing_files[10m]) < 0) > 0
+        expr: max(replog_compaction_missing_files unless resets(replog_compaction_missing_files[10m]) >= clamp_min(changes(replog_compaction_missing_files[10m]), 1)) > 0
         for: 30m
         labels:
           severity: warning

@@ -15,11 +15,18 @@ runbook_url: {{ printf "%s/%s" (trimSuffix "/" .) (last $) | quote }}
 {{- $secondary := printf "%s-[0-9]+" (include "replog.secondary" $) }}
 {{- $nodes := printf "%s,pod=~\"%s|%s\"" $namespace $master $secondary }}
 {{- $masters := printf "%s,pod=~\"%s\"" $namespace $master }}
-{{- $claims := printf "%s,persistentvolumeclaim=~\"%s-master|%s-data|data-%s\"" $namespace $name $master $secondary }}
+{{- $secondaries := printf "%s,pod=~\"%s\"" $namespace $secondary }}
+{{- $masterClaim := printf "%s-master|%s-data" $name $master }}
+{{- $claims := printf "%s,persistentvolumeclaim=~\"%s|data-%s\"" $namespace $masterClaim $secondary }}
+{{- $unreadyMasters := printf "(kube_pod_status_ready{%s,condition=\"true\"} == 0 unless on (pod) kube_pod_status_phase{%s,phase=~\"Failed|Succeeded\"} == 1)" $masters $masters }}
 {{- $deployment := printf "%s,deployment=\"%s-master\"" $namespace $name }}
 {{- $tooFewMasters := printf "kube_deployment_status_replicas_available{%s} < kube_deployment_spec_replicas{%s}" $deployment $deployment }}
 {{- $advances := printf "(changes(replog_last_sequence{%s}[5m]) > 0 or changes(replog_kept_bytes{%s}[5m]) > 0)" $nodes $nodes }}
 {{- $copies := printf "(replog_ready{%s} == 0 and %s)" $nodes $advances }}
+{{- /* A rate needs two scrapes in its range, and an alert must wait longer than one burst stays in that range. */}}
+{{- $interval := $.Values.metrics.serviceMonitor.interval | default "30s" }}
+{{- $millis := mul (regexFind "[0-9]+" $interval | atoi) (get (dict "ms" 1 "s" 1000 "m" 60000 "h" 3600000) (regexFind "[a-z]+" $interval)) }}
+{{- $rangeMinutes := ternary (div (add (mul 3 $millis) 59999) 60000) 2 (gt $millis 60000) }}
 {{- $routing := toYaml (dict "namespace" $.Release.Namespace "release" $.Release.Name) }}
 # Alerts on metrics of the nodes (/prometheus), of Prometheus, of the kubelet and of kube-state-metrics.
 apiVersion: monitoring.coreos.com/v1
@@ -58,7 +65,8 @@ spec:
         - alert: ReplogDiskFillsUp
           expr: |
             (replog_disk_free_bytes{ {{- $nodes }}} < (replog_log_bytes{ {{- $nodes }}} + replog_kept_bytes{ {{- $nodes }}}) / 9 or replog_disk_free_bytes{ {{- $nodes }}} < 2^28)
-            unless on () kubelet_volume_stats_capacity_bytes{ {{- $claims }}}
+            unless (replog_disk_free_bytes{ {{- $masters }}} and on () kubelet_volume_stats_capacity_bytes{ {{- $namespace }},persistentvolumeclaim=~"{{ $masterClaim }}"})
+            unless (replog_disk_free_bytes{ {{- $secondaries }}} and on () kubelet_volume_stats_capacity_bytes{ {{- $namespace }},persistentvolumeclaim=~"data-{{ $secondary }}"})
             or kubelet_volume_stats_available_bytes{ {{- $claims }}} / kubelet_volume_stats_capacity_bytes < 0.1
           for: 5m
           labels:
@@ -92,10 +100,10 @@ spec:
           # The range is shorter than the wait, so one burst of failures does not fire.
           expr: |
             (sum by (pod, route) (
-              increase(replog_http_responses_total{ {{- $nodes }},route!~"probe|dashboard|node",code=~"5.."}[2m])
-              or increase(replog_http_aborted_responses_total{ {{- $nodes }},route!~"probe|dashboard|node"}[2m])
-            ) >= 5) / sum by (pod, route) (increase(replog_http_responses_total{ {{- $nodes }}}[2m])) > 0.01
-          for: 5m
+              increase(replog_http_responses_total{ {{- $nodes }},route!~"probe|dashboard|node",code=~"5.."}[{{ $rangeMinutes }}m])
+              or increase(replog_http_aborted_responses_total{ {{- $nodes }},route!~"probe|dashboard|node"}[{{ $rangeMinutes }}m])
+            ) >= 5) / sum by (pod, route) (increase(replog_http_responses_total{ {{- $nodes }}}[{{ $rangeMinutes }}m])) > 0.01
+          for: {{ add $rangeMinutes 3 }}m
           labels:
             severity: warning
             {{- $routing | nindent 12 }}
@@ -105,9 +113,9 @@ spec:
             {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#requests-get-a-5xx") | nindent 12 }}
         - alert: ReplogRequestsDenied
           expr: |
-            (sum by (pod, route) (increase(replog_http_responses_total{ {{- $nodes }},route!~"probe|dashboard|node",code=~"401|403",problem!="producer-fenced"}[2m])) >= 5)
-            / sum by (pod, route) (increase(replog_http_responses_total{ {{- $nodes }}}[2m])) > 0.5
-          for: 5m
+            (sum by (pod, route) (increase(replog_http_responses_total{ {{- $nodes }},route!~"probe|dashboard|node",code=~"401|403",problem!="producer-fenced"}[{{ $rangeMinutes }}m])) >= 5)
+            / sum by (pod, route) (increase(replog_http_responses_total{ {{- $nodes }}}[{{ $rangeMinutes }}m])) > 0.5
+          for: {{ add $rangeMinutes 3 }}m
           labels:
             severity: warning
             {{- $routing | nindent 12 }}
@@ -116,8 +124,8 @@ spec:
             description: Over half of its requests of the route {{ "{{ $labels.route }}" }} get 401 or 403. Tokens are wrong or have expired, or its clock is wrong.
             {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#requests-get-401-or-403") | nindent 12 }}
         - alert: ReplogLimitNear
-          expr: replog_limit_used_ratio{ {{- $nodes }}} > 0.8 or increase(replog_limit_exceeded_total{ {{- $nodes }}}[2m]) > 0
-          for: 5m
+          expr: replog_limit_used_ratio{ {{- $nodes }}} > 0.8 or increase(replog_limit_exceeded_total{ {{- $nodes }}}[{{ $rangeMinutes }}m]) > 0
+          for: {{ add $rangeMinutes 3 }}m
           labels:
             severity: warning
             {{- $routing | nindent 12 }}
@@ -133,12 +141,12 @@ spec:
           expr: |
             max by (pod) (
               up{ {{- $nodes }}} == 0 and on (job) last_over_time(replog_epoch{ {{- $nodes }}}[1d])
-              or kube_pod_status_ready{ {{- $masters }},condition="true"} == 0 and on () {{ $tooFewMasters }} unless on (pod) {{ $advances }}
+              or {{ $unreadyMasters }} and on () {{ $tooFewMasters }} unless on (pod) {{ $advances }}
             )
             unless on (pod) (kube_pod_container_status_running{ {{- $nodes }},container="replog"} == 1
               and on (pod) kube_pod_status_ready{ {{- $nodes }},condition="true"} == 0
               unless on (pod) max by (pod) (last_over_time(process_start_time_seconds{ {{- $nodes }}}[1d])) > max by (pod) (kube_pod_container_state_started{ {{- $nodes }},container="replog"}) - 5)
-            or max by (deployment) ({{ $tooFewMasters }}) unless on () kube_pod_status_ready{ {{- $masters }},condition="true"} == 0
+            or max by (deployment) ({{ $tooFewMasters }}) unless on () {{ $unreadyMasters }}
           for: 5m
           labels:
             severity: warning
@@ -197,14 +205,15 @@ spec:
             description: For five minutes, it has lacked entries that are over five minutes old. Appends that want all copies wait for it.
             {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#a-secondary-falls-behind") | nindent 12 }}
         - alert: ReplogStandbyFallsBehind
-          expr: min_over_time(replog_standby_lag{ {{- $nodes }}}[5m]) > 1000 and on (pod) replog_writable{ {{- $nodes }}} == 1 unless delta(replog_standby_lag{ {{- $nodes }}}[5m]) < 0
+          # resets() counts falls. A standby that catches up has a lag that falls and never rises.
+          expr: min_over_time(replog_standby_lag{ {{- $nodes }}}[5m]) > 1000 and on (pod) replog_writable{ {{- $nodes }}} == 1 unless resets(replog_standby_lag{ {{- $nodes }}}[5m]) >= clamp_min(changes(replog_standby_lag{ {{- $nodes }}}[5m]), 1)
           for: 5m
           labels:
             severity: warning
             {{- $routing | nindent 12 }}
           annotations:
             summary: A standby of replog does not catch up
-            description: It has been more than 1000 entries behind for ten minutes, and its lag does not fall. In a takeover, appends wait until it has copied them. replog status names the standby.
+            description: It has been more than 1000 entries behind for ten minutes, and its lag does not fall steadily. In a takeover, appends wait until it has copied them. replog status names the standby.
             {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#a-standby-falls-behind") | nindent 12 }}
         - alert: ReplogAppendsWait
           expr: max(replog_appends_waiting{ {{- $nodes }}}) > 1000
@@ -217,8 +226,8 @@ spec:
             description: More than 1000 wait. A node that they want is away or slow.
             {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#appends-hang-or-get-202") | nindent 12 }}
         - alert: ReplogAppendsRefused
-          expr: sum by (reason) (rate(replog_append_refusals_total{ {{- $nodes }},reason=~"no-quorum|not-active|overloaded|disk-full|disk-failed"}[2m])) > 0
-          for: 5m
+          expr: sum by (reason) (rate(replog_append_refusals_total{ {{- $nodes }},reason=~"no-quorum|not-active|overloaded|disk-full|disk-failed"}[{{ $rangeMinutes }}m])) > 0
+          for: {{ add $rangeMinutes 3 }}m
           labels:
             severity: warning
             {{- $routing | nindent 12 }}
@@ -387,7 +396,7 @@ spec:
             {{- include "replog.runbook" (list $ "docs/operate/erasure.md#erase-on-a-schedule") | nindent 12 }}
         {{- end }}
         - alert: ReplogKeptFileMissing
-          expr: max(replog_compaction_missing_files{ {{- $nodes }}} unless delta(replog_compaction_missing_files{ {{- $nodes }}}[10m]) < 0) > 0
+          expr: max(replog_compaction_missing_files{ {{- $nodes }}} unless resets(replog_compaction_missing_files{ {{- $nodes }}}[10m]) >= clamp_min(changes(replog_compaction_missing_files{ {{- $nodes }}}[10m]), 1)) > 0
           for: 30m
           labels:
             severity: warning

@@ -124,7 +124,7 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: A standby of replog does not catch up
-              description: It has been more than 1000 entries behind for ten minutes, and its lag does not fall. In a takeover, appends wait until it has copied them. replog status names the standby.
+              description: It has been more than 1000 entries behind for ten minutes, and its lag does not fall steadily. In a takeover, appends wait until it has copied them. replog status names the standby.
               runbook: docs/operate/troubleshooting.md#a-standby-falls-behind
       - {eval_time: 27m, alertname: ReplogStandbyFallsBehind, exp_alerts: []}
   # The cases below list all alerts that fire. Their incidents begin at minute 10.
@@ -343,3 +343,13 @@ tests:
         exp_samples:
           - {labels: '{alertname="ReplogDiskFillsUp",instance="a"}', value: 1}
           - {labels: '{alertname="ReplogDiskFillsUp",instance="b"}', value: 1}
+  - name: a standby's lag stays high, and falls and rises by chance
+    interval: 1m
+    input_series:
+      - *writable
+      - {series: 'replog_standby_lag{instance="a"}', values: 0x9 52000 50000 51000 49000 50500 48000 49500 52000 47000 48500 46000 51000 45000}
+    promql_expr_test:
+      - expr: *now
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ReplogStandbyFallsBehind",instance="a"}', value: 1}

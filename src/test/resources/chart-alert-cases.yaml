@@ -61,11 +61,13 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="ReplogNodeRestarts",pod="replog-secondary-0"}', value: 1}
-  - name: a new master and a new secondary copy for 25 minutes, and then stall
+  - name: a new master and a new secondary copy for 25 minutes beside an evicted pod, and then stall
     interval: 1m
     input_series:
       - *writable
       - *epoch
+      - {series: 'kube_pod_status_ready{namespace="replog",pod="replog-master-7c9b6d5d8f-ccccc",condition="true"}', values: 0x60}
+      - {series: 'kube_pod_status_phase{namespace="replog",pod="replog-master-7c9b6d5d8f-ccccc",phase="Failed"}', values: 1x60}
       - {series: 'kube_deployment_status_replicas_available{namespace="replog",deployment="replog-master"}', values: 1x60}
       - {series: 'kube_deployment_spec_replicas{namespace="replog",deployment="replog-master"}', values: 1x9 2x50}
       - {series: 'up{namespace="replog",pod="replog-master-7c9b6d5d8f-bbbbb",job="replog"}', values: _x10 1x50}
@@ -121,7 +123,7 @@ tests:
       - {series: 'kube_pod_status_ready{namespace="replog",pod="replog-master-7c9b6d5d8f-ccccc",condition="true"}', values: 0x40}
     promql_expr_test:
       - {expr: *ever, eval_time: 40m, exp_samples: []}
-  - name: a claim fills up, and raises one alert
+  - name: a secondary's claim fills up and raises one alert, and so does a master without a claim
     interval: 1m
     input_series:
       - *writable
@@ -129,8 +131,10 @@ tests:
       - {series: 'kubelet_volume_stats_available_bytes{namespace="replog",persistentvolumeclaim="data-replog-secondary-0"}', values: 50x9 5x20}
       - {series: 'kubelet_volume_stats_capacity_bytes{namespace="replog",persistentvolumeclaim="data-replog-secondary-0"}', values: 100x30}
       - {series: 'replog_disk_free_bytes{namespace="replog",pod="replog-secondary-0"}', values: 5x30}
+      - {series: 'replog_disk_free_bytes{namespace="replog",pod="replog-master-7c9b6d5d8f-aaaaa"}', values: 5x30}
     promql_expr_test:
       - expr: *ever
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="ReplogDiskFillsUp",persistentvolumeclaim="data-replog-secondary-0"}', value: 1}
+          - {labels: '{alertname="ReplogDiskFillsUp",pod="replog-master-7c9b6d5d8f-aaaaa"}', value: 1}

@@ -16,6 +16,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Checks that alerts and the Grafana dashboard use existing metrics, and that alerts link to the
@@ -38,6 +40,7 @@ class MonitoringTest {
           "deployment",
           "statefulset",
           "persistentvolumeclaim",
+          "phase",
           "area");
 
   private static final Set<String> METERS =
@@ -114,6 +117,24 @@ class MonitoringTest {
               assertThat(alert.text("labels.release")).isEqualTo("replog");
               assertThat(alert.text("annotations.runbook_url"))
                   .isEqualTo("https://git.example/replog/" + alert.text("annotations.runbook"));
+            });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"500ms, 2m, 5m", "1m, 2m, 5m", "90s, 5m, 8m", "2m, 6m, 9m"})
+  void theRangesOfRatesGrowWithTheScrapeInterval(String interval, String range, String wait) {
+    Map<String, String> values =
+        Map.of(
+            "metrics.prometheusRule.enabled", "true", "metrics.serviceMonitor.interval", interval);
+    Manifest rule = Chart.one(Chart.objects(values), "PrometheusRule", "replog");
+    assertThat(rule.parts("spec.groups").getFirst().parts("rules"))
+        .filteredOn(
+            alert -> alert.text("alert").matches("Replog(Requests.*|LimitNear|AppendsRefused)"))
+        .hasSize(4)
+        .allSatisfy(
+            alert -> {
+              assertThat(alert.text("expr")).contains("[" + range + "]");
+              assertThat(alert.text("for")).isEqualTo(wait);
             });
   }
 

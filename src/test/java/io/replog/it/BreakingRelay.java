@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Relays TCP connections to a port on loopback, and breaks one when a test says so. */
@@ -13,15 +15,16 @@ final class BreakingRelay implements AutoCloseable {
   /** The bytes that clients still get before the break; negative if no break is due. */
   private final AtomicLong remaining = new AtomicLong(-1);
 
+  private final Set<Socket> clients = ConcurrentHashMap.newKeySet();
+  private volatile boolean isBlocked;
+
   BreakingRelay(int target) throws IOException {
     Thread.startVirtualThread(
         () -> {
           try {
             while (true) {
               Socket client = listener.accept();
-              Socket server = new Socket(listener.getInetAddress(), target);
-              Thread.startVirtualThread(() -> copy(client, server, new AtomicLong(-1)));
-              Thread.startVirtualThread(() -> copy(server, client, remaining));
+              Thread.startVirtualThread(() -> relay(client, target));
             }
           } catch (IOException _) {
             // the test has closed the relay
@@ -40,6 +43,31 @@ final class BreakingRelay implements AutoCloseable {
 
   boolean hasBroken() {
     return remaining.get() < 0;
+  }
+
+  /** Ends all connections, and then each new one at once, until the block is lifted. */
+  void setBlocked(boolean blocked) throws IOException {
+    isBlocked = blocked;
+    if (blocked) {
+      for (Socket client : clients) {
+        client.close();
+      }
+    }
+  }
+
+  private void relay(Socket client, int target) {
+    clients.add(client);
+    try (client) {
+      if (!isBlocked) {
+        Socket server = new Socket(listener.getInetAddress(), target);
+        Thread.startVirtualThread(() -> copy(client, server, new AtomicLong(-1)));
+        copy(server, client, remaining);
+      }
+    } catch (IOException _) {
+      // the target is down, and the client's connection ends
+    } finally {
+      clients.remove(client);
+    }
   }
 
   private static void copy(Socket from, Socket to, AtomicLong allowed) {

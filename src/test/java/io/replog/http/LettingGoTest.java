@@ -64,6 +64,23 @@ class LettingGoTest {
   }
 
   @Test
+  void aWaitingClaimEndsWithItsConnection() {
+    try (Api api = Api.start()) {
+      new ScriptedStreams(api.node).create("s", "text/plain");
+      var claim =
+          api.later(
+              api.request("/v1/claims/mailer?prefix=chat/&wait=30000")
+                  .POST(BodyPublishers.noBody())
+                  .build());
+      await().during(Duration.ofSeconds(2)).until(() -> !claim.isDone());
+
+      api.node.permit = new ReadPermit.NoQuorum(2, 1);
+
+      assertThat(claim.join().header("Connection")).isEqualTo("close");
+    }
+  }
+
+  @Test
   void refusedAppendsAloneMakeANodeLetGoUntilItHasAMasterAgain() {
     try (Api api = Api.start()) {
       api.node.permit = new ReadPermit.NoQuorum(2, 1);

@@ -33,10 +33,15 @@ final class ClaimRead {
             outcome -> client.execute(() -> finish(outcome)));
     pending.closeWhenDone(ticket);
     pending.closeWhenDone(client.after(query.maxWait(), ticket::endWait));
-    pending.closeWhenDone(reads.isolation().watch(Duration.ZERO, ticket::endWait));
+    pending.closeWhenDone(reads.isolation().watch(Duration.ZERO, () -> letGo(ticket)));
     pending.closeWhenDone(
         reads.openResponses().add(() -> pending.answer(ClaimRouting.ROLE_LOST::response)));
     return page.closeAfter(pending.response());
+  }
+
+  private void letGo(Claims.Ticket ticket) {
+    client.letGo();
+    ticket.endWait();
   }
 
   private void finish(Claim.Outcome outcome) {

@@ -46,6 +46,9 @@ public final class IsolationWatch {
   /** When the first confirmation began that has failed since the last success, or null. */
   private @Nullable Long failingSinceNanos;
 
+  /** When the newest confirmation began that has succeeded. A standby's results may overtake. */
+  private long confirmedAtNanos;
+
   private volatile boolean isCutOff;
 
   public IsolationWatch(Node node, NodeLoop loop, ReadIndex index, Duration unhealthy) {
@@ -53,6 +56,7 @@ public final class IsolationWatch {
     this.loop = loop;
     this.index = index;
     this.unhealthy = unhealthy;
+    this.confirmedAtNanos = loop.nanoTime();
   }
 
   /** Returns whether clients are better off at another node. */
@@ -103,11 +107,12 @@ public final class IsolationWatch {
   private void onResult(long beganNanos, @Nullable Doubt doubt) {
     if (doubt == null) {
       failingSinceNanos = null;
+      confirmedAtNanos += Math.max(0, beganNanos - confirmedAtNanos);
       if (isCutOff) {
         isCutOff = false;
         LOG.info("keeping clients again node={}", node.id());
       }
-    } else {
+    } else if (beganNanos - confirmedAtNanos > 0) {
       long since = failingSinceNanos == null ? beganNanos : failingSinceNanos;
       failingSinceNanos = since;
       if (!isCutOff && loop.nanoTime() - since >= unhealthy.toNanos()) {

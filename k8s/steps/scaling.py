@@ -7,7 +7,7 @@ import tempfile
 import time
 
 from .clients import busy_readers, libraries, node_port
-from .cluster import CHART, LOAD_POD, MASTER, Broken, Cluster, Failed, Skipped, extract, image_values, run, settings, until, workers
+from .cluster import CHART, LOAD_POD, MASTER, RELEASE, Broken, Cluster, Failed, Skipped, extract, image_values, run, settings, until, workers
 from .load import Load
 from .shared import cordoned, new_namespace, other_machines, released_chart
 
@@ -74,8 +74,9 @@ def autoscalers(cluster: Cluster, load: Load) -> None:
     cluster.await_settled(masters)
     before = leadership(cluster)
     change(cluster, {"master.replicaCount": "2"})
-    if replicas(cluster) != masters:
-        raise Failed(f"the upgrade has left {replicas(cluster)} of {masters} masters")
+    # the autoscaler may remove a master at once, because only its minimum has asked for so many
+    if f"  replicas: {masters}\n  progressDeadlineSeconds" not in run("helm", "get", "manifest", RELEASE, "--namespace", cluster.namespace):
+        raise Failed(f"the upgrade has not kept the {masters} masters")
     costs = {pod["metadata"]["name"]: int(pod["metadata"]["annotations"].get("controller.kubernetes.io/pod-deletion-cost", 0))
              for pod in cluster.pods("master")}
     if [name for name, cost in costs.items() if cost] != [before[0]]:

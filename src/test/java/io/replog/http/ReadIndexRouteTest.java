@@ -84,8 +84,13 @@ class ReadIndexRouteTest {
   @Test
   void theShortWayKeepsItsConnectionAndTheOrderOfItsResponses() throws IOException {
     String request =
-        "POST /read-index HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
-            + "Content-Length: 2\r\n\r\n";
+        """
+        POST /read-index HTTP/1.1\r
+        Host: localhost\r
+        Content-Type: application/json\r
+        Content-Length: 2\r
+        \r
+        """;
     try (Socket socket = api.connect()) {
       socket
           .getOutputStream()

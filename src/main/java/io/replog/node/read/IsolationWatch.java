@@ -1,5 +1,6 @@
 package io.replog.node.read;
 
+import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.local.NodeLoop;
@@ -101,10 +102,12 @@ public final class IsolationWatch {
     }
     loop.schedule(INTERVAL, this::tick);
     long beganNanos = loop.nanoTime();
-    var _ = index.confirm(view -> onResult(beganNanos, view.doubt()));
+    ClusterView.Active asked = node.cluster().active();
+    var _ = index.confirm(view -> onResult(beganNanos, asked, view.doubt()));
   }
 
-  private void onResult(long beganNanos, @Nullable Doubt doubt) {
+  private void onResult(
+      long beganNanos, ClusterView.@Nullable Active asked, @Nullable Doubt doubt) {
     if (doubt == null) {
       failingSinceNanos = null;
       confirmedAtNanos += Math.max(0, beganNanos - confirmedAtNanos);
@@ -115,7 +118,9 @@ public final class IsolationWatch {
     } else if (beganNanos - confirmedAtNanos > 0) {
       long since = failingSinceNanos == null ? beganNanos : failingSinceNanos;
       failingSinceNanos = since;
-      if (!isCutOff && loop.nanoTime() - since >= unhealthy.toNanos()) {
+      ClusterView.Active active = node.cluster().active();
+      boolean hasNewMaster = active != null && !active.equals(asked); // it gets its chance first
+      if (!isCutOff && !hasNewMaster && loop.nanoTime() - since >= unhealthy.toNanos()) {
         isCutOff = true;
         LOG.info("letting go of clients node={} reason={}", node.id(), doubt);
       }

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
  * test has chosen.
  */
 final class RecordedStreams implements StreamApi {
+  final List<Listener> listeners = new CopyOnWriteArrayList<>();
   volatile Hold hold;
   final BlockingQueue<String> renewed = new LinkedBlockingQueue<>();
   final List<StreamRequest> requests = new CopyOnWriteArrayList<>();
@@ -80,7 +81,8 @@ final class RecordedStreams implements StreamApi {
 
   @Override
   public Cancellable onChange(Listener listener) {
-    return () -> {};
+    listeners.add(listener);
+    return () -> listeners.remove(listener);
   }
 
   @Override

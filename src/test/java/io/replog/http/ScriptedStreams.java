@@ -42,13 +42,18 @@ final class ScriptedStreams implements StreamApi {
   /** If true, the node may store positions, as a skip does. */
   volatile boolean storesPositions;
 
-  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final List<Listener> listeners;
   private final StreamTable rows = new StreamTable(1);
   private final FakeNode node;
   private int ids;
 
   ScriptedStreams(FakeNode node) {
     this.node = node;
+    // the server has subscribed at its start
+    this.listeners =
+        node.streams instanceof RecordedStreams first
+            ? first.listeners
+            : new CopyOnWriteArrayList<>();
     node.streams = this;
   }
 

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** The master's window has one entry, so only an answer with 202 lets it remember a key. */
+/**
+ * The master's window has one entry, so only an answer with 202 lets it remember a key for long.
+ */
 class UnsatisfiedKeysTest {
   private final LoneMaster master = new LoneMaster();
 
@@ -23,6 +25,7 @@ class UnsatisfiedKeysTest {
     assertThat(append("waits", "m").satisfied()).isFalse();
     master.holdSyncs(false);
     assertThat(append("done", "m").satisfied()).isTrue();
+    master.pass(Duration.ofMinutes(4));
     for (int i = 0; i < 20; i++) {
       append(null, "x".repeat(1000));
     }

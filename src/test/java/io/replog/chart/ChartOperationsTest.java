@@ -224,8 +224,10 @@ class ChartOperationsTest {
                 .parts("spec.groups")
                 .getFirst()
                 .parts("rules"))
-        .map(alert -> alert.text("expr").replaceAll("\\{.*?}", ""))
-        .noneMatch(expression -> expression.contains(" offset "))
+        .map(alert -> alert.text("expr").replaceAll("\\{(?:[^\"}]|\"[^\"]*\")*}", ""))
+        // Prometheus may keep only a short history
+        .noneMatch(expression -> expression.matches("(?s).* offset (?!(5m|1h)\\b).*"))
+        .noneMatch(expression -> expression.contains("erasure") && expression.contains(" offset "))
         .contains(
             "max(replog_erasure_pending_age_seconds) > 30 * 3600",
             "max(replog_erasure_completed_age_seconds) > " + (days * 86_400 + 31 * 3600));

@@ -148,7 +148,7 @@ class BadSectorIT {
     return node.process()
         .output()
         .lines()
-        .filter(line -> line.contains(" at byte "))
+        .filter(line -> line.contains(" at byte ") && !line.contains("a request failed"))
         .toList()
         .getLast();
   }

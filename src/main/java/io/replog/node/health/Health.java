@@ -129,6 +129,8 @@ public final class Health {
   }
 
   /**
+   * Like {@link #report(long)}.
+   *
    * @param isAwaited whether the active master needs the report even if all nodes are well
    */
   public Optional<HealthReport> report(long copiedSequence, boolean isAwaited) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.read.IsolationWatch;
+import io.replog.node.read.MasterCalls;
+import io.replog.node.read.ReadIndex;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -83,6 +85,32 @@ class IsolationWatchTest {
     scenario.heal();
     scenario.await("the node finds the master without a reader", () -> !watch.letsGo());
     assertThat(notices).hasValue(1);
+  }
+
+  @Test
+  void theLateFailureOfAnOvertakenConfirmationEndsNothing() {
+    SimNode standby = scenario.node("master-1");
+    AtomicInteger calls = new AtomicInteger();
+    MasterCalls losingTheFirst =
+        (_, request, onReply) -> {
+          if (calls.incrementAndGet() > 1) {
+            master.reads().contact().serve(request, onReply);
+          }
+        };
+    ReadIndex index = SimReads.of(standby.node(), standby.loop(), losingTheFirst).index();
+    IsolationWatch watch = new IsolationWatch(standby.node(), standby.loop(), index, UNHEALTHY);
+    var _ = watch.watch(IsolationWatch.LEAST_STAY, notices::incrementAndGet);
+    scenario.await("the watch has asked", () -> calls.get() == 1);
+
+    for (int burst = 0; burst < 20; burst++) { // so many reads ask again before the reply
+      for (int read = 0; read < 16; read++) {
+        var _ = index.confirm(view -> assertThat(view.doubt()).isNull());
+      }
+      scenario.pass(Duration.ofMillis(400));
+    }
+
+    assertThat(calls).hasValueGreaterThan(20);
+    assertThat(notices).hasValue(0);
   }
 
   @Test

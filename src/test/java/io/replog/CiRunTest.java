@@ -46,7 +46,7 @@ class CiRunTest {
       install_tools() { :; }
       prepare_jar() { echo 'ran jar'; eval "${jar:-}"; }
       prepare_releases() { echo 'ran releases'; }
-      check() { echo "ran $1"; eval "${!1:-}"; }
+      check() { echo "ran $1"; local name=${1//-/_}; eval "${!name:-}"; }
       """;
 
   @TempDir private Path checkout;
@@ -94,10 +94,26 @@ class CiRunTest {
 
   @Test
   void anInterruptedFullSetResumes() throws Exception {
+    write(".ci/parts.ini", TABLE.replace("needs = cluster", ""));
     run(143, "simulator='sleep 200' upgrades='kill $$' .ci/run --all-steps");
 
     assertThat(ran(0, ".ci/run --all-steps --resume")).isEqualTo("jar releases upgrades simulator");
     assertThat(ran(0, ".ci/run --all-steps --resume")).isEmpty();
+  }
+
+  @Test
+  void onlyTheGatePassesWithoutAPartThatCannotRun() throws Exception {
+    write(".ci/parts.ini", TABLE + "[k8s-production]\ngate = yes\nneeds = cluster");
+
+    assertThat(run(0, ".ci/run")).contains("not run: k8s-production (REPLOG_CLUSTER is none)");
+    assertThat(run(1, ".ci/run --all-steps"))
+        .contains("ran upgrades", "not run: k8s-basic (REPLOG_CLUSTER is none)", "has FAILED");
+  }
+
+  @Test
+  void theListHasTheMinutesOfEachPart() throws Exception {
+    write(".ci/parts.ini", TABLE + "minutes = 12\nabout = old nodes");
+    assertThat(run(0, ".ci/run --list")).containsPattern("(?m)^upgrades +full +12 min +old nodes$");
   }
 
   @Test

@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: Node {{ $labels.instance }} found damage in its log
           description: The node repairs its log from the other copies. Check its disk.
-          runbook: docs/operate/troubleshooting.md#a-log-is-damaged
+          runbook: docs/operate/recovery.md#a-log-is-damaged
       - alert: ReplogEntriesRolledBack
         # The counter can be above 0 at the first scrape of a process, which increase() does not see.
         expr: |
@@ -291,7 +291,7 @@ groups:
         annotations:
           summary: A node of replog lacks kept files
           description: These files have fewer copies, and compaction may wait for them.
-          runbook: docs/operate/troubleshooting.md#a-kept-file-is-damaged-or-lost
+          runbook: docs/operate/recovery.md#a-kept-file-is-damaged-or-lost
       - alert: ReplogWorkWaits
         expr: max by (reader, prefix) (replog_pool_oldest_wait_seconds) > 900
         for: 1m

@@ -199,7 +199,7 @@ restore:
   era: ""
 
 recover:
-  # -- Number of the secondary from whose claim you recover the log: `2`. The release then runs no master, and that pod waits for `replog recover` ("Recover from a secondary's claim" in docs/operate/troubleshooting.md). Empty: no recovery
+  # -- Number of the secondary from whose claim you recover the log: `2`. The release then runs no master, and that pod waits for `replog recover` ("Recover from a secondary's claim" in docs/operate/recovery.md). Empty: no recovery
   from: ""
 
 writeConcern:

@@ -12,14 +12,14 @@ from .shared import check_kept_files, compact, cordoned, nodes, other_machines
 
 
 def rescue(cluster: Cluster, load: Load) -> str:
-    """the machine of a single master dies; the command of docs/operate/troubleshooting.md adds standbys, and keeps log and claim"""
+    """the machine of a single master dies; the command of docs/operate/recovery.md adds standbys, and keeps log and claim"""
     other_machines(cluster)
     load.ensure()
     machine = cluster.pods("master")[0]["spec"]["nodeName"]
     if machine == safe_node(cluster):
         raise Skipped("the master runs on the safe node")
     with cordoned(machine), cluster.broken("node", machine):  # the cordon saves the wait for NotReady
-        cluster.paste("operate/troubleshooting.md", "rescue")
+        cluster.paste("operate/recovery.md", "rescue")
         load.more(seconds=180)
         cluster.kubectl("rollout", "status", MASTER, "--timeout=180s", seconds=190)
     if "deletionTimestamp" in cluster.get("pvc", "replog-master")["metadata"]:

@@ -65,7 +65,7 @@ def lost_claim(cluster: Cluster, load: Load) -> None:
 
 
 def lost_majority(cluster: Cluster, load: Load) -> None:
-    """all claims of the secondaries are lost; the lines of docs/operate/troubleshooting.md recover the log from the master's claim"""
+    """all claims of the secondaries are lost; the lines of docs/operate/recovery.md recover the log from the master's claim"""
     load.ensure()
     load.more()
     before = cluster.view()["clusterId"]
@@ -73,7 +73,7 @@ def lost_majority(cluster: Cluster, load: Load) -> None:
         cluster.lose_claim(pod)
     until("the log is read-only", 60, lambda: cluster.view()["mode"] == "READ_ONLY")
     cluster.await_event("QuorumLost", "master-0")
-    seen = cluster.paste("operate/troubleshooting.md", "recover", seconds=240)
+    seen = cluster.paste("operate/recovery.md", "recover", seconds=240)
     if "May be lost" not in seen or "Recovered" not in seen:
         raise Failed(f"the log was not recovered:\n{seen}")
     load.more(seconds=120)

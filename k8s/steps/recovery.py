@@ -12,7 +12,7 @@ from .shared import delete_namespace, new_namespace, new_release, other_machines
 
 
 def recover_secondary(cluster: Cluster, load: Load) -> str:
-    """release 0.6.0 is scaled to zero, and left without seats; the lines of docs/operate/troubleshooting.md recover the newest claim"""
+    """release 0.6.0 is scaled to zero, and left without seats; the lines of docs/operate/recovery.md recover the newest claim"""
     other_machines(cluster)
     new_namespace(cluster, load)
     cluster.values = {**cluster.given, **image_values(cluster.options.image_0_6_0)}
@@ -50,14 +50,14 @@ def recover_secondary(cluster: Cluster, load: Load) -> str:
     if len(claims[2]) >= len(newest) or len(newest) >= answered[-1][2]:
         raise Failed(f"the claims have {list(map(len, claims))} of {answered[-1][2]} entries")
     image = "paused=false," + ",".join(map("=".join, image_values(load.image).items()))
-    report = cluster.paste("operate/troubleshooting.md", "recover-report", 600, **{"n=0": "n=2", "paused=false": image})
+    report = cluster.paste("operate/recovery.md", "recover-report", 600, **{"n=0": "n=2", "paused=false": image})
     chosen = re.search(r"The newest copy among the nodes that respond: secondary-([01])\n", report)
     if not chosen:
         raise Failed(f"the report:\n{report}")
-    report = cluster.paste("operate/troubleshooting.md", "recover-report", 600, **{"n=0": f"n={chosen[1]}"})
+    report = cluster.paste("operate/recovery.md", "recover-report", 600, **{"n=0": f"n={chosen[1]}"})
     if "which is this one" not in report or f"every entry above {len(newest)} " not in report:
         raise Failed(f"the report of the newest claim:\n{report}")
-    cluster.paste("operate/troubleshooting.md", "recover-secondary", 900, before=f"n={chosen[1]}\n")
+    cluster.paste("operate/recovery.md", "recover-secondary", 900, before=f"n={chosen[1]}\n")
     load.ensure()
     cluster.await_settled()
     for pod in cluster.pods("master") + cluster.pods("secondary"):

@@ -114,7 +114,8 @@ def readers(cluster: Cluster, load: Load) -> str:
     before, old = leadership(cluster), cluster.serving()
     with libraries(address) as check_libraries:
         time.sleep(45)  # until the metrics show only these clients
-        target = usage(cluster, "replog-master") * 2  # so that a small machine can exceed it
+        # a small machine can exceed this target, and two masters stay below it without the readers
+        target = usage(cluster, "replog-master") * 3 // 2
         change(cluster, {"master.autoscaling.targetCPU": f"{target}m", "master.autoscaling.maxReplicas": "3"})
         with busy_readers(address, count, path) as nodes:
             begun = time.monotonic()
@@ -135,19 +136,20 @@ def readers(cluster: Cluster, load: Load) -> str:
 
 
 def fewer_machines(cluster: Cluster, load: Load) -> str:
-    """masters share machines while one is drained, and while it is dead; the dead one's secondary leaves the Service for reads at once"""
+    """masters share machines while one is dead, and while it is drained; the dead one's secondary leaves the Service for reads at once"""
     load.ensure()
-    machine, masters = other_machines(cluster)[0], len(workers())
+    masters = len(workers())
     change(cluster, {"master.replicaCount": str(masters)})
     cluster.await_settled(masters)
-    with cordoned(machine):
-        run("kubectl", "drain", machine, "--delete-emptydir-data", f"--pod-selector=e2e={cluster.namespace}", "--timeout=180s", seconds=190)
-        until(f"{masters} masters serve", 180, lambda: len(cluster.serving()) == masters)
-    cluster.await_settled(masters)
+    places = {pod["metadata"]["name"]: pod["spec"]["nodeName"] for pod in cluster.pods("master")}
+    if len(set(places.values())) != masters:
+        raise Failed(f"the masters do not spread over the machines: {places}")
+    machine = next(one for one in other_machines(cluster) if one != places[leadership(cluster)[0]])
     secondary = next((pod["metadata"]["name"] for pod in cluster.pods("secondary") if pod["spec"]["nodeName"] == machine), None)
     if not secondary:
         raise Skipped(f"{machine} has no secondary")
     until(f"{secondary} serves reads", 60, lambda: secondary in cluster.serving("replog-read"))
+    dead = {name for name, place in places.items() if place == machine}
     with cluster.broken("node", machine):
         begun = time.monotonic()
         until(f"the Service for reads drops {secondary}", 20, lambda: secondary not in cluster.serving("replog-read"))
@@ -155,9 +157,17 @@ def fewer_machines(cluster: Cluster, load: Load) -> str:
         cluster.await_event("SecondarySilent", secondary)
         until(f"Kubernetes gives {machine} up", 120, lambda: cluster.get("node", machine)["spec"].get("taints"))
         change(cluster, {"master.replicaCount": str(masters + 1)})
-        until(f"{masters + 1} masters serve", 180, lambda: len(cluster.serving()) == masters + 1)
+        until(f"{masters} masters serve without {machine}", 180, lambda: len(cluster.serving() - dead) >= masters)
     cluster.await_settled(masters + 1)
     until(f"{secondary} serves reads again", 60, lambda: secondary in cluster.serving("replog-read"))
+    change(cluster, {"master.replicaCount": str(masters)})
+    cluster.kubectl("scale", MASTER, f"--replicas={masters}")
+    cluster.await_settled(masters)
+    machine = next(pod["spec"]["nodeName"] for pod in cluster.pods("master") if pod["spec"]["nodeName"] in other_machines(cluster))
+    with cordoned(machine):
+        run("kubectl", "drain", machine, "--delete-emptydir-data", f"--pod-selector=e2e={cluster.namespace}", "--timeout=180s", seconds=190)
+        until(f"{masters} masters serve", 180, lambda: len(cluster.serving()) == masters)
+    cluster.await_settled(masters)
     return f"{secondary} left the Service {took:.0f} s after its machine"
 
 
@@ -168,7 +178,7 @@ def stopped(cluster: Cluster, load: Load) -> str:
             raise Failed(f"the autoscalers are {found}, instead of {expected}")
 
     def report(secondary: str) -> str:
-        return cluster.paste("operate/troubleshooting.md", "recover-report", 600, **{"n=0": f"n={secondary}"})
+        return cluster.paste("operate/recovery.md", "recover-report", 600, **{"n=0": f"n={secondary}"})
 
     load.ensure()
     change(cluster, {"master.replicaCount": "2"})
@@ -183,7 +193,7 @@ def stopped(cluster: Cluster, load: Load) -> str:
     if "which is this one" not in said:
         chosen = extract(r"The newest copy among the nodes that respond: secondary-(\d)", said)
         report(chosen)
-    cluster.paste("operate/troubleshooting.md", "recover-secondary", 900, before=f"n={chosen}\n")
+    cluster.paste("operate/recovery.md", "recover-secondary", 900, before=f"n={chosen}\n")
     cluster.await_settled()
     check_autoscalers(AUTOSCALERS)
     load.more()

@@ -288,7 +288,7 @@ spec:
           annotations:
             summary: Node {{ "{{ $labels.pod }}" }} found damage in its log
             description: The node repairs its log from the other copies. Check its disk.
-            {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#a-log-is-damaged") | nindent 12 }}
+            {{- include "replog.runbook" (list $ "docs/operate/recovery.md#a-log-is-damaged") | nindent 12 }}
         - alert: ReplogEntriesRolledBack
           # The counter can be above 0 at the first scrape of a process, which increase() does not see.
           expr: |
@@ -404,7 +404,7 @@ spec:
           annotations:
             summary: A node of {{ $name }} lacks kept files
             description: These files have fewer copies, and compaction may wait for them.
-            {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#a-kept-file-is-damaged-or-lost") | nindent 12 }}
+            {{- include "replog.runbook" (list $ "docs/operate/recovery.md#a-kept-file-is-damaged-or-lost") | nindent 12 }}
         - alert: ReplogWorkWaits
           expr: max by (reader, prefix) (replog_pool_oldest_wait_seconds{ {{- $nodes }}}) > 900
           for: 1m

@@ -442,7 +442,11 @@ paths:
       operationId: hash
       summary: The hash over everything up to an entry
       parameters:
-        - {$ref: "#/components/parameters/Sequence"}
+        - name: sequence
+          in: path
+          required: true
+          description: 0 gives the hash of the empty log
+          schema: {type: integer, format: int64, minimum: 0}
       responses:
         "200":
           description: SHA-256 in lower-case hex

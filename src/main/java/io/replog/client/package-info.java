@@ -1,6 +1,6 @@
 /**
  * A Java client for the public HTTP API. The client commands of {@code replog} use it. {@code
- * docs/use/clients.md} has a complete example.
+ * docs/use/java.md} has a complete example.
  *
  * <p><b>Errors.</b> All methods throw a subclass of {@link io.replog.client.ClientException}. After
  * a write, {@link io.replog.client.ClientException#isOutcomeUnknown} tells whether the cluster may

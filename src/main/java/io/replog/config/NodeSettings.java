@@ -189,7 +189,9 @@ public record NodeSettings(
       @Setting(name = "in-flight-limit", byDefault = "16MiB", min = "2MiB", max = "1GiB")
           @Doc(
               "The maximum number of bytes that a master has sent to a secondary without an"
-                  + " acknowledgment. Further entries wait in the master's log.")
+                  + " acknowledgment. Further entries wait in the master's log. On a secondary, it"
+                  + " limits what is on the way to a standby or a new master that copies from it."
+                  + " On every node, it also limits the requested parts of a kept file.")
           long inFlightBytes,
       @Setting(name = "retry.base", byDefault = "50ms", min = "1ms", max = "10m")
           @Doc(

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class ClientExampleTest {
-  private static final Path PAGE = Path.of("docs/use/clients.md");
+  private static final Path PAGE = Path.of("docs/use/java.md");
   private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
 
   private static final Pattern INCLUDE = Pattern.compile("<include>(.*?)/\\*\\*</include>");

@@ -276,7 +276,7 @@ class ClientsPageIT {
       all.add(
           programs.start(
               "chat.mts",
-              blocks("use/clients.md", "TypeScript", "ts")
+              blocks("use/protocol-clients.md", "TypeScript", "ts")
                   .get(reads ? 1 : 0)
                   .replace(PRINTED, relay(reads)),
               "node_modules/.bin/tsc --noCheck --noResolve --lib es5 --module nodenext chat.mts"
@@ -290,7 +290,9 @@ class ClientsPageIT {
         all.add(
             programs.start(
                 "chat.go",
-                client("Go", "go", relay(reads)),
+                blocks("use/protocol-clients.md", "Go", "go")
+                    .getFirst()
+                    .replace(PRINTED, relay(reads)),
                 "go build chat.go; exec ./chat " + job));
       }
     }

@@ -25,9 +25,9 @@ import picocli.CommandLine.Parameters;
             + " --url, starts a temporary cluster with one process per node.",
     footer = {
       "",
-      "docs/start/learn.md describes the script format. Exit codes: 0 all steps passed, 1 a step"
-          + " failed, 2 invalid usage or an invalid script. A temporary cluster and its data are"
-          + " deleted at the end, also after Ctrl-C."
+      "docs/reference/scenarios.md describes the script format. Exit codes: 0 all steps passed, 1 a"
+          + " step failed, 2 invalid usage or an invalid script. A temporary cluster and its data"
+          + " are deleted at the end, also after Ctrl-C."
     })
 public final class ScenarioCommand extends ReplogCommand {
   /** The scenarios that a shell completes. */

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A step of a scenario. {@link ScenarioReader} parses the steps, {@link ScenarioRunner} executes
  * them. Nodes are identified by their id, by {@code master} (the currently active master), or by
- * {@code sub1}, {@code sub2}, ... for the secondaries. {@code docs/start/learn.md} describes the
- * syntax of each step.
+ * {@code sub1}, {@code sub2}, ... for the secondaries. {@code docs/reference/scenarios.md}
+ * describes the syntax of each step.
  */
 public sealed interface Step {
   /** Returns the line in the script, from 1. */

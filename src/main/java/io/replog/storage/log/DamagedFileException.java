@@ -12,7 +12,7 @@ public final class DamagedFileException extends StorageException {
   private static final long serialVersionUID = 1;
   private static final String NEW_STORE =
       "The node needs a new store: move its data directory away, and treat the disk as lost"
-          + " (docs/operate/troubleshooting.md#a-disk-was-lost)";
+          + " (docs/operate/recovery.md#a-disk-was-lost)";
 
   public DamagedFileException(String file, String message) {
     super(file, message, null);

@@ -140,7 +140,7 @@ public final class MarkFile {
       throw new DamagedFileException(
           unreadable,
           "Delete this file. The node then keeps its log, but counts as a lost disk"
-              + " (docs/operate/troubleshooting.md#a-disk-was-lost)");
+              + " (docs/operate/recovery.md#a-disk-was-lost)");
     }
     return new Slots(newest, unreadable);
   }

@@ -83,7 +83,7 @@ public class CoreBenchmark {
     ByteBuffer in = run.duplicate();
     FrameChecker checker = new FrameChecker(0, origin);
     while (in.hasRemaining()) {
-      checker.next(in);
+      checker.check(FrameCodec.decode(in));
     }
     return checker.sequence();
   }

@@ -105,11 +105,6 @@ public final class ArchivedCluster {
     return new KeptObjects(directories::getLast);
   }
 
-  /** Returns the log of an {@link #era}. */
-  public ArchivedLog log(@Nullable Long era) {
-    return era(era).log();
-  }
-
   /**
    * Fails if an era began after a time, and lacks entries that the cluster had at that time.
    *

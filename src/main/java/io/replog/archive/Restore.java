@@ -69,18 +69,6 @@ public record Restore(
    */
   private record Scanned(LogStart end, @Nullable CatalogEntry newest, boolean needsFence) {}
 
-  /** Creates a restore that needs every kept file. */
-  public Restore(ArchivedLog source, long from, long last, @Nullable Hash expectedHash) {
-    this(
-        source,
-        from,
-        last,
-        expectedHash,
-        why -> {
-          throw new ArchiveException(why);
-        });
-  }
-
   /** Fails unless a directory is missing, empty, or the result of an interrupted restore. */
   public static void requireEmpty(Disk disk) throws IOException {
     List<String> names = new ArrayList<>(disk.list(""));

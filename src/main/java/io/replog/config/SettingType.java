@@ -160,10 +160,6 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
         text -> bytes(text).filter(n -> n >= least && n <= most));
   }
 
-  static SettingType<Long> size(long least, long most) {
-    return size(Long.toString(least), Long.toString(most));
-  }
-
   static SettingType<WriteConcern> writeConcern() {
     return new SettingType<>(
         "a number from 1 to " + WriteConcern.MAX_COPIES + ", majority or all",

@@ -45,24 +45,6 @@ public final class FrameChecker {
   }
 
   /**
-   * Decodes and checks the frame at the buffer's position, and moves the position past it.
-   *
-   * @throws DamagedFrameException if the frame is damaged or does not continue the log; the
-   *     position is then unchanged
-   */
-  public Frame next(ByteBuffer in) throws DamagedFrameException {
-    int start = in.position();
-    Frame frame = FrameCodec.decode(in);
-    try {
-      check(frame);
-    } catch (DamagedFrameException e) {
-      in.position(start);
-      throw e;
-    }
-    return frame;
-  }
-
-  /**
    * Decodes and checks all frames of a buffer, whose position stays unchanged.
    *
    * @throws DamagedFrameException if a frame is damaged or does not continue the log

@@ -7,7 +7,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PublicKey;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -67,17 +66,6 @@ public class KeyRing {
     this.digest = HashChain.ofContent(content(keys));
   }
 
-  /** Creates a ring of the public keys of these nodes. */
-  public static KeyRing of(Collection<NodeKeys> nodes) {
-    return new KeyRing(keys(nodes));
-  }
-
-  static NavigableMap<String, PublicKey> keys(Collection<NodeKeys> nodes) {
-    TreeMap<String, PublicKey> keys = new TreeMap<>();
-    nodes.forEach(node -> keys.put(node.node(), Ed25519.publicKey(node.publicPem())));
-    return keys;
-  }
-
   /**
    * Reads all files {@code NODE.pub} in a directory and ignores other files.
    *
@@ -108,10 +96,6 @@ public class KeyRing {
   /** The ids of the nodes in the ring. */
   public SortedSet<String> nodes() {
     return new TreeSet<>(keys.keySet());
-  }
-
-  public boolean has(String node) {
-    return keys.containsKey(node);
   }
 
   /** The number of nodes, {@code n}. */
@@ -153,11 +137,6 @@ public class KeyRing {
   /** Verifies a signature. The simulator overrides this method with a faster check. */
   boolean verifies(PublicKey key, String node, byte[] bytes, Signature signature) {
     return Ed25519.verify(key, bytes, signature);
-  }
-
-  /** Returns whether {@link #check} returns {@link Check#GOOD}. */
-  public boolean isValid(Signed<?> signed) {
-    return check(signed) == Check.GOOD;
   }
 
   /**

@@ -30,11 +30,6 @@ public final class NodeKeys {
     return node;
   }
 
-  /** Creates a signer with the private key. */
-  public NodeSigner signer() {
-    return new NodeSigner(node, pair.getPrivate());
-  }
-
   /** The private key as PEM (PKCS #8), the content of the file {@code NODE.key}. */
   public String privatePem() {
     return Ed25519.pem(Ed25519.PRIVATE, pair.getPrivate().getEncoded());

@@ -90,12 +90,7 @@ public record Receipt(
    * @param faults the reasons why the receipt is not valid, as text; empty if it is valid
    */
   public record Verdict(
-      int needed, List<String> attested, List<String> discarded, List<String> faults) {
-    /** Returns whether the receipt is valid. */
-    public boolean isValid() {
-      return faults.isEmpty();
-    }
-  }
+      int needed, List<String> attested, List<String> discarded, List<String> faults) {}
 
   /**
    * Creates a receipt.
@@ -123,15 +118,6 @@ public record Receipt(
         attestations.stream()
             .map(one -> new Vote(one.statement().node(), one.signature()))
             .toList());
-  }
-
-  /**
-   * Parses the output of {@link #toJson}. This method does not check the signatures.
-   *
-   * @throws BadEvidenceException if the text is not a receipt
-   */
-  public static Receipt parse(String json) throws BadEvidenceException {
-    return of(UntrustedJson.read(json));
   }
 
   static Receipt of(UntrustedJson text) throws BadEvidenceException {

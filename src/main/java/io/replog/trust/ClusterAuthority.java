@@ -112,17 +112,6 @@ public final class ClusterAuthority {
     }
   }
 
-  /**
-   * Parses a secret file with one secret in each line. A second line is allowed while the secret is
-   * being changed. A word that starts with {@code #} begins a comment.
-   *
-   * @return one or two authorities; the first one issues this node's certificate
-   * @throws BadTrustFileException if the text is not a valid secret file
-   */
-  public static List<ClusterAuthority> parse(String text) {
-    return secrets(text).stream().map(ClusterAuthority::new).toList();
-  }
-
   /** Returns the certificates that clients of the nodes with this secret file must trust. */
   public static List<X509Certificate> certificates(CredentialFile file) {
     return spellings(file).stream()
@@ -167,7 +156,13 @@ public final class ClusterAuthority {
     return all;
   }
 
-  private static List<String> secrets(String text) {
+  /**
+   * Parses a secret file with one secret in each line. A second line is allowed while the secret is
+   * being changed. A word that starts with {@code #} begins a comment.
+   *
+   * @throws BadTrustFileException if the text is not a valid secret file
+   */
+  static List<String> secrets(String text) {
     List<String> secrets = Tokens.withoutComments(text);
     if (secrets.isEmpty() || secrets.size() > MAX_SECRETS) {
       throw new BadTrustFileException(

@@ -61,11 +61,7 @@ public final class Tokens {
    * @param streams the token reaches only the streams whose names begin with this; null for no
    *     limit
    */
-  public record Holder(String name, Role role, @Nullable String streams) {
-    public Holder(String name, Role role) {
-      this(name, role, null);
-    }
-  }
+  public record Holder(String name, Role role, @Nullable String streams) {}
 
   private record Line(Holder holder, ByteBuffer hash) {}
 

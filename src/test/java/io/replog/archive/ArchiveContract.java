@@ -152,7 +152,7 @@ abstract class ArchiveContract {
   }
 
   final ArchivedLog newest() {
-    return new ArchivedCluster(store(), null).log(null);
+    return new ArchivedCluster(store(), null).era(null).log();
   }
 
   final SourceLog restore(long from, long last) throws IOException {

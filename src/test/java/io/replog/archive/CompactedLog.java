@@ -143,7 +143,7 @@ final class CompactedLog {
 
   /** Restores as the command does, and checks the files of the new directory. */
   static SourceLog restore(ObjectStore store, long last) throws IOException {
-    ArchivedLog log = new ArchivedCluster(store, null).log(null);
+    ArchivedLog log = new ArchivedCluster(store, null).era(null).log();
     long from = ArchivedCatalog.at(log, last).map(ArchivedCatalog::boundary).orElse(log.first());
     SourceLog restored = SourceLog.restore(store, new SimDisk("restored"), from, last);
     CatalogEntry entry = restored.kept().readCurrent();

@@ -248,7 +248,15 @@ class InspectorTest {
     SourceLog old = new SourceLog(store).fill(20);
     SourceLog.restore(store, new SimDisk("mistake"), 1, 40).upload().raiseFloor(30);
     ArchivedCluster cluster = new ArchivedCluster(store, null);
-    Restore restore = new Restore(new ArchivedLog(old.directory), from, 40, null);
+    Restore restore =
+        new Restore(
+            new ArchivedLog(old.directory),
+            from,
+            40,
+            null,
+            why -> {
+              throw new ArchiveException(why);
+            });
     Disk disk = new SimDisk("again");
     NodeState state =
         restore.masterState("master-0", cluster.highestEra(), new SplittableRandom(1));

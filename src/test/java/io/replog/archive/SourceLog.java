@@ -112,7 +112,15 @@ final class SourceLog {
 
   static SourceLog restore(ObjectStore store, Disk disk, long from, long last) throws IOException {
     ArchivedCluster cluster = new ArchivedCluster(store, null);
-    Restore restore = new Restore(cluster.log(null), from, last, null);
+    Restore restore =
+        new Restore(
+            cluster.era(null).log(),
+            from,
+            last,
+            null,
+            why -> {
+              throw new ArchiveException(why);
+            });
     restore.into(
         disk,
         SMALL,

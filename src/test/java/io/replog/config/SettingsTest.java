@@ -474,7 +474,7 @@ class SettingsTest {
   @ParameterizedTest
   @CsvSource({"16MiB, 16777216", "4096, 4096", "1 KiB, 1024", "1GiB, 1073741824"})
   void sizesAreParsed(String text, long expected) {
-    assertThat(SettingType.size(1, 1L << 40).read(text)).contains(expected);
+    assertThat(SettingType.size("1", "1TiB").read(text)).contains(expected);
   }
 
   @Test

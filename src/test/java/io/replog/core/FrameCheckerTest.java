@@ -34,7 +34,7 @@ class FrameCheckerTest {
     Frame one = frame(ORIGIN, 1, 1, 100, "a", "b");
     Frame two = frame(one.last().hash(), 3, 1, 100, "c");
     Frame three = frame(two.last().hash(), 4, 2, 200, "d");
-    checker.next(one.bytes().duplicate());
+    checker.all(one.bytes());
     checker.check(two);
     checker.check(three);
     assertThat(checker.sequence()).isEqualTo(4);

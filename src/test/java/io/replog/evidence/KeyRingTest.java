@@ -22,7 +22,7 @@ class KeyRingTest {
             .mapToObj(i -> SeededKeys.of(i, "node-" + i).of("node-" + i))
             .toList();
     for (int n = 1; n <= keys.size(); n++) {
-      KeyRing ring = KeyRing.of(keys.subList(0, n));
+      KeyRing ring = new KeyRing(SeededKeys.publicKeys(keys.subList(0, n)));
       assertThat(ring.size()).isEqualTo(n);
       assertThat(2 * ring.quorum() - n).as("of %d", n).isGreaterThan(ring.maxFaulty());
       assertThat(ring.quorum()).as("of %d", n).isLessThanOrEqualTo(n - ring.maxFaulty());
@@ -37,7 +37,7 @@ class KeyRingTest {
   }
 
   private static int quorum(List<NodeKeys> keys, int n) {
-    return KeyRing.of(keys.subList(0, n)).quorum();
+    return new KeyRing(SeededKeys.publicKeys(keys.subList(0, n))).quorum();
   }
 
   @Test

@@ -32,7 +32,7 @@ public final class QuickKeys {
 
   private static final class QuickRing extends KeyRing {
     QuickRing(List<NodeKeys> nodes) {
-      super(keys(nodes));
+      super(SeededKeys.publicKeys(nodes));
     }
 
     @Override

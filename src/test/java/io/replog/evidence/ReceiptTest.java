@@ -28,7 +28,7 @@ class ReceiptTest {
   @Test
   void aReceiptWithAQuorumIsValid() {
     Receipt.Verdict verdict = receipt("a", "b", "d").verify(RING);
-    assertThat(verdict.isValid()).isTrue();
+    assertThat(verdict.faults()).isEmpty();
     assertThat(verdict.attested()).containsExactly("a", "b", "d");
     assertThat(verdict.discarded()).isEmpty();
     assertThat(verdict.needed()).isEqualTo(3);
@@ -47,14 +47,14 @@ class ReceiptTest {
                 List.of("one".getBytes(UTF_8), "two".getBytes(UTF_8)))
             .entries();
     Receipt second = receipt(batch.get(1), batch.get(0).hash(), List.of("b", "c", "d"));
-    assertThat(second.verify(RING).isValid()).isTrue();
+    assertThat(second.verify(RING).faults()).isEmpty();
     assertThat(second.key()).isNull();
   }
 
   @Test
   void aReceiptWithoutAQuorumIsInvalid() {
     Receipt.Verdict verdict = receipt("a", "b").verify(RING);
-    assertThat(verdict.isValid()).isFalse();
+    assertThat(verdict.faults()).isNotEmpty();
     assertThat(verdict.faults()).containsExactly("2 of 3 attestations that are needed are good");
   }
 
@@ -68,9 +68,9 @@ class ReceiptTest {
       })
   void partsWithoutASignatureAreRejected(String message) {
     String good = receipt("a", "b", "c").toJson();
-    assertThatThrownBy(() -> Receipt.parse(good.replace("\"message\":\"hello\"", message)))
+    assertThatThrownBy(() -> SignedEvidence.parse(good.replace("\"message\":\"hello\"", message)))
         .isInstanceOf(BadEvidenceException.class);
-    assertThatThrownBy(() -> Receipt.parse(good.replace("\"key\":\"k\"", "\"key\":\"\"")))
+    assertThatThrownBy(() -> SignedEvidence.parse(good.replace("\"key\":\"k\"", "\"key\":\"\"")))
         .isInstanceOf(BadEvidenceException.class);
   }
 
@@ -79,7 +79,7 @@ class ReceiptTest {
     Receipt receipt = receipt("a", "b", "c");
     String good = receipt.toJson();
     String zeros = "0".repeat(64);
-    assertThat(Receipt.parse(good).verify(RING).isValid()).isTrue();
+    assertThat(((Receipt) SignedEvidence.parse(good)).verify(RING).faults()).isEmpty();
     Map<String, String> changes = new LinkedHashMap<>();
     changes.put("\"sequence\":1", "\"sequence\":2");
     changes.put("\"epoch\":1", "\"epoch\":2");
@@ -109,7 +109,7 @@ class ReceiptTest {
     votes.add(new Receipt.Vote("d", good.votes().getFirst().signature()));
     votes.add(new Receipt.Vote("stranger", good.votes().getFirst().signature()));
     Receipt.Verdict verdict = with(good, votes).verify(RING);
-    assertThat(verdict.isValid()).isTrue();
+    assertThat(verdict.faults()).isEmpty();
     assertThat(verdict.attested()).containsExactly("a", "b", "c");
     assertThat(verdict.discarded())
         .containsExactly(
@@ -150,7 +150,7 @@ class ReceiptTest {
         """
             .formatted(ORIGIN, entry().hash(), RING.digest(), signature);
     assertThat(receipt.toJson()).isEqualTo(json);
-    assertThat(Receipt.parse(json)).isEqualTo(receipt);
+    assertThat(SignedEvidence.parse(json)).isEqualTo(receipt);
     // users keep receipts, so these values must never change
     assertThat(RING.digest().toString())
         .isEqualTo("c43194fc8f96625b9138cc0635e5beae02bf9423522f89090e52990db07648f6");
@@ -188,7 +188,7 @@ class ReceiptTest {
   }
 
   private static void assertBad(String json, String why) {
-    assertThatThrownBy(() -> Receipt.parse(json))
+    assertThatThrownBy(() -> SignedEvidence.parse(json))
         .isInstanceOf(BadEvidenceException.class)
         .hasMessageContaining(why);
   }
@@ -198,8 +198,8 @@ class ReceiptTest {
     String changed = good.replace(from, to);
     assertThat(changed).isNotEqualTo(good);
     try {
-      Receipt.Verdict verdict = Receipt.parse(changed).verify(RING);
-      assertThat(verdict.isValid()).as(changed).isFalse();
+      Receipt.Verdict verdict = ((Receipt) SignedEvidence.parse(changed)).verify(RING);
+      assertThat(verdict.faults()).as(changed).isNotEmpty();
       return String.join("; ", verdict.faults());
     } catch (BadEvidenceException e) {
       throw new AssertionError(changed, e);

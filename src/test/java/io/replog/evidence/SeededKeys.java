@@ -1,10 +1,14 @@
 package io.replog.evidence;
 
+import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
+import java.util.TreeMap;
 
 /**
  * Key pairs for tests, which are the same in every run. They are not secret, because they follow
@@ -17,7 +21,7 @@ public final class SeededKeys {
   private SeededKeys(long seed, List<String> nodes) {
     SecureRandom random = new Seeded(seed);
     nodes.forEach(node -> keys.put(node, NodeKeys.generate(node, random)));
-    ring = KeyRing.of(keys.values());
+    ring = new KeyRing(publicKeys(keys.values()));
   }
 
   public static SeededKeys of(long seed, String... nodes) {
@@ -26,6 +30,12 @@ public final class SeededKeys {
 
   public static SeededKeys of(long seed, List<String> nodes) {
     return new SeededKeys(seed, nodes);
+  }
+
+  static NavigableMap<String, PublicKey> publicKeys(Collection<NodeKeys> nodes) {
+    TreeMap<String, PublicKey> keys = new TreeMap<>();
+    nodes.forEach(node -> keys.put(node.node(), Ed25519.publicKey(node.publicPem())));
+    return keys;
   }
 
   public KeyRing ring() {
@@ -41,7 +51,7 @@ public final class SeededKeys {
   }
 
   public NodeSigner signer(String node) {
-    return of(node).signer();
+    return new NodeSigner(node, Ed25519.privateKey(of(node).privatePem()));
   }
 
   /** Returns the same bytes for the same seed. */

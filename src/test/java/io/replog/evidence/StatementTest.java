@@ -70,11 +70,11 @@ class StatementTest {
     for (int i = 0; i < Signature.BYTES; i++) {
       byte[] bytes = signed.signature().bytes();
       bytes[i] ^= 1;
-      assertThat(keys.ring().isValid(new Signed<>(signed.statement(), Signature.of(bytes))))
-          .isFalse();
+      assertThat(keys.ring().check(new Signed<>(signed.statement(), Signature.of(bytes))))
+          .isEqualTo(KeyRing.Check.BAD_SIGNATURE);
     }
-    assertThat(keys.ring().isValid(new Signed<>(signed.statement(), Signature.of(new byte[64]))))
-        .isFalse();
+    assertThat(keys.ring().check(new Signed<>(signed.statement(), Signature.of(new byte[64]))))
+        .isEqualTo(KeyRing.Check.BAD_SIGNATURE);
   }
 
   @Test

@@ -52,6 +52,10 @@ final class Api implements AutoCloseable {
   static final Duration BRIEF = Duration.ofMillis(400);
   static final ProxyTimeouts PATIENT = new ProxyTimeouts(TOO_LONG, TOO_LONG, Duration.ZERO);
 
+  static final AllowedHosts LOOPBACK =
+      new AllowedHosts(
+          true, List.of(), List.of("127.0.0.1"), URI.create("http://127.0.0.1"), List.of());
+
   final FakeNode node;
   private final Path directory;
   private final EmbeddedServer server;
@@ -59,7 +63,7 @@ final class Api implements AutoCloseable {
   private volatile HttpClient client = newClient();
 
   private Api(boolean faults, URI tracing) {
-    this(faults, tracing, HttpLimits.DEFAULT, AllowedHosts.loopback(), PATIENT, Map.of());
+    this(faults, tracing, HttpLimits.DEFAULT, LOOPBACK, PATIENT, Map.of());
   }
 
   private Api(
@@ -116,8 +120,7 @@ final class Api implements AutoCloseable {
   }
 
   static Api guarded(AccessSettings access, HttpLimits limits) {
-    return new Api(
-        true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of(), access, access.tls());
+    return new Api(true, null, limits, LOOPBACK, PATIENT, Map.of(), access, access.tls());
   }
 
   /** A server with access checks that reaches other nodes with its certificate. */
@@ -125,15 +128,14 @@ final class Api implements AutoCloseable {
     var timeouts = new ProxyTimeouts(TOO_LONG, TOO_LONG, hold);
     var peers = new PeerHttp(access.tls());
     return new Api(
-        new FakeNodeContext(
-                true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), timeouts, peers)
+        new FakeNodeContext(true, null, HttpLimits.DEFAULT, LOOPBACK, timeouts, peers)
             .properties(Map.of("endpoints.health.details-visible", "AUTHENTICATED"))
             .singletons(access, access.tls())
             .start());
   }
 
   static Api limited(HttpLimits limits) {
-    return new Api(true, null, limits, AllowedHosts.loopback(), PATIENT, Map.of());
+    return new Api(true, null, limits, LOOPBACK, PATIENT, Map.of());
   }
 
   /** A server with configured host names, and the timeouts of the product. */
@@ -149,8 +151,7 @@ final class Api implements AutoCloseable {
    * longer.
    */
   static Api impatient() {
-    return new Api(
-        true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), ProxyTimeouts.DEFAULT, Map.of());
+    return new Api(true, null, HttpLimits.DEFAULT, LOOPBACK, ProxyTimeouts.DEFAULT, Map.of());
   }
 
   /** A server for a test that waits until one of its {@link Timeouts} ends. */
@@ -161,27 +162,20 @@ final class Api implements AutoCloseable {
   /** A server whose appends wait for a master to lead. */
   static Api holding(Duration limit) {
     var timeouts = new ProxyTimeouts(TOO_LONG, TOO_LONG, limit);
-    return new Api(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), timeouts, Map.of());
+    return new Api(true, null, HttpLimits.DEFAULT, LOOPBACK, timeouts, Map.of());
   }
 
   /** A server that reaches other nodes with this client. */
   static Api withPeers(PeerHttp peers) {
     return new Api(
-        new FakeNodeContext(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), PATIENT, peers)
-            .start());
+        new FakeNodeContext(true, null, HttpLimits.DEFAULT, LOOPBACK, PATIENT, peers).start());
   }
 
   /** A server with the setting replog.messages.show. */
   static Api showing(Show show) {
     return new Api(
         new FakeNodeContext(
-                true,
-                null,
-                HttpLimits.DEFAULT,
-                AllowedHosts.loopback(),
-                PATIENT,
-                new PeerHttp(null),
-                show)
+                true, null, HttpLimits.DEFAULT, LOOPBACK, PATIENT, new PeerHttp(null), show)
             .start());
   }
 

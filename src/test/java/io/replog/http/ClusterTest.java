@@ -80,9 +80,9 @@ class ClusterTest {
         node.view.with(
             new ClusterView.Discovery("kubernetes", kubernetes, 0L, null, null, pods),
             List.of(
-                new ClusterView.Master("crashed", "http://b", NodeStatus.UNHEALTHY, 60_000L),
-                new ClusterView.Master("deleted", "http://c", NodeStatus.UNHEALTHY, 60_000L),
-                new ClusterView.Master("starting", "http://d", NodeStatus.HEALTHY, 10L)));
+                new ClusterView.Master("crashed", "http://b", NodeStatus.UNHEALTHY, 60_000L, null),
+                new ClusterView.Master("deleted", "http://c", NodeStatus.UNHEALTHY, 60_000L, null),
+                new ClusterView.Master("starting", "http://d", NodeStatus.HEALTHY, 10L, null)));
     return Api.list(api.get("/cluster").json().get("masters")).stream()
         .map(master -> String.valueOf(((Map<?, ?>) master).get("node")))
         .toList();
@@ -304,7 +304,8 @@ class ClusterTest {
         v.membership(),
         v.nodes(),
         v.deduplication(),
-        List.of(new ClusterView.Master("master-1", "http://m1:8080", NodeStatus.UNHEALTHY, null)),
+        List.of(
+            new ClusterView.Master("master-1", "http://m1:8080", NodeStatus.UNHEALTHY, null, null)),
         null,
         forecast,
         List.of());

@@ -95,7 +95,7 @@ final class FakeNode implements Node, AutoCloseable {
   volatile Duration receiptPatience = Duration.ZERO;
   volatile ReceiptResult receipting = new MasterApi.NotMaster(null);
   volatile List<Equivocation> evidence;
-  volatile TrimResult trimming = new TrimResult.Done(1, null);
+  volatile TrimResult trimming = new TrimResult.Done(1, null, null);
   volatile VerifyReport report;
   private volatile Archive archive;
   volatile CompactionApi.Status compaction;

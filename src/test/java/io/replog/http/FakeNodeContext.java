@@ -38,7 +38,7 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
       new Timeouts(Api.BRIEF, Timeouts.DEFAULT.afterTakeover(), Timeouts.DEFAULT.confirmation());
 
   public FakeNodeContext() {
-    this(true, null, HttpLimits.DEFAULT, AllowedHosts.loopback(), Api.PATIENT, new PeerHttp(null));
+    this(true, null, HttpLimits.DEFAULT, Api.LOOPBACK, Api.PATIENT, new PeerHttp(null));
   }
 
   FakeNodeContext(

@@ -114,7 +114,8 @@ class NodeProxyTest {
   @Test
   void aStalledNameLookupDelaysNoRequestToAnotherNode() throws Exception {
     var stalled =
-        new ClusterView.Master("master-1", "http://master.stalled", NodeStatus.UNHEALTHY, null);
+        new ClusterView.Master(
+            "master-1", "http://master.stalled", NodeStatus.UNHEALTHY, null, null);
     here.node.view = here.node.view.with(null, List.of(stalled));
     CompletableFuture<Api.Answer> waiting;
     try (var outage = StalledDns.begin()) {
@@ -202,7 +203,8 @@ class NodeProxyTest {
     here.node.view =
         here.node.view.with(
             null,
-            List.of(new ClusterView.Master("master-1", url(there), NodeStatus.UNHEALTHY, null)));
+            List.of(
+                new ClusterView.Master("master-1", url(there), NodeStatus.UNHEALTHY, null, null)));
 
     assertThat(here.get("/nodes/master-1/cluster").json()).containsEntry("role", "MASTER");
     assertThat(here.get("/nodes/master-2/cluster").status()).isEqualTo(404);

@@ -12,6 +12,7 @@ import io.replog.evidence.Receipt;
 import io.replog.evidence.Receipt.Vote;
 import io.replog.evidence.SeededKeys;
 import io.replog.evidence.Signature;
+import io.replog.evidence.SignedEvidence;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReceiptResult;
 import java.time.Duration;
@@ -38,7 +39,7 @@ class ReceiptRouteTest {
     Api.Answer answer = api.get("/messages/7/receipt");
 
     assertThat(answer.status()).isEqualTo(200);
-    assertThat(Receipt.parse(answer.body())).isEqualTo(receipt);
+    assertThat(SignedEvidence.parse(answer.body())).isEqualTo(receipt);
     ApiDocument.of(api).assertDeclared("GET", "/messages/{sequence}/receipt", answer);
   }
 

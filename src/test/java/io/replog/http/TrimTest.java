@@ -20,7 +20,8 @@ class TrimTest {
 
   @Test
   void trimReturnsTheFirstSequenceAndWhatHoldsItBack() {
-    api.node.trimming = new TrimResult.Done(40, "secondary-1 does not have the later entries");
+    api.node.trimming =
+        new TrimResult.Done(40, "secondary-1 does not have the later entries", null);
 
     Api.Answer answer = api.post("/trim", "{\"before\":100}");
 

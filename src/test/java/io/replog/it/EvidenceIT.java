@@ -10,6 +10,7 @@ import io.replog.evidence.LogHead;
 import io.replog.evidence.NodeKeys;
 import io.replog.evidence.NodeSigner;
 import io.replog.evidence.Receipt;
+import io.replog.evidence.SignedEvidence;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.ReportEquivocation;
@@ -61,7 +62,7 @@ class EvidenceIT {
     Answer answer = cluster.api().get(receiptOf(sequence)).expect(200);
 
     KeyRing ring = KeyRing.read(keys);
-    Receipt receipt = Receipt.parse(answer.body());
+    Receipt receipt = (Receipt) SignedEvidence.parse(answer.body());
     assertThat(receipt.verify(ring).faults()).isEmpty();
     assertThat(receipt.message()).isEqualTo("signed");
     String forged = answer.body().replace("\"signed\"", "\"forged\"");
@@ -90,7 +91,8 @@ class EvidenceIT {
     cluster.master().process().kill();
     cluster.master().start();
     cluster.awaitActive();
-    Receipt afterRestart = Receipt.parse(cluster.api().get(receiptOf(second)).expect(200).body());
+    Receipt afterRestart =
+        (Receipt) SignedEvidence.parse(cluster.api().get(receiptOf(second)).expect(200).body());
     assertThat(afterRestart.verify(ring).faults()).isEmpty();
     assertThat(cluster.api().append(Append.batch(List.of("a", "b")).w("certified")).status())
         .isEqualTo(201);

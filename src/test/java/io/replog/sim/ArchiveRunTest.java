@@ -283,7 +283,7 @@ class ArchiveRunTest {
     private ArchivedLog archived() {
       ArchivedCluster all = new ArchivedCluster(store.copy(), null);
       all.prune(false, _ -> {});
-      return all.log(era);
+      return all.era(era).log();
     }
 
     private Stream<SimNode> leaders() {

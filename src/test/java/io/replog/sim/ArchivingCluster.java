@@ -133,7 +133,9 @@ final class ArchivingCluster implements SimNode.Watcher {
       released = Math.max(released, first);
       try {
         ArchivedLog seen =
-            new ArchivedCluster(lastSeen.getOrDefault(node, new MemoryStore()), null).log(null);
+            new ArchivedCluster(lastSeen.getOrDefault(node, new MemoryStore()), null)
+                .era(null)
+                .log();
         if (seen.first() < first) {
           var _ = seen.verify(Math.max(was, seen.first()), first - 1, _ -> {});
         }
@@ -225,7 +227,7 @@ final class ArchivingCluster implements SimNode.Watcher {
   }
 
   ArchivedLog archived() {
-    return new ArchivedCluster(store, null).log(null);
+    return new ArchivedCluster(store, null).era(null).log();
   }
 
   List<String> keys(String kind) {

@@ -159,7 +159,7 @@ class CertifiedAppendTest {
     master().node().trim(12, trims::add);
     run(Duration.ofSeconds(2));
     assertThat(trims)
-        .containsExactly(new TrimResult.Done(1, "a certified append waits for signatures"));
+        .containsExactly(new TrimResult.Done(1, "a certified append waits for signatures", null));
 
     withoutAttestations.clear();
     assertThat(until(() -> outcomes.size() == 12)).isTrue();

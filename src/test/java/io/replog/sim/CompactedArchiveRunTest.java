@@ -225,7 +225,7 @@ class CompactedArchiveRunTest {
                   seen.add(key.contains("/kept/") ? "file pruned" : "pack pruned");
                 }
               });
-      ArchivedLog log = archived().log(null);
+      ArchivedLog log = archived().era(null).log();
       checkRestore(log.last());
       long earlier = random.nextLong(log.first(), log.last() + 1);
       if (isRestorable(earlier)) {
@@ -235,7 +235,7 @@ class CompactedArchiveRunTest {
 
     private boolean isRestorable(long last) {
       try {
-        var _ = ArchivedCatalog.at(archived().log(null), last);
+        var _ = ArchivedCatalog.at(archived().era(null).log(), last);
         return true;
       } catch (ArchiveException e) {
         assertThat(e).hasMessageContaining("a restore must reach at least entry");
@@ -247,7 +247,7 @@ class CompactedArchiveRunTest {
 
     /** Loses all disks, and goes back to the last offer or to the archive's end. */
     private void restoreCluster() throws IOException {
-      long last = archived().log(null).last();
+      long last = archived().era(null).log().last();
       long offer =
           committed.stream()
               .limit(last)
@@ -278,9 +278,17 @@ class CompactedArchiveRunTest {
 
     private void restore(long last, SimDisk disk) throws IOException {
       ArchivedCluster all = archived();
-      ArchivedLog log = all.log(null);
+      ArchivedLog log = all.era(null).log();
       long from = ArchivedCatalog.at(log, last).map(ArchivedCatalog::boundary).orElse(log.first());
-      Restore restore = new Restore(log, from, last, null);
+      Restore restore =
+          new Restore(
+              log,
+              from,
+              last,
+              null,
+              why -> {
+                throw new ArchiveException(why);
+              });
       restore.into(
           disk,
           SMALL,

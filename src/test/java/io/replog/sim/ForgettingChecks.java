@@ -3,6 +3,7 @@ package io.replog.sim;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.replog.archive.Archive;
+import io.replog.archive.ArchiveException;
 import io.replog.archive.ArchivedCatalog;
 import io.replog.archive.ArchivedCluster;
 import io.replog.archive.ArchivedLog;
@@ -90,13 +91,16 @@ record ForgettingChecks(ForgettingModel model, MemoryStore store, SplittableRand
   /** Restores the archive's end, and returns its sequence. */
   long restore(SimDisk disk) {
     ArchivedCluster all = new ArchivedCluster(store.copy(), null);
-    ArchivedLog log = all.log(null);
+    ArchivedLog log = all.era(null).log();
     Restore restore =
         new Restore(
             log,
             ArchivedCatalog.at(log, log.last()).map(ArchivedCatalog::boundary).orElse(log.first()),
             log.last(),
-            null);
+            null,
+            why -> {
+              throw new ArchiveException(why);
+            });
     try {
       restore.into(
           disk,

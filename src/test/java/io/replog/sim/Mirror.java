@@ -4,6 +4,7 @@ import io.replog.core.DamagedFrameException;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.FrameChecker;
+import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
@@ -148,7 +149,8 @@ final class Mirror {
       ByteBuffer in = read.bytes();
       try {
         while (in.hasRemaining()) {
-          Frame frame = checker.next(in);
+          Frame frame = FrameCodec.decode(in);
+          checker.check(frame);
           for (Entry entry : frame.entries()) {
             add(entry);
           }

@@ -73,7 +73,7 @@ final class SignatureAudit {
 
   /** Records that a node has attested an entry. */
   void attested(String node, long sequence, Hash hash) {
-    if (lies.test(node) || !ring.has(node)) {
+    if (lies.test(node) || !ring.nodes().contains(node)) {
       return;
     }
     Hash before = byNode.computeIfAbsent(node, n -> new TreeMap<>()).putIfAbsent(sequence, hash);
@@ -96,7 +96,7 @@ final class SignatureAudit {
   /** Checks a receipt that an honest node has given to a client. */
   void given(String by, Receipt receipt) {
     Receipt.Verdict verdict = receipt.verify(ring);
-    if (!verdict.isValid() && !lies.test(by)) {
+    if (!verdict.faults().isEmpty() && !lies.test(by)) {
       throw new Violation("12", by + " returned an invalid receipt: " + verdict);
     }
     verdict.attested().forEach(node -> attested(node, receipt.sequence(), receipt.hash()));

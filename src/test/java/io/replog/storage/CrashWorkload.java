@@ -310,12 +310,10 @@ final class CrashWorkload {
     List<Frame> found = new ArrayList<>();
     FrameChecker checker = new FrameChecker(start.before(), whole(start).hashBefore());
     while (cursor.next(1000, Long.MAX_VALUE) instanceof LogRead.Frames read) {
-      while (read.bytes().hasRemaining()) {
-        try {
-          found.add(checker.next(read.bytes()));
-        } catch (io.replog.core.DamagedFrameException e) {
-          throw new AssertionError(e);
-        }
+      try {
+        found.addAll(checker.all(read.bytes()));
+      } catch (io.replog.core.DamagedFrameException e) {
+        throw new AssertionError(e);
       }
     }
     assertThat(found).isEqualTo(expected);

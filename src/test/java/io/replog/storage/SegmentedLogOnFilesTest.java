@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.DamagedFrameException;
 import io.replog.core.FrameChecker;
+import io.replog.core.FrameCodec;
 import io.replog.core.HashChain;
 import io.replog.storage.disk.Disk;
 import io.replog.storage.disk.FileDisk;
@@ -110,7 +111,7 @@ class SegmentedLogOnFilesTest extends SegmentedLogContract {
         if (read instanceof LogRead.Frames some) {
           while (some.bytes().hasRemaining()) {
             try {
-              checker.next(some.bytes());
+              checker.check(FrameCodec.decode(some.bytes()));
             } catch (DamagedFrameException e) {
               throw new AssertionError(e);
             }

@@ -89,7 +89,7 @@ class CredentialFileTest {
   void readsTokensAndCertificates(Function<String, byte[]> editor) throws Exception {
     Tokens tokens =
         file("tokens", editor.apply(COMMENT + "web read " + SECRET + "\n")).parse(Tokens::parse);
-    assertThat(tokens.holder(SECRET)).isEqualTo(new Tokens.Holder("web", Role.READ));
+    assertThat(tokens.holder(SECRET)).isEqualTo(new Tokens.Holder("web", Role.READ, null));
     assertThat(file("token", editor.apply(SECRET + "\n")).parse(Tokens::single)).isEqualTo(SECRET);
 
     NodeIdentity node = TestIdentities.identity("ours");

@@ -12,7 +12,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
@@ -178,7 +177,7 @@ class MutualTlsTest {
   @Test
   void aClientWithoutACertificateIsNotANode() throws Exception {
     String authority =
-        Certificates.pem(ClusterAuthority.parse("ours" + "-".repeat(32)).getFirst().certificate());
+        Certificates.pem(new ClusterAuthority("ours" + "-".repeat(32)).certificate());
 
     assertThat(isNode(client(authority), TestIdentities.tls("ours"))).isFalse();
     assertThatThrownBy(() -> isNode(client(authority), TestIdentities.tls("theirs")))
@@ -242,17 +241,15 @@ class MutualTlsTest {
 
   @Test
   void rejectsAShortSecret() {
-    assertThatThrownBy(() -> ClusterAuthority.parse("only 20 characters.."))
+    assertThatThrownBy(() -> ClusterAuthority.secrets("only 20 characters.."))
         .hasMessageContaining("at least 32 characters")
         .hasMessageContaining("head -c 32 /dev/urandom | base64");
-    assertThatThrownBy(() -> ClusterAuthority.parse("\n")).hasMessageContaining("not 0");
-    assertThatThrownBy(() -> ClusterAuthority.parse("# the secret of all nodes of the cluster"))
+    assertThatThrownBy(() -> ClusterAuthority.secrets("\n")).hasMessageContaining("not 0");
+    assertThatThrownBy(() -> ClusterAuthority.secrets("# the secret of all nodes of the cluster"))
         .hasMessageContaining("not 0");
     assertThat(
-            ClusterAuthority.parse("#" + "old".repeat(20) + "\n" + "new".repeat(20) + " # today"))
-        .extracting(ClusterAuthority::certificate)
-        .extracting(X509Certificate::getPublicKey)
-        .containsExactly(new ClusterAuthority("new".repeat(20)).certificate().getPublicKey());
+            ClusterAuthority.secrets("#" + "old".repeat(20) + "\n" + "new".repeat(20) + " # today"))
+        .containsExactly("new".repeat(20));
   }
 
   @Test

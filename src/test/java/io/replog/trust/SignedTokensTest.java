@@ -120,7 +120,7 @@ class SignedTokensTest {
 
     assertThatThrownBy(() -> SignedTokens.parse(wrapped))
         .hasMessageStartingWith("line 2 has 24 characters, but each line is one secret");
-    assertThatThrownBy(() -> ClusterAuthority.parse("# new\n\n" + wrapped))
+    assertThatThrownBy(() -> ClusterAuthority.secrets("# new\n\n" + wrapped))
         .hasMessageStartingWith("line 4 has 24 characters, but each line is one secret");
     assertThatThrownBy(() -> SignedTokens.parse("a passphrase with #1 in the middle of it"))
         .hasMessageStartingWith("line 1 has 17 characters before its comment");

@@ -140,6 +140,7 @@ public final class TestIdentities {
       file.append(secret).append("-".repeat(32)).append('\n');
     }
     return ClusterAuthority.issue(
-        ClusterAuthority.parse(file.toString()), List.of("localhost", "127.0.0.1", "::1"));
+        ClusterAuthority.secrets(file.toString()).stream().map(ClusterAuthority::new).toList(),
+        List.of("localhost", "127.0.0.1", "::1"));
   }
 }

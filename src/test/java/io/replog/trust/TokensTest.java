@@ -21,7 +21,7 @@ class TokensTest {
   void acceptsOnlyTheWholeToken() {
     Tokens tokens = Tokens.parse("# of the web\n\nweb append " + TOKEN + "\n");
 
-    assertThat(tokens.holder(TOKEN)).isEqualTo(new Tokens.Holder("web", Role.APPEND));
+    assertThat(tokens.holder(TOKEN)).isEqualTo(new Tokens.Holder("web", Role.APPEND, null));
     assertThat(tokens.holder("")).isNull();
     assertThat(tokens.holder(TOKEN.substring(1))).isNull();
     assertThat(tokens.holder(TOKEN + "0")).isNull();
@@ -37,7 +37,7 @@ class TokensTest {
                 .formatHex(Digests.sha256(TOKEN.getBytes(java.nio.charset.StandardCharsets.UTF_8)));
     Tokens tokens = Tokens.parse("grafana read " + hash);
 
-    assertThat(tokens.holder(TOKEN)).isEqualTo(new Tokens.Holder("grafana", Role.READ));
+    assertThat(tokens.holder(TOKEN)).isEqualTo(new Tokens.Holder("grafana", Role.READ, null));
     assertThat(tokens.holder(hash)).isNull();
   }
 

@@ -42,12 +42,6 @@ public record AllowedHosts(
     own = own.stream().map(AllowedHosts::name).toList();
   }
 
-  /** Returns the value for a node that binds to a loopback address and has no configured names. */
-  public static AllowedHosts loopback() {
-    return new AllowedHosts(
-        true, List.of(), List.of("127.0.0.1"), URI.create("http://127.0.0.1"), List.of());
-  }
-
   /**
    * Returns whether a request may have this {@code Host}. Connections over the loopback interface
    * are always checked: through {@code kubectl port-forward}, a browser reaches a node that binds

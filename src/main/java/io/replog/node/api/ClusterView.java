@@ -212,9 +212,6 @@ public record ClusterView(
       NodeStatus status,
       @Nullable Long lastContactMs,
       @Nullable Long lag) {
-    public Master(String node, String url, NodeStatus status, @Nullable Long lastContactMs) {
-      this(node, url, status, lastContactMs, null);
-    }
 
     private Master withoutContact() {
       return new Master(node, url, status, null, lag);

@@ -195,10 +195,6 @@ public interface MasterApi {
           long firstSequence, @Nullable String heldBy, @Nullable Long archiveFirstSequence) {
         this(firstSequence, heldBy, archiveFirstSequence, false);
       }
-
-      public Done(long firstSequence, @Nullable String heldBy) {
-        this(firstSequence, heldBy, null);
-      }
     }
 
     /** The requested sequence is above {@code highest}, which follows the last committed entry. */

@@ -107,7 +107,7 @@ class MasterReadinessTest {
     placeBehindService(false);
     assertThat(show(Views.led(standby(100, 100)))).isEqualTo(BOTH);
     ClusterView damaged = Views.of(STANDBY, LOG_DAMAGED, 100, secondary(100));
-    var other = new ClusterView.Master("master-1", "http://master-1", NodeStatus.HEALTHY, 0L);
+    var other = new ClusterView.Master("master-1", "http://master-1", NodeStatus.HEALTHY, 0L, null);
     assertThat(show(damaged)).isEqualTo(ONLY_PROBE);
     assertThat(show(damaged.with(null, List.of(other)))).isEqualTo(NEITHER);
   }

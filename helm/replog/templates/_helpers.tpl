@@ -599,6 +599,18 @@ affinity:
   {{- toYaml .Values.affinity | nindent 2 }}
 {{ else if and (eq .Values.antiAffinity "perRole") (eq .component "master") (.Values.master.autoscaling).enabled -}}
 {{- $spread = include "replog.master.spread" . -}}
+affinity:
+  podAntiAffinity:
+    # Masters from before the autoscaler keep this pod off their machines. Only with this rule does the scheduler
+    # try the pod again as soon as one of them has gone, and not five minutes later.
+    requiredDuringSchedulingIgnoredDuringExecution:
+      - topologyKey: kubernetes.io/hostname
+        labelSelector:
+          matchLabels:
+            {{- include "replog.selectorLabels" . | nindent 12 }}
+            app.kubernetes.io/component: master
+          matchExpressions:
+            - {key: replog.io/shares-machine, operator: DoesNotExist}
 {{ else if ne .Values.antiAffinity "none" -}}
 {{- $others := include "replog.selectorLabels" . -}}
 {{- if .replacesMaster }}{{ $others = printf "%s\napp.kubernetes.io/component: secondary" $others }}{{ end -}}

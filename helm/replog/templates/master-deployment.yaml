@@ -6,6 +6,7 @@
 {{- /* also with an autoscaler, because the pods from before it keep new ones off their machines */ -}}
 {{- $needsOwnMachine := has .Values.antiAffinity (list "hard" "perRole") -}}
 {{- with .Values.affinity }}{{ $needsOwnMachine = (.podAntiAffinity).requiredDuringSchedulingIgnoredDuringExecution }}{{ end -}}
+{{- $spreads := and (not .Values.affinity) (eq .Values.antiAffinity "perRole") (.Values.master.autoscaling).enabled -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -48,6 +49,9 @@ spec:
     metadata:
       labels:
         replog.io/template: {{ quote $version }}
+        {{- if and (not $single) (or $spreads (not $needsOwnMachine)) }}
+        replog.io/shares-machine: "true"
+        {{- end }}
         {{- $pod }}
 {{- if and $claim .Release.IsUpgrade (not (include "replog.stopped" .)) }}
 {{- $live := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-master" (include "replog.fullname" .)) }}

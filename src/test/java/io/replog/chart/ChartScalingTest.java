@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The two autoscalers, and the placement and rollout of many masters. */
 @Tag("slow")
 class ChartScalingTest {
+  private static final String SHARES = "replog.io/shares-machine";
   private static final String AUTOSCALER = "HorizontalPodAutoscaler";
   private static final String AGE = "REPLOG_HTTP_MAX_CONNECTION_AGE";
   private static final String PERCENTAGE = "secondaries.autoscaling.targetCPUUtilizationPercentage";
@@ -160,7 +161,10 @@ class ChartScalingTest {
     var objects = Chart.objects(with(MASTERS, "antiAffinity", "perRole"));
 
     Manifest pod = masters(objects).podSpecs().getFirst();
-    assertThat(pod.has("affinity")).isFalse();
+    assertThat(pod.parts("affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution"))
+        .singleElement()
+        .extracting(term -> term.at("labelSelector.matchExpressions"))
+        .isEqualTo(List.of(Map.of("key", SHARES, "operator", "DoesNotExist")));
     assertThat(spread(objects))
         .containsExactly(
             "topology.kubernetes.io/zone ScheduleAnyway", "kubernetes.io/hostname DoNotSchedule");
@@ -176,6 +180,23 @@ class ChartScalingTest {
                 Chart.objects(Map.of("antiAffinity", "perRole")),
                 "StatefulSet",
                 "replog-secondary"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "perRole, true, true",
+    "perRole, false, false",
+    "hard, true, false",
+    "soft, false, true"
+  })
+  void aLabelTellsWhichMastersLetOthersOntoTheirMachine(
+      String antiAffinity, boolean scales, boolean shares) {
+    var values =
+        with(with(MASTERS, "antiAffinity", antiAffinity), "master.autoscaling.enabled", scales);
+
+    var labels = masters(Chart.objects(values)).part("spec.template.metadata.labels").fields();
+
+    assertThat(labels.containsKey(SHARES)).isEqualTo(shares);
   }
 
   /** Kubernetes rejects two constraints with the same key and action. */

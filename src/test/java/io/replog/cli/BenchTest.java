@@ -53,6 +53,7 @@ class BenchTest {
   private volatile long stallMs;
   private volatile String mode = "READ_WRITE";
   private volatile String events = "";
+  private volatile boolean endsConnections;
   private HttpServer server;
 
   @BeforeEach
@@ -69,6 +70,9 @@ class BenchTest {
           }
           bodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
           stall(appends.incrementAndGet());
+          if (endsConnections) {
+            exchange.getResponseHeaders().add("Connection", "close");
+          }
           answer(exchange, refusals.getAndDecrement() > 0 ? 503 : status, "{\"sequence\":1}");
         });
     server.start();
@@ -191,6 +195,14 @@ class BenchTest {
     assertThat(number("appendsPerSecond")).isPositive();
     assertThat(bodies).hasSize(200);
     assertThat(bodies).allSatisfy(body -> assertThat(body).contains("\"w\":\"majority\""));
+  }
+
+  @Test
+  void aConnectionThatTheNodeEndsFailsNoAppend() {
+    endsConnections = true;
+    assertThat(bench(" --count 20 --clients 2")).as("%s", out).isZero();
+    assertThat(bench(" --count 20 --clients 2 --rate 400")).as("%s", out).isZero();
+    assertThat(appends).hasValue(40);
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseDecoder;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
@@ -218,8 +219,11 @@ public final class BenchRun implements AutoCloseable {
 
     private int status;
 
+    /** The node ends this connection after the present response, for example for its age. */
+    private boolean isEnding;
+
     boolean isOpen() {
-      return context != null && context.channel().isActive();
+      return context != null && context.channel().isActive() && !isEnding;
     }
 
     /**
@@ -229,7 +233,7 @@ public final class BenchRun implements AutoCloseable {
      */
     void send(long from) {
       ChannelHandlerContext open = context;
-      if (open == null || (counts(from) && isCountReached())) {
+      if (open == null || isEnding || (counts(from) && isCountReached())) {
         return;
       }
       since.addLast(from);
@@ -270,6 +274,7 @@ public final class BenchRun implements AutoCloseable {
     protected void channelRead0(ChannelHandlerContext now, HttpObject part) {
       if (part instanceof HttpResponse response) {
         status = response.status().code();
+        isEnding = !HttpUtil.isKeepAlive(response);
       }
       if (part instanceof LastHttpContent && !since.isEmpty()) {
         long from = since.removeFirst();
@@ -283,7 +288,9 @@ public final class BenchRun implements AutoCloseable {
           }
         }
         settled();
-        if (inTheLog) {
+        if (isEnding) {
+          var _ = now.close();
+        } else if (inTheLog) {
           onFree(this);
         } else {
           later(() -> onFree(this));

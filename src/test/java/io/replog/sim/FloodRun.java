@@ -9,12 +9,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 
 /**
- * One client repeats an append while others flood a small window. In the two scripts, the cluster's
- * log lacks the first attempt, so its key must not answer. Random runs hardly meet these moments.
+ * One client repeats an append while others flood a small window. Random runs hardly meet the
+ * moments of these scripts. If the cluster's log lacks the first attempt, its key must not answer.
  */
 final class FloodRun {
   static final String REFUSED = "refused-key";
   static final String SKIPPED = "skipped-key";
+  static final String OLDEST = "oldest-key";
 
   private static final int WINDOW = 4;
   private static final String MESSAGE = "once".repeat(500);
@@ -66,6 +67,18 @@ final class FloodRun {
           run.partition(second);
           run.awaitMaster(first);
         });
+  }
+
+  /** The key is no longer recent, and is the oldest that the window has. Returns the violation. */
+  Violation oldest() {
+    try {
+      var _ = once(first);
+      run.pass(Duration.ofMinutes(6));
+      var _ = outcomeOf(run.appendLater(first, others().subList(0, WINDOW - 1), null));
+      return once(first).replayed() ? null : new Violation("4", "the window has lost a key");
+    } catch (Violation found) {
+      return found;
+    }
   }
 
   AtomicReference<AppendOutcome> send(SimNode master) {

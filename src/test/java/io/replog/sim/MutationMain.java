@@ -187,6 +187,7 @@ final class MutationMain {
               List.of(seed -> ForgettingRun.withAbsences(seed).run());
           case FloodRun.REFUSED -> List.of(seed -> new FloodRun(seed).refused());
           case FloodRun.SKIPPED -> List.of(seed -> new FloodRun(seed).skipped());
+          case FloodRun.OLDEST -> List.of(seed -> new FloodRun(seed).oldest());
           case AbsenceRun.NAME -> List.of(seed -> new AbsenceRun(seed).run());
           case TightDiskRun.AT_RESERVE -> List.of(seed -> new TightDiskRun(seed).atReserve());
           case TightDiskRun.RETURN -> List.of(seed -> new TightDiskRun(seed).returnToEmptyMaster());

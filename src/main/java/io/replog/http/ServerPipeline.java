@@ -19,6 +19,7 @@ import io.replog.http.access.AccessSettings;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.admin.ReadIndexEndpoint;
 import io.replog.http.append.AppendEndpoint;
+import io.replog.http.connection.AcceptThrottle;
 import io.replog.http.connection.ConnectionDrain;
 import io.replog.http.connection.ConnectionLimit;
 import io.replog.http.connection.HeaderLimit;
@@ -167,6 +168,7 @@ public final class ServerPipeline
     @Override
     public NettyServerCustomizer specializeForChannel(Channel of, ChannelRole role) {
       if (role == ChannelRole.LISTENER) {
+        of.pipeline().addFirst(new AcceptThrottle());
         connections.onListening(of);
         drain.onListening(of);
       }

@@ -106,6 +106,7 @@ class CompactedUpgradeIT {
 
     assertThat(released.process().output()).contains("log restarted");
     assertThat(released.api().cluster().at("compaction").number("boundary")).isGreaterThan(missed);
+    kept.awaitConfirmedReads(released.api());
     kept.assertServedBy(released.api());
     start(cluster.secondary(0));
   }

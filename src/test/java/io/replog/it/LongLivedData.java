@@ -100,6 +100,22 @@ final class LongLivedData {
         .isEqualTo(messages);
   }
 
+  /** A returning node may send data before it can confirm it, but that data must be right. */
+  void awaitConfirmedReads(NodeApi node) {
+    pages.forEach(
+        (path, expected) ->
+            Wait.until(
+                "the node confirms " + path,
+                TO_HAPPEN,
+                () -> {
+                  Answer page = read(node, path).expect(200);
+                  assertThat(page.body().equals(expected.body())).as("%s", page).isTrue();
+                  assertThat(page.header("Stream-Next-Offset"))
+                      .isEqualTo(expected.header("Stream-Next-Offset"));
+                  return page.header("Stream-Up-To-Date").isPresent();
+                }));
+  }
+
   private void grow(NodeApi master, String writeConcern) {
     String message = "message " + messages.size();
     produce(master, messages.size()).expect(200);

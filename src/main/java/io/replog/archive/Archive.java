@@ -26,6 +26,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -257,8 +258,11 @@ public final class Archive {
 
   /** Returns the place before {@link #firstSequence}, or after the accepted gap that hides it. */
   public LogStart start() {
+    return aboveFloor(this::start);
+  }
+
+  private LogStart start(ArchivedLog log) {
     LogStart start = local.start();
-    ArchivedLog log = log();
     for (long first = log.first(); first < start.sequence(); ) {
       try {
         return first == 1 ? LogStart.ORIGIN : log.startAt(first);
@@ -271,17 +275,18 @@ public final class Archive {
 
   /** Returns the hash of an entry before the local log; empty if the next entry is trimmed. */
   public Optional<Hash> hashAt(long sequence) {
-    ArchivedLog log = log();
-    return sequence + 1 < log.first()
-        ? Optional.empty()
-        : Optional.of(log.startAt(sequence + 1).hashBefore());
+    return aboveFloor(
+        log ->
+            sequence + 1 < log.first()
+                ? Optional.empty()
+                : Optional.of(log.startAt(sequence + 1).hashBefore()));
   }
 
   /** Like {@link SegmentedLog#firstSince}, for both parts of the log. */
   public long firstSince(long millis) {
     long inLocal = local.firstSince(millis);
     long last = local.firstSequence() - 1;
-    long found = log().firstSince(millis, last);
+    long found = aboveFloor(log -> log.firstSince(millis, last));
     return found <= last ? found : inLocal;
   }
 
@@ -293,11 +298,14 @@ public final class Archive {
    * @return frames of which one has the sequence, or {@link LogRead.Trimmed}
    */
   public LogRead read(long sequence, @Nullable Hash hashBefore, long upTo) {
-    ArchivedLog log = log();
-    if (sequence < log.first()) {
-      return new LogRead.Trimmed(firstSequence());
-    }
-    FrameRun run = log.read(sequence, hashBefore, upTo).upTo(upTo);
+    return aboveFloor(
+        log ->
+            sequence < log.first()
+                ? new LogRead.Trimmed(firstSequence())
+                : frames(log.read(sequence, hashBefore, upTo).upTo(upTo)));
+  }
+
+  private static LogRead frames(FrameRun run) {
     return new LogRead.Frames(
         run.bytes().slice(), run.start().sequence(), run.end().before(), run.end().hashBefore());
   }
@@ -345,7 +353,10 @@ public final class Archive {
    */
   public long readAhead(long sequence) {
     long last = local.firstSequence() - 1;
-    long near = sequence < last ? log().readAhead(sequence, last) : last;
+    long near =
+        sequence < last
+            ? aboveFloor(log -> sequence < log.first() ? sequence : log.readAhead(sequence, last))
+            : last;
     return near < last ? near : Long.MAX_VALUE;
   }
 
@@ -366,6 +377,27 @@ public final class Archive {
 
   void onFloorRaised() {
     floorExpiresNanos = System.nanoTime();
+  }
+
+  /**
+   * Repeats a read that has missed an object, if the floor has risen meanwhile. A prune can delete
+   * packs before this node has seen their floor, and must not look like a gap.
+   */
+  private <T> T aboveFloor(Function<ArchivedLog, T> read) {
+    ArchivedLog log = log();
+    while (true) {
+      long first = log.first();
+      try {
+        return read.apply(log);
+      } catch (EntriesLostException acceptedGap) {
+        throw acceptedGap;
+      } catch (ArchiveException.Damaged e) {
+        log.readFloor();
+        if (log.first() == first) {
+          throw e;
+        }
+      }
+    }
   }
 
   private ArchivedLog log() {

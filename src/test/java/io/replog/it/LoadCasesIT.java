@@ -145,7 +145,7 @@ class LoadCasesIT {
   @CsvSource({"8192, 1023", "100000, 10"})
   void aBulkLoader(int messages, int length) throws Exception {
     byte[] batch = batch(messages, length);
-    survives("batches of " + messages, 8, _ -> repeat(batch, 1));
+    survives("batches of " + messages, 8, _ -> repeatLong(batch));
     assertThat(created.sum()).isPositive();
   }
 
@@ -301,6 +301,24 @@ class LoadCasesIT {
           count(client.read());
         }
       }
+    }
+  }
+
+  /** A node that refuses a long body before its end also announces the end of the connection. */
+  private void repeatLong(byte[] append) throws IOException {
+    long end = System.nanoTime() + LOAD_TIME.toNanos();
+    RawClient client = connect();
+    try {
+      for (int round = 0; round < MIN_ROUNDS || System.nanoTime() < end; round++) {
+        Response response = client.send(append, 1).read();
+        count(response);
+        if (response.status() == 503 && response.head().contains("connection: close")) {
+          client.close();
+          client = connect();
+        }
+      }
+    } finally {
+      client.close();
     }
   }
 

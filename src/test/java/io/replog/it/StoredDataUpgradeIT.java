@@ -23,7 +23,14 @@ class StoredDataUpgradeIT {
 
   /** Since 0.5.0, an erasure moves idempotency keys into kept files. */
   @ParameterizedTest(name = "from {0}")
-  @CsvSource({"0.4.0, false", "0.5.0, true", "0.6.0, true", "0.7.0, true", "0.8.0, true"})
+  @CsvSource({
+    "0.4.0, false",
+    "0.5.0, true",
+    "0.6.0, true",
+    "0.7.0, true",
+    "0.8.0, true",
+    "0.9.0, true"
+  })
   void storedDataSurvivesAnUpgradeAndARollback(String version, boolean keepsKeys) {
     ReleasedJar release = ReleasedJar.of(version, processes);
     cluster =

@@ -23,18 +23,20 @@
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <micronaut.version>4.10.26</micronaut.version>
+    <micronaut.version>4.10.37</micronaut.version>
+    <micronaut.bom.version>4.10.26</micronaut.bom.version>
     <micronaut.platform.version>4.10.12</micronaut.platform.version>
     <micronaut.kubernetes.version>7.0.0</micronaut.kubernetes.version>
     <jspecify.version>1.0.1</jspecify.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
-    <prometheus.version>1.3.10</prometheus.version>
+    <prometheus.version>1.4.3</prometheus.version>
     <opentelemetry.version>1.62.0</opentelemetry.version>
     <netty.version>4.2.22.Final</netty.version>
     <jackson.version>2.21.10</jackson.version>
-    <micrometer.version>1.15.12</micrometer.version>
+    <micrometer.version>1.16.10</micrometer.version>
+    <reactor.version>3.8.7</reactor.version>
     <logback.version>1.5.38</logback.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <commons-lang3.version>3.22.0</commons-lang3.version>
@@ -115,6 +117,11 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <groupId>io.projectreactor</groupId>
+        <artifactId>reactor-core</artifactId>
+        <version>${reactor.version}</version>
+      </dependency>
+      <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
@@ -130,10 +137,34 @@
         <version>${commons-lang3.version}</version>
       </dependency>
 
+      <!-- Micronaut's modules are newer than their BOM, so each one is pinned. Add a line for each further module. -->
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-aop</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-buffer-netty</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-context</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-context-propagation</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-core</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-core-processor</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-core-reactive</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-discovery-core</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-client</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-client-core</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-netty</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server-netty</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-inject</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-inject-java</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-jackson-core</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-json-core</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-management</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-retry</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-router</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-runtime</artifactId><version>${micronaut.version}</version></dependency>
+      <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-websocket</artifactId><version>${micronaut.version}</version></dependency>
       <dependency>
         <groupId>io.micronaut</groupId>
         <artifactId>micronaut-core-bom</artifactId>
-        <version>${micronaut.version}</version>
+        <version>${micronaut.bom.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

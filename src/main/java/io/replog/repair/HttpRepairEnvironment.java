@@ -8,6 +8,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,11 @@ public record HttpRepairEnvironment(NodeSettings settings, PeerHttp peers)
   @Override
   public RandomGenerator random() {
     return new SplittableRandom();
+  }
+
+  @Override
+  public UUID newStoreId() {
+    return UUID.randomUUID();
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.replog.storage.log.RepairSource;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Set;
+import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,8 @@ public interface RepairEnvironment {
   RepairSource framesOf(URI replica);
 
   RandomGenerator random();
+
+  UUID newStoreId();
 
   long nanoTime();
 

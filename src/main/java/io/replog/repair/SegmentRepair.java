@@ -29,6 +29,7 @@ final class SegmentRepair {
   private static final Logger LOG = LoggerFactory.getLogger(LogScrubber.class);
 
   private static final Duration NODE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration MARK_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration NODE_POLL = Duration.ofMillis(10);
 
   private final Node node;
@@ -59,7 +60,8 @@ final class SegmentRepair {
     this.replicas = replicas;
     this.timeout = timeout;
     this.giveUp = giveUp;
-    this.next = this::withdraw;
+    this.deadlineNanos = environment.nanoTime() + MARK_TIMEOUT.toNanos();
+    this.next = this::awaitMark;
   }
 
   /** Returns the time until the next step. */
@@ -69,6 +71,20 @@ final class SegmentRepair {
 
   boolean isRepaired() {
     return isRepaired;
+  }
+
+  /** A heartbeat saves the mark, which then passes a segment that has just been sealed. */
+  private Duration awaitMark() {
+    return reachesMark() && environment.nanoTime() - deadlineNanos < 0 ? NODE_POLL : withdraw();
+  }
+
+  /**
+   * Damage in a segment that the saved mark has not passed may extend above the mark. A repair
+   * would make that part look like a torn tail, so only {@code LogRepair} may judge it.
+   */
+  private boolean reachesMark() {
+    return node.log().sealedSegments().endOf(damage.sequence())
+        >= node.log().savedMark().durableSequence();
   }
 
   private Duration withdraw() {
@@ -87,7 +103,7 @@ final class SegmentRepair {
   private void onWithdrawn(boolean isOut) {
     if (!isOut) {
       giveUp.accept("the node did not withdraw from its quorums in time");
-    } else if (node.log().sealedSegments().isActiveOrUnsynced(damage.sequence())) {
+    } else if (node.log().sealedSegments().isActiveOrUnsynced(damage.sequence()) || reachesMark()) {
       giveUp.accept("the segment that is being written cannot be repaired while the node runs");
     } else {
       deadlineNanos = environment.nanoTime() + timeout.toNanos();

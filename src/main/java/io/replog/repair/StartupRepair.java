@@ -147,7 +147,8 @@ public final class StartupRepair {
       RepairSource frames = environment.framesOf(peer);
       // ask the peer first, since the repair reads the whole log to find the missing frames
       frames.frames(Math.max(1, damage.sequence()), damage.sequence());
-      LogRepair.Repaired repaired = LogRepair.repair(disk, options, frames);
+      LogRepair.Repaired repaired =
+          LogRepair.repair(disk, options, frames, environment::newStoreId);
       LOG.warn(
           "damage repaired files={} frames={} from={}", repaired.files(), repaired.frames(), peer);
       return null;

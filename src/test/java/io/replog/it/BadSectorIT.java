@@ -2,9 +2,16 @@ package io.replog.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.storage.disk.FileDisk;
+import io.replog.storage.log.MarkFile;
+import io.replog.storage.recovery.StateFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -13,6 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real nodes whose disks cannot read a block, or that all have damage. */
 @Tag("slow")
@@ -123,6 +132,63 @@ class BadSectorIT {
     cluster.secondary(0).start();
     cluster.secondary(1).start();
     assertGoesOn(cluster);
+  }
+
+  /** Only the master and the damaged secondary have the last message. */
+  @ParameterizedTest(name = "by the command: {0}")
+  @ValueSource(booleans = {true, false})
+  void aRepairAcrossTheMarkLosesNoCommittedMessage(boolean byCommand) throws IOException {
+    TestCluster cluster = TestCluster.with(processes).masters(2).make().start();
+    TestNode master = cluster.active();
+    TestNode standby = cluster.otherMaster(master);
+    TestNode damaged = cluster.secondary(0);
+    for (int i = 0; i < 20; i++) {
+      master.api().append(Append.of(i + "x".repeat(200)).w("all")).expect(201);
+    }
+    Path mark = damaged.data().resolve("mark");
+    long marked = master.api().append(Append.of("marked").w("all")).expect(201).sequence();
+    Wait.until("the mark is saved", TO_REPAIR, damaged.process(), () -> markOf(damaged) == marked);
+    byte[] beforeTheHeartbeat = Files.readAllBytes(mark);
+    standby.process().kill();
+    cluster.secondary(1).process().kill();
+    long last = master.api().append(Append.of("committed").w("majority")).expect(201).sequence();
+    damaged.process().kill();
+    master.process().kill();
+    Files.write(mark, beforeTheHeartbeat);
+    Path file = SegmentFiles.last(damaged);
+    try (FileChannel log = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      log.write(ByteBuffer.allocate(1024), SegmentFiles.end(file) - 1024);
+    }
+
+    if (byCommand) {
+      Processes.Finished repair =
+          processes.run(
+              "verify", damaged.data().toString(), "--repair-from", master.data().toString());
+      assertThat(repair.out()).as(repair.err()).contains("has lost its vote", "replog recover");
+    } else {
+      SegmentFiles.flip(file, 500);
+    }
+    for (TestNode node : List.of(cluster.secondary(1), standby, damaged)) {
+      node.process().start();
+      node.awaitListening();
+    }
+    assertThat(new StateFile(new FileDisk(damaged.data())).read().orElseThrow().everReconciled())
+        .isFalse();
+    master.process().start();
+    master.awaitListening();
+
+    cluster.awaitWhole();
+    assertThat(cluster.active().api().get("/messages/" + last).expect(200).body())
+        .contains("\"message\":\"committed\"");
+    cluster.assertEqualLogs();
+  }
+
+  private static long markOf(TestNode node) {
+    try {
+      return MarkFile.read(new FileDisk(node.data())).orElseThrow().durableSequence();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** The same process must replace the file. */

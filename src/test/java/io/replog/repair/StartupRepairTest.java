@@ -2,6 +2,7 @@ package io.replog.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.replog.Records;
 import io.replog.config.NodeKind;
@@ -24,6 +25,7 @@ import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.Mark;
 import io.replog.storage.log.MarkFile;
 import io.replog.storage.log.RepairSource;
+import io.replog.storage.log.SegmentHeader;
 import io.replog.storage.recovery.LogRepair;
 import io.replog.storage.recovery.LogVerifier;
 import io.replog.storage.recovery.OldSegments;
@@ -39,8 +41,11 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a start skips, and what makes it read more. */
 class StartupRepairTest implements RepairEnvironment {
@@ -190,9 +195,68 @@ class StartupRepairTest implements RepairEnvironment {
 
         assertThat(disk.hasBadSector(path)).as("%s at %d", path, at).isFalse();
         assertThat(disk.content(path)).isEqualTo(intact.content(path));
-        assertThat(disk.content(LogFiles.STATE)).isEqualTo(intact.content(LogFiles.STATE));
+        assertThat(hasStateOf(intact)).isEqualTo(!path.equals(NEWEST) || at == 0);
       }
     }
+  }
+
+  /** Zeroes every range that begins in the marked frame or in one of its neighbours. */
+  @ParameterizedTest
+  @ValueSource(longs = {56, 57, 58})
+  void aRepairCostsTheVoteIfNoOwnFrameContinuesTheDamagedFrameAtTheMark(long marked)
+      throws IOException {
+    peerAnswers = true;
+    mark(marked, marked);
+    disk.damage(LogFiles.segment(52), 100, 1);
+    SimDisk before = disk;
+    for (long from = marked - 1; from <= marked + 1; from++) {
+      for (long to = from; to <= ENTRIES; to++) {
+        disk = before.copy("data");
+        LongStream.rangeClosed(from, to).forEach(this::zero);
+        boolean keepsVote = from > marked || to <= marked;
+
+        try (DataDirectory directory = start()) {
+          assertThat(hasStateOf(before)).as("entries %d to %d", from, to).isEqualTo(keepsVote);
+          assertThat(directory.log().lastSequence()).isEqualTo(to <= marked ? ENTRIES : marked);
+        }
+      }
+    }
+  }
+
+  @Test
+  void noCrashDuringARepairBringsTheVoteBack() throws IOException {
+    peerAnswers = true;
+    mark(59, 59);
+    disk.damage(LogFiles.segment(55), 100, 1);
+    LongStream.of(59, 60).forEach(this::zero);
+    SimDisk before = disk;
+    boolean hasCrashed = true;
+    for (int operation = 1; hasCrashed; operation++) {
+      disk = before.copy("data");
+      disk.crashAtOperation(operation);
+      hasCrashed = catchThrowable(this::start) instanceof SimulatedCrash;
+      disk.crash(Fate.MIXED, new SplittableRandom(operation));
+      disk = disk.copy("data");
+
+      try (DataDirectory directory = start()) {
+        assertThat(directory.state().store()).isNotEqualTo(LogRepair.state(before).store());
+        assertThat(directory.log().lastSequence()).isBetween(58L, 59L);
+      }
+    }
+  }
+
+  private void zero(long sequence) {
+    int size = source.frames().getFirst().size();
+    int index = (int) (sequence - 1) % 3;
+    String path = LogFiles.segment(sequence - index);
+    byte[] bytes = disk.content(path).clone();
+    int from = SegmentHeader.BYTES + index * size;
+    Arrays.fill(bytes, from, from + size, (byte) 0);
+    disk.put(path, bytes);
+  }
+
+  private boolean hasStateOf(SimDisk other) {
+    return Arrays.equals(disk.content(LogFiles.STATE), other.content(LogFiles.STATE));
   }
 
   @Test
@@ -384,6 +448,11 @@ class StartupRepairTest implements RepairEnvironment {
   @Override
   public RandomGenerator random() {
     return new SplittableRandom(1);
+  }
+
+  @Override
+  public UUID newStoreId() {
+    return UUID.randomUUID();
   }
 
   @Override

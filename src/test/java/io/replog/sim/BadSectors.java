@@ -1,7 +1,5 @@
 package io.replog.sim;
 
-import io.replog.core.DamagedFrameException;
-import io.replog.core.FrameCodec;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.SimDisk;
 import io.replog.storage.kept.Catalog;
@@ -9,7 +7,6 @@ import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.MarkFile;
-import io.replog.storage.log.SegmentHeader;
 import io.replog.storage.log.SegmentedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -91,9 +88,13 @@ final class BadSectors {
       path = LogFiles.MARK;
       disk.spoilSector(path, olderSlot());
     } else {
-      long first = anyOf(segmentsFromMark(), random);
-      path = LogFiles.segment(first);
-      isUnprovable = Math.min(spoil(path, random), disk.content(path).length) > endOfMarked(first);
+      path = LogFiles.segment(anyOf(segmentsFromMark(), random));
+      DamagedMark.Place marked = DamagedMark.find(node);
+      int end = Math.min(spoil(path, random), disk.content(path).length);
+      isUnprovable = marked == null || !path.equals(marked.path()) || end > marked.to();
+      if (!isUnprovable && end > marked.from()) {
+        disk.mendSectors(path); // this could cost the vote, which only DamagedMark may risk
+      }
     }
     pending = new Fault(path, store, log.mark().durableSequence(), isUnprovable);
     return path;
@@ -128,22 +129,6 @@ final class BadSectors {
 
   private long marked() throws IOException {
     return MarkFile.read(node.disk()).orElseThrow().durableSequence();
-  }
-
-  /** Returns the position in a segment up to which the mark covers it. */
-  private int endOfMarked(long first) {
-    ByteBuffer frames = ByteBuffer.wrap(node.disk().content(LogFiles.segment(first)));
-    try {
-      long marked = marked();
-      if (first > marked) {
-        return 0;
-      }
-      frames.position(SegmentHeader.BYTES);
-      while (frames.hasRemaining() && FrameCodec.header(frames).lastSequence() < marked) {}
-      return frames.position();
-    } catch (IOException | DamagedFrameException e) {
-      throw new Violation("7", node.id() + " has no valid log up to its mark", e);
-    }
   }
 
   /** Returns the files that a start which refuses must not change. */

@@ -149,17 +149,22 @@ final class LostDisks extends RecurringFault {
 
   /** Chooses nodes that may all lose their disks at once; perhaps none. */
   private List<SimNode> victims(SimNode active, int atMost) {
+    return victims(cluster(), active, atMost, random());
+  }
+
+  static List<SimNode> victims(
+      SimCluster cluster, SimNode active, int atMost, RandomGenerator random) {
     Configuration configuration = active.state().membership().committed();
-    List<SimNode> secondaries = new ArrayList<>(seated(cluster(), configuration));
+    List<SimNode> secondaries = new ArrayList<>(seated(cluster, configuration));
     List<SimNode> victims = new ArrayList<>();
     int keep = QuorumOracle.besideMaster(secondaries.size());
-    if (cluster().masters().size() > 1 && !secondaries.isEmpty() && random().nextInt(3) == 0) {
-      victims.add(cluster().masters().get(random().nextInt(cluster().masters().size())));
+    if (cluster.masters().size() > 1 && !secondaries.isEmpty() && random.nextInt(3) == 0) {
+      victims.add(cluster.masters().get(random.nextInt(cluster.masters().size())));
       keep = QuorumOracle.withoutMaster(secondaries.size());
     }
     while (secondaries.size() > keep && victims.size() < atMost) {
-      victims.add(secondaries.remove(random().nextInt(secondaries.size())));
-      if (random().nextBoolean()) {
+      victims.add(secondaries.remove(random.nextInt(secondaries.size())));
+      if (random.nextBoolean()) {
         break;
       }
     }

@@ -17,7 +17,8 @@ import java.util.random.RandomGenerator;
  * Damages old segments of a stopped node, whose next start skips most of them. Often a master fails
  * or loses its disk at the same time, so that the damaged node votes, leads or feeds that master.
  * Only one node is damaged at a time, and another secondary has the frames. Sectors also become
- * unreadable while a node runs, and in all other files ({@link BadSectors}).
+ * unreadable while a node runs, and in all other files ({@link BadSectors}). Damage also crosses
+ * the mark ({@link DamagedMark}).
  */
 final class OldDamage extends RecurringFault {
   private final Trace trace;
@@ -50,11 +51,18 @@ final class OldDamage extends RecurringFault {
   static boolean isRepaired(SimCluster cluster) {
     return cluster.nodes().stream()
         .allMatch(
-            node -> node.repairs().damagedUpTo() == 0 && node.repairs().sectors().isRepaired());
+            node ->
+                node.repairs().damagedUpTo() == 0
+                    && node.repairs().sectors().isRepaired()
+                    && !node.repairs().mark().isPending());
   }
 
   @Override
   void act() {
+    if (isRepaired(cluster()) && random().nextInt(4) == 0) {
+      damageMark();
+      return;
+    }
     SimNode victim = anyOf(cluster().nodes());
     List<SealedSegment> old = oldSegments(victim);
     if (old.isEmpty() || !isRepaired(cluster())) {
@@ -70,6 +78,19 @@ final class OldDamage extends RecurringFault {
         starter.accept(victim, random().nextLong(300_000_000L));
       }
       default -> damageWhileStopped(victim, old);
+    }
+  }
+
+  /** The store may lose its vote, so the victim is a node that may lose its disk. */
+  private void damageMark() {
+    SimNode active = LostDisks.activeMasterOfIntactCluster(cluster());
+    if (active == null) {
+      return;
+    }
+    for (SimNode victim : LostDisks.victims(cluster(), active, 1, random())) {
+      trace.note(victim.id() + " gets damage across its mark");
+      victim.repairs().mark().inject(() -> end(victim), random());
+      starter.accept(victim, random().nextLong(300_000_000L));
     }
   }
 

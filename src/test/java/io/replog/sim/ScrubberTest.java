@@ -1,13 +1,19 @@
 package io.replog.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.repair.RepairSettings;
 import io.replog.repair.RepairSettings.Pace;
 import io.replog.storage.log.LogFiles;
+import io.replog.storage.log.Mark;
+import io.replog.storage.log.MarkFile;
 import io.replog.storage.log.SealedSegment;
+import io.replog.storage.log.SegmentHeader;
+import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +69,28 @@ class ScrubberTest {
     // a directed run reports every exit of a node
     assertThatThrownBy(() -> run.pass(Duration.ofSeconds(1))).hasMessageContaining("crashed");
     assertThat(counts).containsKey("stop for damage");
+  }
+
+  @Test
+  void aRunningNodeLeavesTheSegmentWithItsMarkToTheNextStart() {
+    fill(1_000_000);
+    SegmentedLog log = node.node().log();
+    SealedSegment last = log.view().sealed().getLast();
+    String active = LogFiles.segment(last.last() + 1);
+    Mark atItsEnd = log.mark().endingAt(last.last(), last.lastHash());
+    node.kill();
+    node.disk().put(active, Arrays.copyOf(node.disk().content(active), SegmentHeader.BYTES));
+    assertThatCode(() -> MarkFile.open(node.disk(), Mark.EMPTY).write(atItsEnd))
+        .doesNotThrowAnyException();
+    run.active().pause();
+    node.start();
+    node.repairs().expectDamage(last);
+    node.disk().damage(LogFiles.segment(last.first()), last.end() - 1, 1);
+
+    assertThatThrownBy(() -> run.pass(Duration.ofSeconds(90))).hasMessageContaining("crashed");
+
+    assertThat(counts).containsKey("stop for damage");
+    assertThat(node.repairs().damagedUpTo()).isEqualTo(last.last());
   }
 
   /** Writes about 30 segments of 2 KB, and returns one in the middle. */

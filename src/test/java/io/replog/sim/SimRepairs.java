@@ -20,12 +20,14 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -54,6 +56,7 @@ final class SimRepairs implements RepairEnvironment {
   private final Map<String, Long> counts;
   private final Map<String, Intact> damaged = new TreeMap<>();
   private final BadSectors sectors;
+  private final DamagedMark mark;
   private boolean hasStoppedForDamage;
 
   /** How far the sleeps of the present step are ahead of the simulated time. */
@@ -65,6 +68,11 @@ final class SimRepairs implements RepairEnvironment {
     this.settings = settings;
     this.counts = counts;
     this.sectors = new BadSectors(node);
+    this.mark = new DamagedMark(node);
+  }
+
+  DamagedMark mark() {
+    return mark;
   }
 
   BadSectors sectors() {
@@ -106,6 +114,7 @@ final class SimRepairs implements RepairEnvironment {
     boolean wasDamaged = damagedUpTo() > 0;
     NodeKind kind = node.master() ? NodeKind.MASTER : NodeKind.SECONDARY;
     Map<String, ByteBuffer> before = sectors.snapshot();
+    String storeBefore = storeLine();
     DataDirectory opened;
     try {
       opened = new StartupRepair(kind, settings, this, node.disk(), options).open(opener);
@@ -115,6 +124,10 @@ final class SimRepairs implements RepairEnvironment {
       throw new GaveUp(refusal.getMessage());
     } catch (DamagedLogException damage) {
       count("failed start");
+      if (mark.isPending()) {
+        mark.mend();
+        throw new GaveUp(damage.getMessage());
+      }
       if (sectors.isPending()) {
         sectors.mend();
         throw new GaveUp(damage.getMessage());
@@ -134,6 +147,7 @@ final class SimRepairs implements RepairEnvironment {
       count("start after a bad sector");
     }
     sectors.onOpened(opened);
+    checkVote(opened, storeBefore);
     if (opened.skippedUpTo() >= Math.max(1, opened.log().mark().committedSequence())) {
       throw new Violation("7", node.id() + " has skipped a segment that a truncation may reach");
     }
@@ -147,6 +161,27 @@ final class SimRepairs implements RepairEnvironment {
     }
     hasStoppedForDamage = false;
     return opened;
+  }
+
+  private void checkVote(DataDirectory opened, String storeBefore) {
+    boolean hasLostVote = !storeBefore.isEmpty() && !storeBefore.equals(storeLine());
+    if (hasLostVote && !mark.isPending()) {
+      throw new Violation("7", node.id() + " loses its vote for damage that spares the mark");
+    }
+    if (hasLostVote && opened.lostTail() == null) {
+      count("repair that costs the vote");
+    }
+    mark.onOpened(opened);
+  }
+
+  /** Returns the line of the state file with the store's id, or nothing on an empty disk. */
+  private String storeLine() {
+    return node.disk().exists(LogFiles.STATE)
+        ? new String(node.disk().content(LogFiles.STATE), StandardCharsets.UTF_8)
+            .lines()
+            .filter(line -> line.startsWith("store="))
+            .collect(Collectors.joining())
+        : "";
   }
 
   /** No repair is promised for entries that the other nodes no longer have. */
@@ -240,6 +275,11 @@ final class SimRepairs implements RepairEnvironment {
   @Override
   public RandomGenerator random() {
     return new SplittableRandom(cluster.nowNanos());
+  }
+
+  @Override
+  public UUID newStoreId() {
+    return new UUID(node.random().nextLong(), node.random().nextLong());
   }
 
   @Override

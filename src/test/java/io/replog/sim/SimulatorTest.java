@@ -128,7 +128,7 @@ class SimulatorTest {
         .contains("skipped damage", "empty master", "stop for damage", "failed start")
         .contains("repair at a start", "fetch by a running master", "fetch by a running secondary")
         .contains("bad sector in a running node", "start after a bad sector")
-        .contains("bad sector above the mark", "unreadable state");
+        .contains("bad sector above the mark", "unreadable state", "repair that costs the vote");
   }
 
   /** Each of these seeds has once revealed a bug of the nodes or of the checks. */

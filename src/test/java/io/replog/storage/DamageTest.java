@@ -18,6 +18,7 @@ import io.replog.storage.log.SegmentedLog;
 import io.replog.storage.log.UnsupportedFormatException;
 import io.replog.storage.recovery.LogRepair;
 import io.replog.storage.recovery.LogVerifier;
+import io.replog.storage.recovery.StateFile;
 import io.replog.storage.recovery.VerifyReport;
 import java.io.IOException;
 import java.net.NoRouteToHostException;
@@ -278,7 +279,8 @@ class DamageTest {
           OPTIONS,
           (from, upTo) -> {
             throw new NoRouteToHostException("no peer is reachable");
-          });
+          },
+          UUID::randomUUID);
     } catch (NoRouteToHostException nobody) {
       assertThat(contents(damaged)).isEqualTo(before);
       return true;
@@ -288,7 +290,14 @@ class DamageTest {
   }
 
   private void repair(SimDisk damaged) throws IOException {
-    LogRepair.repair(damaged, OPTIONS, this::framesOfThePeer);
+    boolean hasLastFrame = hasLastFrameInPlace(damaged);
+    var repaired = LogRepair.repair(damaged, OPTIONS, this::framesOfThePeer, UUID::randomUUID);
+    assertThat(repaired.hasLostVote()).isEqualTo(!hasLastFrame);
+    if (repaired.hasLostVote()) {
+      NodeState renewed = LogRepair.state(damaged);
+      assertThat(renewed).isEqualTo(state.asNewStore(renewed.store())).isNotEqualTo(state);
+      new StateFile(damaged).write(state);
+    }
     assertThat(outcome(damaged)).isEqualTo(Outcome.WHOLE);
     assertThat(LogVerifier.verify(damaged).damages()).isEmpty();
     boolean sameFiles =
@@ -297,6 +306,15 @@ class DamageTest {
       assertThat(Arrays.equals(damaged.content(path), sound.content(path))).as(path).isTrue();
     }
     repairs++;
+  }
+
+  /** The mark is at the last frame. */
+  private boolean hasLastFrameInPlace(SimDisk damaged) {
+    String path = segments().getLast();
+    byte[] intact = sound.content(path);
+    byte[] found = Arrays.copyOf(damaged.content(path), intact.length);
+    int from = intact.length - source.frames().getLast().size();
+    return Arrays.equals(intact, from, intact.length, found, from, intact.length);
   }
 
   private static Map<String, String> contents(SimDisk disk) {

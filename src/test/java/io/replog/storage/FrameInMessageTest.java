@@ -61,7 +61,7 @@ class FrameInMessageTest {
     disk.damage(SEGMENT, SegmentHeader.BYTES + first.size() + second.size() - 1, 1);
     byte[] damaged = disk.content(SEGMENT).clone();
 
-    assertThatThrownBy(() -> LogRepair.repair(disk, OPTIONS, this::frames))
+    assertThatThrownBy(() -> LogRepair.repair(disk, OPTIONS, this::frames, UUID::randomUUID))
         .hasMessageContaining("entry 2 cannot be repaired");
     assertThat(disk.content(SEGMENT)).isEqualTo(damaged);
   }
@@ -110,7 +110,7 @@ class FrameInMessageTest {
     damaged[damagedAt] ^= 1;
     disk.put(SEGMENT, damaged);
 
-    LogRepair.repair(disk, OPTIONS, this::frames);
+    LogRepair.repair(disk, OPTIONS, this::frames, UUID::randomUUID);
 
     try (DataDirectory directory =
         DataDirectory.open(disk, "secondary-0", UUID::randomUUID, OPTIONS)) {

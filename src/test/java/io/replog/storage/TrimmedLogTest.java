@@ -164,7 +164,8 @@ class TrimmedLogTest {
     assertThatThrownBy(() -> open(damaged)).isInstanceOf(DamagedLogException.class);
     assertThat(LogVerifier.verify(damaged).damages()).isNotEmpty();
     try (DataDirectory peer = open(disk.copy("peer"))) {
-      LogRepair.repair(damaged, OPTIONS, (from, upTo) -> frames(peer, from, upTo));
+      LogRepair.repair(
+          damaged, OPTIONS, (from, upTo) -> frames(peer, from, upTo), UUID::randomUUID);
     }
     try (DataDirectory directory = open(damaged)) {
       assertWhole(directory);
@@ -181,7 +182,9 @@ class TrimmedLogTest {
     try (DataDirectory peer = open(disk.copy("peer"))) {
       assertThat(peer.log().trimBefore(20)).isGreaterThan(start.sequence());
       assertThatThrownBy(
-              () -> LogRepair.repair(damaged, OPTIONS, (from, upTo) -> frames(peer, from, upTo)))
+              () ->
+                  LogRepair.repair(
+                      damaged, OPTIONS, (from, upTo) -> frames(peer, from, upTo), UUID::randomUUID))
           .hasMessageContaining("no other replica has it");
     }
   }

@@ -15,15 +15,14 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.UUID;
 
 /** {@code replog verify DIR --repair-from OTHER}: a repair between two stopped nodes. */
 final class OfflineRepair {
   private OfflineRepair() {}
 
-  /** Repairs the log in {@code data}, and returns the paths of the files that have changed. */
-  static List<String> repair(Path data, Path other) {
+  /** Repairs the log in {@code data}. */
+  static LogRepair.Repaired repair(Path data, Path other) {
     Disk disk = new FileDisk(data);
     Disk source = new FileDisk(other);
     try {
@@ -50,8 +49,8 @@ final class OfflineRepair {
         if (state != null && !cluster.equals(state.clusterId())) {
           throw new CommandFailedException(other + " does not belong to the cluster of " + data);
         }
-        return LogRepair.repair(disk, LogOptions.DEFAULT, new DirectoryRepairSource(source))
-            .files();
+        return LogRepair.repair(
+            disk, LogOptions.DEFAULT, new DirectoryRepairSource(source), UUID::randomUUID);
       }
     } catch (IOException e) {
       throw failed(other, StorageException.of(disk.describe(""), e));

@@ -15,6 +15,7 @@ import io.replog.core.Hash;
 import io.replog.storage.disk.FileDisk;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.recovery.LogRepair.Repaired;
 import io.replog.storage.recovery.LogVerifier;
 import io.replog.storage.recovery.VerifyReport;
 import java.io.PrintWriter;
@@ -36,6 +37,12 @@ import picocli.CommandLine.Parameters;
         "Checks that all running nodes have the same log, or with DIR verifies the data directory"
             + " of a stopped node.")
 public final class VerifyCommand extends ReplogCommand {
+  private static final String LOST_VOTE =
+      "The damage had reached the end of the log, and may have destroyed later entries that this"
+          + " node had acknowledged. So the node has lost its vote until it has caught up with an"
+          + " active master. If too few nodes with a vote remain for a master to lead, use 'replog"
+          + " recover' (docs/operate/recovery.md#a-majority-of-the-disks-is-gone).";
+
   @Parameters(
       index = "0",
       arity = "0..1",
@@ -114,8 +121,10 @@ public final class VerifyCommand extends ReplogCommand {
     if (!Files.isDirectory(data)) {
       throw new CommandFailedException(data + " is not a directory");
     }
-    List<String> repaired =
-        repairSource == null ? List.of() : OfflineRepair.repair(data, repairSource);
+    Repaired repaired =
+        repairSource == null
+            ? new Repaired(List.of(), 0, false)
+            : OfflineRepair.repair(data, repairSource);
     VerifyReport report;
     try {
       report = LogVerifier.verify(new FileDisk(data));
@@ -129,7 +138,10 @@ public final class VerifyCommand extends ReplogCommand {
     for (VerifyReport.Damage damage : report.damages()) {
       err.println("replog: " + damage);
     }
-    repaired.forEach(file -> out.println("repaired " + file));
+    repaired.files().forEach(file -> out.println("repaired " + file));
+    if (repaired.hasLostVote()) {
+      out.println(LOST_VOTE);
+    }
     report.notes().forEach(out::println);
     Hash hash = report.lastHash();
     out.printf(
@@ -153,7 +165,7 @@ public final class VerifyCommand extends ReplogCommand {
     return ExitCodes.FAILED;
   }
 
-  private String json(VerifyReport report, List<String> repaired) {
+  private String json(VerifyReport report, Repaired repaired) {
     Hash hash = report.lastHash();
     Map<String, @Nullable Object> json = new LinkedHashMap<>();
     json.put("whole", report.damages().isEmpty());
@@ -165,7 +177,8 @@ public final class VerifyCommand extends ReplogCommand {
     json.put("damages", report.damages().stream().map(VerifyReport.Damage::toString).toList());
     json.put("notes", report.notes());
     if (repairSource != null) {
-      json.put("repaired", repaired);
+      json.put("repaired", repaired.files());
+      json.put("lostVote", repaired.hasLostVote());
     }
     return JsonText.of(json);
   }

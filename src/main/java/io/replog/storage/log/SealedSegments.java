@@ -119,6 +119,12 @@ public final class SealedSegments {
     return segment == null || unsynced.firsts().contains(segment.first());
   }
 
+  /** Returns the last sequence of the segment with a sequence; -1 unless it is one of these. */
+  public long endOf(long sequence) {
+    SealedSegment segment = segment(sequence);
+    return segment == null ? -1 : segment.last();
+  }
+
   private @Nullable SealedSegment segment(long sequence) {
     SealedSegment segment = reader.view().sealedSegmentOf(sequence);
     return segment == null || unsynced.firsts().contains(segment.first()) ? null : segment;

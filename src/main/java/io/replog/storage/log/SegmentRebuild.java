@@ -29,6 +29,7 @@ public final class SegmentRebuild {
   private final int segmentBytes;
   private final Mark mark;
   private long fetchedFrames;
+  private boolean hasFetchedMarkedFrame;
 
   /**
    * @param segmentBytes maximum size in bytes of a segment whose file was missing
@@ -45,6 +46,11 @@ public final class SegmentRebuild {
   /** Returns the number of frames that came from other replicas. */
   public long fetchedFrames() {
     return fetchedFrames;
+  }
+
+  /** Returns whether the frame at the durable mark came from another replica. */
+  public boolean hasFetchedMarkedFrame() {
+    return hasFetchedMarkedFrame;
   }
 
   /**
@@ -111,6 +117,7 @@ public final class SegmentRebuild {
           throw failed(goal, "another replica has a batch there that extends beyond the gap");
         }
         fetchedFrames++;
+        hasFetchedMarkedFrame |= frame.last().sequence() == mark.durableSequence();
       } else {
         fetched.position(fetched.limit());
         if (frame == null && own != null && (next <= goal || isBehindGap)) {

@@ -32,6 +32,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +50,11 @@ import org.slf4j.LoggerFactory;
  * mark. Only then does it replace the damaged files, one at a time. The state file has its own
  * checksum, so the store keeps its id, its promises and its vote. Without a readable mark, this
  * proof is impossible, and {@link DataDirectory#open} gives the store a new id.
+ *
+ * <p>The proof ends at the mark, but the node may have acknowledged later entries. If the damage
+ * has reached the frame at the mark, and no frame of the node's own directly continues that frame,
+ * the damage may have destroyed such entries too. The store then gets a new id, and so loses its
+ * vote. The repair saves that id first, because the repaired files no longer show the loss.
  *
  * <p>The repair can be interrupted at any point and repeated.
  */
@@ -83,13 +90,15 @@ public final class LogRepair {
    *
    * @param files paths of the files that were replaced, created or deleted
    * @param frames number of frames that came from other replicas
+   * @param hasLostVote whether the store has got a new id
    */
-  public record Repaired(List<String> files, long frames) {}
+  public record Repaired(List<String> files, long frames, boolean hasLostVote) {}
 
   /**
    * Repairs the log of a directory that no node has open. {@link DataDirectory#open} then checks
    * the log again.
    *
+   * @param ids generates a new store id
    * @throws DirectoryInUseException if a node has the directory open
    * @throws DamagedFileException if the state file is damaged: no other replica knows what the node
    *     promised. Also if the log is unreadable above the mark; the files are unchanged
@@ -97,8 +106,8 @@ public final class LogRepair {
    *     belongs to no cluster; the files are unchanged
    * @throws IOException if no replica can be reached, or on a disk error
    */
-  public static Repaired repair(Disk disk, LogOptions options, RepairSource source)
-      throws IOException {
+  public static Repaired repair(
+      Disk disk, LogOptions options, RepairSource source, Supplier<UUID> ids) throws IOException {
     Closeable lock = disk.lock(LogFiles.LOCK, false);
     try {
       NodeState state = new StateFile(disk).read().orElse(null);
@@ -107,7 +116,8 @@ public final class LogRepair {
             disk.describe(""), disk.describe("") + " belongs to no cluster", null);
       }
       Mark mark = MarkFile.read(disk).orElse(null);
-      return new LogRepair(disk, options, source, mark, HashChain.origin(state.clusterId())).run();
+      return new LogRepair(disk, options, source, mark, HashChain.origin(state.clusterId()))
+          .run(state, ids);
     } finally {
       lock.close();
     }
@@ -126,10 +136,13 @@ public final class LogRepair {
     }
   }
 
-  private Repaired run() throws IOException {
+  private Repaired run(NodeState state, Supplier<UUID> ids) throws IOException {
     boolean done = false;
     try {
       followChain();
+      if (mayHaveLostEntries()) {
+        giveUpVote(state, ids.get());
+      }
       done = true;
     } finally {
       if (!done) {
@@ -138,7 +151,22 @@ public final class LogRepair {
         }
       }
     }
-    return new Repaired(install(), rebuild.fetchedFrames());
+    return new Repaired(install(), rebuild.fetchedFrames(), mayHaveLostEntries());
+  }
+
+  /** No frame above the mark is ever fetched, so a longer chain has one of the node's own there. */
+  private boolean mayHaveLostEntries() {
+    return rebuild.hasFetchedMarkedFrame() && chainEnd.sequence() == mark.durableSequence();
+  }
+
+  private void giveUpVote(NodeState state, UUID newStore) throws IOException {
+    new StateFile(disk).write(state.asNewStore(newStore));
+    LOG.warn(
+        "this copy has lost entries: from={} to=unknown store={} newStore={} cause=the damage has"
+            + " reached the end of the log, and no other node can tell what followed",
+        mark.durableSequence() + 1,
+        state.store(),
+        newStore);
   }
 
   /** Follows the hash chain to its end and rebuilds the segments that do not continue it. */

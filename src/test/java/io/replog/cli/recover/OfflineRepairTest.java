@@ -10,6 +10,7 @@ import io.replog.storage.disk.FileDisk;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.SegmentHeader;
+import io.replog.storage.recovery.LogRepair;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -40,14 +41,16 @@ class OfflineRepairTest {
 
   @Test
   void twoCopiesWithDamageInTheSameFileRepairEachOther() throws IOException {
-    flip(data, 5, 12, 20);
+    flip(data, 5, 12, 18);
     flip(other, 1, 4, 6, 19);
     byte[] state = Files.readAllBytes(data.resolve(LogFiles.STATE));
     byte[] damaged = Files.readAllBytes(segment(other));
     assertThat(replog(1, "recover", data))
         .contains("replog verify " + data + " --repair-from OTHER");
 
-    assertThat(repair(0, data, other)).contains("repaired " + segment(data), "The log is intact");
+    assertThat(repair(0, data, other))
+        .contains("repaired " + segment(data), "The log is intact")
+        .doesNotContain("vote");
 
     assertThat(segment(data)).hasBinaryContent(intact);
     assertThat(data.resolve(LogFiles.STATE)).hasBinaryContent(state);
@@ -56,6 +59,20 @@ class OfflineRepairTest {
         .contains("\"whole\":true", "\"repaired\":[\"" + segment(other) + "\"]");
     assertThat(segment(other)).hasBinaryContent(intact);
     assertThat(repair(0, data, other)).doesNotContain("repaired " + root);
+  }
+
+  @Test
+  void damageInTheLastFrameCostsTheVote() throws IOException {
+    flip(data, 20);
+    UUID store = LogRepair.state(new FileDisk(data)).store();
+
+    assertThat(repair(0, data, other)).contains("has lost its vote", "'replog recover'");
+
+    assertThat(segment(data)).hasBinaryContent(intact);
+    assertThat(LogRepair.state(new FileDisk(data)).store()).isNotEqualTo(store);
+    flip(other, 3, 20);
+    assertThat(replog(0, "verify", other, "--repair-from", data, "--output", "json"))
+        .contains("\"lostVote\":true");
   }
 
   @Test

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +42,9 @@ public final class Archive {
   /** How long a read or trim waits for the store. Common proxies give up after 60 s. */
   public static final Duration DEADLINE = Duration.ofSeconds(30);
 
+  /** How long a node uses a floor without asking the store again. */
+  public static final Duration FLOOR_MAX_AGE = Duration.ofSeconds(10);
+
   /** Tells an operator why a node with a read-only archive frees no disk space. */
   public static final String READ_ONLY =
       "replog.archive.read-only is true, so the master uploads, trims and compacts nothing; unless"
@@ -54,7 +58,6 @@ public final class Archive {
 
   private static final Logger LOG = LoggerFactory.getLogger(Archive.class);
   private static final int PACK_BYTES = 8 << 20;
-  private static final Duration FLOOR_MAX_AGE = Duration.ofSeconds(10);
 
   private final Options options;
   private final SegmentedLog local;
@@ -66,6 +69,7 @@ public final class Archive {
   private final AtomicInteger endingArchivers = new AtomicInteger();
   private final AtomicLong newOrigins = new AtomicLong();
   private volatile long floorExpiresNanos = System.nanoTime();
+  private volatile LongSupplier expectedFloor = () -> 0;
   private volatile Status status;
   private volatile Runnable listener = () -> {};
 
@@ -246,6 +250,21 @@ public final class Archive {
     return readers;
   }
 
+  /** Makes every read ask the store for the floor, while the floor is below this sequence. */
+  public void expectFloor(LongSupplier seal) {
+    expectedFloor = seal;
+  }
+
+  /** Returns the first sequence that the packs may serve. */
+  public long floor() {
+    return log().first();
+  }
+
+  /** Returns whether a pack or a tail has an entry. */
+  public boolean has(long sequence) {
+    return log().has(sequence);
+  }
+
   /** Returns the first sequence that the archive or the local log has. */
   public long firstSequence() {
     return Math.min(log().first(), local.firstSequence());
@@ -403,13 +422,16 @@ public final class Archive {
   private ArchivedLog log() {
     EraDirectory directory = directoryForReads();
     ArchivedLog log = open(directory);
-    if (System.nanoTime() - floorExpiresNanos >= 0) {
+    long now = System.nanoTime();
+    if (now - floorExpiresNanos >= 0) {
       if (log.hasNewOrigin()) {
         newOrigins.incrementAndGet();
         log = open(directory);
       }
       log.readFloor();
-      floorExpiresNanos = System.nanoTime() + FLOOR_MAX_AGE.toNanos();
+      floorExpiresNanos = now + FLOOR_MAX_AGE.toNanos();
+    } else if (log.first() < expectedFloor.getAsLong()) {
+      log.readFloor();
     }
     return log;
   }

@@ -170,6 +170,10 @@ public final class ArchivedLog {
     first.accumulateAndGet(Math.max(origin.first(), directory.floor()), Math::max);
   }
 
+  boolean has(long sequence) {
+    return find(sequence).isPresent();
+  }
+
   /** Returns the first sequence at or after {@code from} that no object has. */
   long firstMissing(long from) {
     long next = from;

@@ -245,6 +245,7 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
           ? new NeedsSlowerThread<>(reach.withLongFrames())
           : found(frames, sequence);
     }
+    whole.start().requireCertain(sequence);
     // an erasure moves entries from the packs to kept files, and may have overtaken this read
     return isKept(sequence)
         ? fromKeptFile(sequence)

@@ -32,11 +32,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MessageHistory {
   private final WholeLog whole;
+  private final HistoryStart beginning;
   private final SegmentedLog log;
   private final KeptLog files;
 
   MessageHistory(WholeLog whole, SegmentedLog log, KeptLog files) {
     this.whole = whole;
+    this.beginning = whole.start();
     this.log = log;
     this.files = files;
   }
@@ -60,7 +62,7 @@ public final class MessageHistory {
     if (local.isPresent()) {
       return after(unconfirmed, sequence, new Found<>(local.get().frames()));
     }
-    Archive archive = whole.archive();
+    Archive archive = beginning.archive();
     long wholeFrom;
     try {
       LogRead packed =
@@ -101,11 +103,11 @@ public final class MessageHistory {
     if (fromDisk(kept -> Optional.of(kept.afterRun(from, end))).orElse(from) >= end) {
       return new Found<>(last);
     }
-    long wholeFrom = Math.min(end, wholeFrom());
+    long wholeFrom = Math.min(end, beginning.wholeFrom());
     long hole = from < wholeFrom ? kept(kept -> kept.afterRun(from, wholeFrom), from) : from;
     return hole >= wholeFrom
         ? new Found<>(last)
-        : read(from).then(_ -> whole.unlessArchived(new Hole<Long>(hole, hole + 1)));
+        : read(from).then(_ -> beginning.unlessArchived(new Hole<Long>(hole, hole + 1)));
   }
 
   /**
@@ -114,7 +116,7 @@ public final class MessageHistory {
    * @param wanted the entry that the client has asked for, which any other result names
    */
   public Result<Hash> hashAt(long sequence, long wanted) {
-    Archive archive = whole.archive();
+    Archive archive = beginning.archive();
     Optional<Hash> hash = fromDisk(kept -> kept.hashAt(sequence));
     long wholeFrom;
     try {
@@ -122,7 +124,7 @@ public final class MessageHistory {
       if (hash.isPresent()) {
         return new Found<>(hash.get());
       }
-      wholeFrom = wholeFrom();
+      wholeFrom = beginning.wholeFrom();
     } catch (EntriesLostException gap) {
       wholeFrom = afterCoveredGap(gap, sequence);
     }
@@ -142,7 +144,8 @@ public final class MessageHistory {
 
   /** Returns the first entry that this node serves. */
   public long firstSequence() {
-    long wholeFrom = wholeFrom();
+    long wholeFrom = beginning.wholeFrom();
+    beginning.requireCertain(1);
     return kept(kept -> kept.next(1, wholeFrom), wholeFrom);
   }
 
@@ -167,10 +170,11 @@ public final class MessageHistory {
     if (!isSparse && fromDisk(kept -> kept.runWith(sequence)).isPresent()) {
       return sequence;
     }
-    long wholeFrom = wholeFrom();
+    long wholeFrom = beginning.wholeFrom();
     if (sequence >= wholeFrom) {
       return sequence;
     }
+    beginning.requireCertain(1);
     return isSparse
         ? kept(kept -> kept.startOfLast(wholeFrom - Math.max(0, sequence), wholeFrom), wholeFrom)
         : Math.max(sequence, firstSequence());
@@ -178,15 +182,19 @@ public final class MessageHistory {
 
   /** Returns the place after the entries that are given up. */
   public LogStart start() {
-    return startOf(wholeStart(), files.catalog());
+    LogStart packed = beginning.wholeStart();
+    beginning.requireCertain(1);
+    return startOf(packed, files.catalog());
   }
 
   /** Finds a place before all entries of a time or later, unless one of them is given up. */
   public Result<LogStart> startSince(long millis) {
-    LogStart packed = wholeStart();
-    return isBefore(millis, packed)
-        ? startSince(millis, packed, files.catalog())
-        : new Found<>(packed);
+    LogStart packed = beginning.wholeStart();
+    if (!isBefore(millis, packed)) {
+      return new Found<>(packed);
+    }
+    beginning.requireCertain(1);
+    return startSince(millis, packed, files.catalog());
   }
 
   /** Returns whether an entry before a start may have this time or a later one. Clocks can jump. */
@@ -200,13 +208,15 @@ public final class MessageHistory {
 
   /** Finds the first sequence of a time or later. */
   public Result<Long> firstSince(long millis, boolean isSparse) {
-    Archive archive = whole.archive();
+    Archive archive = beginning.archive();
     Result<Long> inWhole =
         new Found<>(archive == null ? log.firstSince(millis) : archive.firstSince(millis));
-    LogStart packed = whole.isCompacted() ? wholeStart() : LogStart.ORIGIN;
-    return mayBeginBefore(millis, packed)
-        ? kept(kept -> firstSince(millis, isSparse, packed, inWhole, kept), inWhole)
-        : inWhole;
+    LogStart packed = whole.isCompacted() ? beginning.wholeStart() : LogStart.ORIGIN;
+    if (!mayBeginBefore(millis, packed)) {
+      return inWhole;
+    }
+    beginning.requireCertain(1);
+    return kept(kept -> firstSince(millis, isSparse, packed, inWhole, kept), inWhole);
   }
 
   /** Returns where a client continues. An export of release 0.3.0 begins where entry 1 sends it. */
@@ -249,6 +259,7 @@ public final class MessageHistory {
   }
 
   private Result<LogRead.Frames> readKept(long sequence, long wholeFrom) {
+    beginning.requireCertain(sequence);
     return files
         .messages(true, kept -> Optional.of(readKept(sequence, wholeFrom, kept)))
         .orElseGet(() -> whole.missing(sequence, wholeFrom));
@@ -260,7 +271,7 @@ public final class MessageHistory {
       return new Found<>(run.get().frames());
     }
     long next = kept.next(sequence, wholeFrom);
-    return whole.unlessArchived(
+    return beginning.unlessArchived(
         sequence < kept.from()
             ? new GivenUp<>(sequence, notPastKeptEntries(sequence, next))
             : new Hole<>(sequence, next));
@@ -295,7 +306,7 @@ public final class MessageHistory {
   /** Spares a request to the archive. After a failure, the caller's read of all files decides. */
   private <T> Optional<T> fromDisk(Function<KeptMessages, Optional<T>> read) {
     try {
-      return whole.archive() == null ? Optional.empty() : files.messages(false, read);
+      return beginning.archive() == null ? Optional.empty() : files.messages(false, read);
     } catch (KeptFileException notHere) {
       return Optional.empty();
     }
@@ -303,16 +314,5 @@ public final class MessageHistory {
 
   private <T> T kept(Function<KeptMessages, T> read, T withoutCatalog) {
     return files.messages(true, kept -> Optional.of(read.apply(kept))).orElse(withoutCatalog);
-  }
-
-  /** Returns the sequence from which the packs and the segments have every entry. */
-  private long wholeFrom() {
-    Archive archive = whole.archive();
-    return archive == null ? log.firstSequence() : archive.firstSequence();
-  }
-
-  private LogStart wholeStart() {
-    Archive archive = whole.archive();
-    return archive == null ? log.start() : archive.start();
   }
 }

@@ -1,7 +1,6 @@
 package io.replog.history;
 
 import io.replog.archive.Archive;
-import io.replog.archive.ArchiveException;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.storage.kept.Catalog;
@@ -9,7 +8,6 @@ import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.SegmentedLog;
 import java.util.UUID;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,38 +20,32 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #lookup} finds single entries of streams, in any order.
  *   <li>{@link #messages} reads the log in order, as frames with their hash chain.
  *   <li>{@link #files} hands out whole kept files.
+ *   <li>{@link #start} knows where the history begins.
  * </ul>
  *
- * <p>Thread-safe. No method of this class blocks, but those of these three parts do.
+ * <p>Thread-safe. No method of this class blocks, but those of these parts do.
  */
 public final class WholeLog {
   private final SegmentedLog log;
   private final KeptLog kept;
-  private final Supplier<@Nullable Archive> archive;
-  private final BooleanSupplier clusterHasArchive;
+  private final HistoryStart start;
   private final Supplier<@Nullable UUID> cluster;
 
   /**
-   * @param archive returns null while this node has none
-   * @param clusterHasArchive true also if only this node lacks the setting
    * @param cluster returns the id of the cluster, or null if it is not known
    */
   public WholeLog(
-      SegmentedLog log,
-      KeptLog kept,
-      Supplier<@Nullable Archive> archive,
-      BooleanSupplier clusterHasArchive,
-      Supplier<@Nullable UUID> cluster) {
+      SegmentedLog log, KeptLog kept, HistoryStart start, Supplier<@Nullable UUID> cluster) {
     this.log = log;
     this.kept = kept;
-    this.archive = archive;
-    this.clusterHasArchive = clusterHasArchive;
+    this.start = start;
     this.cluster = cluster;
   }
 
   /** Returns the log in these sources alone. What they lack counts as given up. */
   public static WholeLog of(SegmentedLog log, KeptLog kept, @Nullable Archive archive) {
-    return new WholeLog(log, kept, () -> archive, () -> false, () -> null);
+    return new WholeLog(
+        log, kept, HistoryStart.certain(log, kept, () -> archive, () -> false), () -> null);
   }
 
   /** Returns a lookup for one read, which follows the steps of compaction. */
@@ -68,6 +60,10 @@ public final class WholeLog {
 
   public MessageHistory messages() {
     return new MessageHistory(this, log, kept);
+  }
+
+  public HistoryStart start() {
+    return start;
   }
 
   public KeptFiles files() {
@@ -107,7 +103,7 @@ public final class WholeLog {
 
   /** Returns the result for an entry before the first one that this node serves. */
   public <T> Result<T> missing(long sequence, long first) {
-    return unlessArchived(new Result.GivenUp<>(sequence, first));
+    return start.unlessArchived(new Result.GivenUp<>(sequence, first));
   }
 
   SegmentedLog log() {
@@ -121,16 +117,6 @@ public final class WholeLog {
   }
 
   @Nullable Archive archive() {
-    return archive.get();
-  }
-
-  /** A node that lacks the archive of its cluster cannot know that an entry is gone. */
-  <T> Result<T> unlessArchived(Result<T> gone) {
-    return archive() == null && clusterHasArchive.getAsBoolean()
-        ? new Result.Unavailable<>(
-            new ArchiveException(
-                "this node's log begins with entry %d, and it lacks replog.archive.url to read earlier entries from the cluster's archive"
-                    .formatted(log.firstSequence())))
-        : gone;
+    return start.archive();
   }
 }

@@ -14,6 +14,7 @@ import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.evidence.Equivocation;
+import io.replog.history.HistoryStart;
 import io.replog.history.WholeLog;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.CompactionApi;
@@ -369,7 +370,10 @@ final class FakeNode implements Node, AutoCloseable {
   @Override
   public WholeLog wholeLog() {
     return new WholeLog(
-        log(), kept(), this::archive, () -> archiveNote.hasArchive(), () -> CLUSTER);
+        log(),
+        kept(),
+        HistoryStart.certain(log(), kept(), this::archive, () -> archiveNote.hasArchive()),
+        () -> CLUSTER);
   }
 
   @Override

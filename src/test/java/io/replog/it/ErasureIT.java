@@ -9,12 +9,17 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -131,6 +136,103 @@ class ErasureIT {
     assertThat(succeed("import", export, "--renumber", "--url=" + copy.url()))
         .doesNotContain("Warning");
     assertLiveStreams(copy.api());
+  }
+
+  /** Readers keep the caches of every role warm, and a follower holds each node's window. */
+  @Test
+  void noNodeServesErasedDataOnceTheCommandHasEnded() throws Exception {
+    cluster =
+        TestCluster.with(processes)
+            .jvm(ReplogProcess.TWO_PROCESSORS)
+            .masters(2)
+            .secondaries(1)
+            .setting("REPLOG_ARCHIVE_URL", processes.newDirectory("archive").toUri().toString())
+            .setting("REPLOG_ARCHIVE_INTERVAL", "200ms")
+            .setting("REPLOG_COMPACTION_ENABLED", "true")
+            .make()
+            .start();
+    NodeApi api = cluster.active().api();
+    long before = api.append("live-head").sequence();
+    List<EventStream> followers = new ArrayList<>();
+    for (TestNode node : cluster.nodes()) {
+      followers.add(EventStream.open(node.api(), "/messages?sparse=true&from=" + before));
+      assertThat(followers.getLast().next().data()).contains("live-head");
+    }
+    api.send("PUT", "/v1/stream/dead-name", "text/plain", "dead-body".getBytes(ISO_8859_1))
+        .expect(201);
+    long last = api.append("live-tail").sequence();
+    cluster.awaitWhole();
+    for (TestNode node : cluster.nodes()) {
+      assertThat(servedWords(node, before, last)).contains("dead-name", "dead-body");
+    }
+    api.delete("/v1/stream/dead-name").expect(204);
+
+    AtomicBoolean hasEnded = new AtomicBoolean();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<Set<String>>> afterwards = new ArrayList<>();
+      for (TestNode node : cluster.nodes()) {
+        afterwards.add(
+            threads.submit(
+                () -> {
+                  while (!hasEnded.get()) {
+                    node.api().poll("/messages/" + (before + 1));
+                    Thread.sleep(50);
+                  }
+                  return servedWords(node, before, last);
+                }));
+      }
+      try {
+        succeed("erase", "--give-up-history", "--url=" + cluster.active().url());
+      } finally {
+        hasEnded.set(true);
+      }
+      for (Future<Set<String>> words : afterwards) {
+        assertThat(words.get()).containsExactly("live-head", "live-tail");
+      }
+    }
+    for (TestNode node : cluster.nodes()) {
+      Path export = Files.createDirectories(processes.newDirectory("export")).resolve(node.id());
+      succeed("export", "--file", export.toString(), "--url=" + node.url());
+      Set<String> words = new TreeSet<>();
+      search(Files.readAllBytes(export), words);
+      assertThat(words).containsExactly("live-head", "live-tail");
+    }
+    for (EventStream follower : followers) {
+      follower.close();
+    }
+  }
+
+  /** Asks every route that can show the entries from {@code first} to {@code last}. */
+  private static Set<String> servedWords(TestNode node, long first, long last) throws Exception {
+    List<String> paths =
+        new ArrayList<>(
+            List.of(
+                "/messages?sparse=true&show=all&from=1",
+                "/v1/streams",
+                "/v1/stream/dead-name",
+                "/kept",
+                "/cluster"));
+    for (long sequence = first; sequence <= last; sequence++) {
+      paths.addAll(
+          List.of(
+              "/messages/" + sequence, "/frames?from=" + sequence, "/messages?from=" + sequence));
+    }
+    Set<String> words = new TreeSet<>();
+    for (String path : paths) {
+      Answer answer = node.api().poll(path);
+      if (answer.status() == 200) {
+        search(answer.body().getBytes(ISO_8859_1), words);
+      }
+    }
+    try (EventStream tail =
+        EventStream.open(node.api(), "/messages?sparse=true&from=" + (first + 1))) {
+      for (String data = "";
+          !data.contains("live-tail");
+          search(data.getBytes(ISO_8859_1), words)) {
+        data = tail.next().data();
+      }
+    }
+    return words;
   }
 
   private static void assertLiveStreams(NodeApi api) {

@@ -2,18 +2,28 @@ package io.replog.sim;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.archive.Archive;
+import io.replog.archive.ArchiveException;
 import io.replog.archive.Gap;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequests;
+import io.replog.history.MessageHistory;
+import io.replog.history.Reach;
+import io.replog.history.Result;
+import io.replog.history.WholeLog;
 import io.replog.node.api.CompactionApi.ErasureProgress;
 import java.time.Duration;
 import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Erases in an archive from before compaction, which begins with a live stream and a message. */
 @Tag("slow")
@@ -72,6 +82,81 @@ class ErasureOfPacksTest {
     run.trim(Long.parseLong(obstacle.replaceFirst(".*--before ([0-9]+).*", "$1")));
     assertThat(erase().waitsFor()).isNull();
     assertThat(archivedWords()).containsOnly(LIVE);
+  }
+
+  @Test
+  void aStandbyServesNoPackOnceTheFloorHasRisen() {
+    switchOn();
+    MessageHistory history = run.standby().node().wholeLog().messages();
+    assertThat(history.read(1)).isInstanceOf(Result.Found.class);
+    run.active().node().erase(true, _ -> {});
+
+    assertThat(run.clock.until(Duration.ofMinutes(2), () -> run.archived().first() > 1)).isTrue();
+
+    assertThat(history.read(1)).isInstanceOf(Result.Hole.class);
+    run.clock.run(Archive.FLOOR_MAX_AGE);
+    assertThat(progress().erasedBefore())
+        .as("while an earlier release may cache the floor")
+        .isZero();
+    run.clock.run(Duration.ofSeconds(10));
+    assertThat(progress().erasedBefore()).isPositive();
+  }
+
+  /** The standby is cut off before compaction begins, before the seal, or right after it. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void aStandbyThatMissesAnErasureCallsNoKeptEntryGivenUp(int stepsSeen) {
+    SimNode standby;
+    if (stepsSeen == 0) {
+      standby = run.standby();
+      run.cluster.partition(List.of(standby));
+      SimNode master = run.active();
+      master.setCompacts(true);
+      master.kill();
+      master.start();
+      run.clock.run(Duration.ofSeconds(10));
+    } else {
+      switchOn();
+      standby = run.standby();
+    }
+    if (stepsSeen == 2) {
+      run.isSilent = true; // no step ends
+      long before = run.active().committed();
+      run.active().node().erase(true, _ -> {});
+      assertThat(run.clock.until(Duration.ofSeconds(20), () -> standby.committed() > before + 1))
+          .isTrue();
+    }
+    run.cluster.partition(List.of(standby));
+    run.isSilent = false;
+    if (stepsSeen < 2) {
+      run.active().node().erase(true, _ -> {});
+    }
+    assertThat(run.clock.until(Duration.ofMinutes(12), () -> progress().erasedBefore() > 0))
+        .isTrue();
+
+    long firstAppend = standby.node().streams().row("s").tail().first();
+    WholeLog log = standby.node().wholeLog();
+    MessageHistory history = log.messages();
+    for (ThrowingCallable read :
+        List.<ThrowingCallable>of(
+            () -> history.read(5),
+            () -> history.readMessages(5, null, true, Long.MAX_VALUE),
+            () -> history.hashAt(5, 6),
+            () -> history.withoutHole(5, 50),
+            () -> history.startOfLast(5, true),
+            () -> history.startSince(0),
+            history::firstSequence,
+            history::start,
+            () -> log.lookup(Reach.LONG_ARCHIVE).payloadAt(firstAppend))) {
+      assertThatThrownBy(read)
+          .isInstanceOf(ArchiveException.class)
+          .hasMessageContaining("caught up");
+    }
+
+    run.cluster.network().mend();
+    run.clock.run(Duration.ofSeconds(20));
+    assertThat(history.read(5)).isInstanceOf(Result.Found.class);
+    assertThat(log.lookup(Reach.LONG_ARCHIVE).payloadAt(firstAppend)).isNotNull();
   }
 
   private void switchOn() {

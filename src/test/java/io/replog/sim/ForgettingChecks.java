@@ -10,8 +10,10 @@ import io.replog.archive.ArchivedLog;
 import io.replog.archive.MemoryStore;
 import io.replog.archive.ObjectStore;
 import io.replog.archive.Restore;
+import io.replog.core.DamagedFrameException;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
+import io.replog.core.FrameCodec;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Page;
@@ -26,8 +28,10 @@ import io.replog.history.WholeLog;
 import io.replog.sim.ForgettingModel.Plain;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.SimDisk;
+import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.LogOptions;
+import io.replog.storage.log.LogRead;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -78,6 +82,35 @@ record ForgettingChecks(ForgettingModel model, MemoryStore store, SplittableRand
   void search(SimNode node, Predicate<String> isErased) {
     for (SimDisk disk : List.of(node.disk(), node.disk().afterPowerFailure())) {
       disk.paths().forEach(path -> search(node.id() + "/" + path, disk.content(path), isErased));
+    }
+  }
+
+  /** Searches what a node's readers get before its segments, through the node's own caches. */
+  void searchReads(SimNode node, Predicate<String> isErased) {
+    MessageHistory history = node.node().wholeLog().messages();
+    long end = node.node().log().firstSequence();
+    try {
+      for (long next = 1; next < end; ) {
+        switch (history.read(next)) {
+          case Result.Found<LogRead.Frames>(LogRead.Frames frames) -> {
+            for (Frame frame : FrameCodec.decodeAll(frames.bytes().duplicate())) {
+              if (frame.last().sequence() >= next) {
+                frame
+                    .entries()
+                    .forEach(entry -> search("a read of " + node.id(), entry.payload(), isErased));
+              }
+            }
+            next = frames.lastSequence() + 1;
+          }
+          case Result.Hole<?> hole -> next = hole.next();
+          case Result.GivenUp<?> gone -> next = gone.first();
+          case Result.Unavailable<?> _, Result.NeedsSlowerThread<?> _ -> next = end;
+        }
+      }
+    } catch (ArchiveException | KeptFileException unavailable) {
+      // a reader gets an error, and no entry
+    } catch (DamagedFrameException e) {
+      throw new Violation("F1", node.id() + " serves a damaged frame", e);
     }
   }
 

@@ -412,6 +412,9 @@ final class ForgettingRun implements SimNode.Watcher {
       }
     }
     sealedNanos.put(keep.sequence(), clock.nowNanos());
+    if (keep.erasure().compacted() > erasure.compacted()) {
+      searchReads(_ -> false); // fills the caches
+    }
     long seal = keep.erasure().erased();
     if (seal > erasure.erased()) {
       met.add(
@@ -422,12 +425,21 @@ final class ForgettingRun implements SimNode.Watcher {
       Predicate<String> isErased =
           word -> !allowed.contains(word) && sentNanos.get(word) < sealedNanos.get(seal);
       cluster.nodes().forEach(node -> checks.search(node, isErased));
+      searchReads(isErased);
       store.objects.forEach((key, bytes) -> checks.search(key, bytes, isErased));
       if (hasArchive) {
         checks.checkRestore();
       }
     }
     erasure = keep.erasure();
+  }
+
+  private void searchReads(Predicate<String> isErased) {
+    for (SimNode node : cluster.nodes()) {
+      if (node.up()) {
+        node.read(() -> checks.searchReads(node, isErased));
+      }
+    }
   }
 
   private String keyOf(String ending) {

@@ -7,6 +7,7 @@ import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
 import io.replog.core.ReadConcern;
 import io.replog.history.EntryReader;
+import io.replog.history.HistoryStart;
 import io.replog.http.follow.EventWindow.Chunk;
 import io.replog.http.follow.EventWindow.Event;
 import io.replog.http.follow.EventWindow.Position;
@@ -43,6 +44,7 @@ final class SharedTail {
   private record Feed(EventWindow window, EntryReader reader, long generation) {}
 
   private final Node node;
+  private final HistoryStart start;
   private final ReadConcern concern;
   private final Executor readers;
 
@@ -64,6 +66,7 @@ final class SharedTail {
 
   SharedTail(Node node, ReadConcern concern, Executor readers) {
     this.node = node;
+    this.start = node.wholeLog().start();
     this.concern = concern;
     this.readers = readers;
   }
@@ -175,10 +178,17 @@ final class SharedTail {
     return reader.needsLongRead() || from.generation() != node.log().generation() ? null : events;
   }
 
-  /** The log can be truncated before {@link #update} learns of it. */
-  private @Nullable EventWindow validWindow() {
+  /**
+   * Returns null unless the window is valid for the next entry. The log can be truncated before
+   * {@link #update} learns of it, and an erasure can remove entries that the window still has.
+   */
+  private @Nullable EventWindow windowAfter(Position sent) {
     Feed now = feed;
-    return now != null && now.generation() == node.log().generation() ? now.window() : null;
+    return now != null
+            && now.generation() == node.log().generation()
+            && start.mayServeFromCache(sent.sequence() + 1)
+        ? now.window()
+        : null;
   }
 
   /** The registration of one stream. No method reads the disk. */
@@ -193,7 +203,7 @@ final class SharedTail {
     /** Changes from the disk to the window, if it continues the position. */
     boolean tryJoin(Position sent) {
       synchronized (SharedTail.this) {
-        EventWindow window = validWindow();
+        EventWindow window = windowAfter(sent);
         return window != null && window.continues(sent) && onDisk.remove(this);
       }
     }
@@ -208,7 +218,7 @@ final class SharedTail {
         if (isClosed) {
           return null;
         }
-        EventWindow window = validWindow();
+        EventWindow window = windowAfter(sent);
         Chunk chunk = window == null ? null : window.read(sent, maxEvents, maxBytes);
         if (chunk == null) {
           onDisk.add(this);

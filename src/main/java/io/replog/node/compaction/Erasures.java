@@ -8,6 +8,7 @@ import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.Erasure;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.CompactionApi.EraseResult;
+import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.retention.Obstacle;
@@ -54,6 +55,11 @@ final class Erasures {
   private final ArrayDeque<Request> requests = new ArrayDeque<>();
   private @Nullable String undeleted;
   private long nextSealNanos;
+
+  /** The seal whose objects the archive has deleted last. */
+  private long floorSeal;
+
+  private long floorsExpireNanos;
 
   Erasures(
       MasterContext context,
@@ -208,9 +214,29 @@ final class Erasures {
     if (ofDisks != null) {
       return ofDisks.text();
     }
-    return context.history().archiveLifecycle().isUploading()
-        ? context.history().archiveLifecycle().erase(now, retention.steps().goals().messagesFrom())
-        : null;
+    ArchiveLifecycle archive = context.history().archiveLifecycle();
+    if (!archive.isUploading()) {
+      return null;
+    }
+    String ofArchive = archive.erase(now, retention.steps().goals().messagesFrom());
+    return ofArchive == null && now.needsDeletions()
+        ? awaitCachedFloors(now.compacted())
+        : ofArchive;
+  }
+
+  /**
+   * A node of release 0.9.0 or earlier serves cached packs until it reads the archive's floor
+   * again. The master cannot tell a standby's release, so it waits beside any other node.
+   */
+  private @Nullable String awaitCachedFloors(long seal) {
+    long nanos = context.loop().nanoTime();
+    if (floorSeal != seal) {
+      floorSeal = seal;
+      floorsExpireNanos = nanos + Archive.FLOOR_MAX_AGE.plusSeconds(1).toNanos();
+    }
+    return nanos - floorsExpireNanos >= 0 || holders.others().isEmpty()
+        ? null
+        : "the other nodes still drop the archive's objects from their caches";
   }
 
   private String waitsFor(Erasure now, @Nullable String heldBy) {

@@ -103,6 +103,9 @@ final class DiskEraser {
     }
     CatalogEntry entry = history.catalogEntries().saved();
     Erasure erasure = CatalogEntry.erasureIn(era, entry);
+    if (inventory.isSwept()) {
+      history.catalogEntries().seals().onCatalogServed(erasure);
+    }
     long first = localLog.log().firstSequence();
     long seal = first >= erasure.compacted() ? erasure.compacted() : erasure.erased();
     boolean isDue = seal > (seal > erasure.erased() ? erasedBefore : purgedBefore);

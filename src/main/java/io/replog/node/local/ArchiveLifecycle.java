@@ -62,6 +62,9 @@ public final class ArchiveLifecycle {
   /** See {@code Node.requireArchive}. */
   public void require(@Nullable Archive configured) {
     note.require();
+    if (configured != null) {
+      configured.expectFloor(catalogEntries.seals()::compacted);
+    }
     archive = configured;
     kept.setRemote(configured == null ? null : configured.keptFiles());
   }

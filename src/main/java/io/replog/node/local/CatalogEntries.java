@@ -1,8 +1,10 @@
 package io.replog.node.local;
 
+import io.replog.core.Era;
 import io.replog.core.Frame;
 import io.replog.core.NodeState;
 import io.replog.core.stream.CatalogEntry;
+import io.replog.history.KnownSeals;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptFileException;
@@ -20,17 +22,28 @@ public final class CatalogEntries {
   private static final Logger LOG = LoggerFactory.getLogger(CatalogEntries.class);
 
   private final DataDirectory directory;
+  private final KnownSeals seals;
   private @Nullable CatalogEntry applied;
   private @Nullable CatalogEntry saved;
 
   public CatalogEntries(DataDirectory directory) {
     this.directory = directory;
+    this.seals =
+        new KnownSeals(
+            () -> Era.of(Math.max(directory.state().logEpoch(), directory.log().lastEpoch())));
     try {
       saved = directory.kept().directory().readCurrent();
     } catch (KeptFileException e) {
       LOG.warn("replaying the whole log to find the catalog reason={}", e.getMessage());
     }
-    applied = saved;
+    if (saved != null) {
+      apply(saved);
+    }
+  }
+
+  /** From any thread. */
+  public KnownSeals seals() {
+    return seals;
   }
 
   /** Returns the newest committed entry that this node knows. */
@@ -70,8 +83,13 @@ public final class CatalogEntries {
   void onApplied(Frame frame) {
     CatalogEntry entry = CatalogEntry.of(frame, directory.state().clusterId());
     if (entry != null && entry.isNewerThan(applied)) {
-      applied = entry;
+      apply(entry);
     }
+  }
+
+  private void apply(CatalogEntry entry) {
+    applied = entry;
+    seals.onApplied(entry);
   }
 
   /** Returns how far this node may trim its log: to the boundary that its readers know. */

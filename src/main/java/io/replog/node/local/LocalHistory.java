@@ -2,6 +2,7 @@ package io.replog.node.local;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveNote;
+import io.replog.history.HistoryStart;
 import io.replog.history.WholeLog;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.kept.Catalog;
@@ -34,8 +35,13 @@ public final class LocalHistory {
         new WholeLog(
             localLog.log(),
             kept,
-            archiveLifecycle::archive,
-            archiveLifecycle.note()::hasArchive,
+            new HistoryStart(
+                localLog.log(),
+                kept,
+                archiveLifecycle::archive,
+                archiveLifecycle.note()::hasArchive,
+                () -> localLog.streams().appliedSequence(),
+                catalogEntries.seals()),
             () -> directory.state().clusterId());
   }
 

@@ -72,6 +72,9 @@ and dead machines, nor the pods that a rollout replaces. Kubernetes allows one c
 {{- end -}}
 {{- $masters := set (include "replog.selectorLabels" . | fromYaml) "app.kubernetes.io/component" "master" -}}
 {{- with $actions -}}
-{{- dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" (first .) "nodeTaintsPolicy" "Honor" "matchLabelKeys" (list "pod-template-hash") "labelSelector" (dict "matchLabels" $masters) | toJson -}}
+{{- $spread := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" (first .) "nodeTaintsPolicy" "Honor" "matchLabelKeys" (list "pod-template-hash") "labelSelector" (dict "matchLabels" $masters) -}}
+{{- /* Without minDomains, a single eligible machine would get all masters, and keep them. */ -}}
+{{- if eq (first .) "DoNotSchedule" }}{{ $_ := set $spread "minDomains" 2 }}{{ end -}}
+{{- toJson $spread -}}
 {{- end -}}
 {{- end -}}

@@ -218,6 +218,9 @@ class ChartScalingTest {
                 .formatted(key, action));
     assertThat(spread(objects))
         .containsExactly(key + " " + action, "kubernetes.io/hostname " + added);
+    assertThat(
+            Chart.one(objects, "Deployment", "replog-master").toString().contains("minDomains=2"))
+        .isEqualTo(added.equals("DoNotSchedule"));
   }
 
   @Test

@@ -10,12 +10,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the dangers in how Kubernetes runs a cluster, for {@code replog status}. */
 final class MachineWarning {
   private MachineWarning() {}
+
+  static Stream<String> all(ClusterView view) {
+    return Stream.of(ofMaster(view), of(view), ofAllMasters(view)).flatMap(Optional::stream);
+  }
 
   /** Returns the master's own warning, such as that its disk is the last copy and ephemeral. */
   static Optional<String> ofMaster(ClusterView view) {
@@ -36,7 +43,7 @@ final class MachineWarning {
     view.nodes().stream()
         .filter(node -> Boolean.TRUE.equals(node.voting()))
         .forEach(node -> copies.add(node.node()));
-    Map<?, ?> machines = discovery(view).get("machines") instanceof Map<?, ?> all ? all : Map.of();
+    Map<?, ?> machines = machines(view);
     Map<String, List<String>> byMachine = new TreeMap<>();
     for (String node : copies) {
       if (machines.get(node) instanceof String machine) {
@@ -54,6 +61,27 @@ final class MachineWarning {
                         held.getValue().size(),
                         quorum.copies(),
                         String.join(", ", held.getValue())));
+  }
+
+  /** Returns a warning if there are standbys, and all share the active master's machine. */
+  static Optional<String> ofAllMasters(ClusterView view) {
+    Set<String> masters = new TreeSet<>();
+    Optional.ofNullable(view.node())
+        .filter(_ -> !"SECONDARY".equals(view.role()))
+        .ifPresent(masters::add);
+    view.masters().forEach(master -> masters.add(master.node()));
+    Map<?, ?> machines = machines(view);
+    List<?> used = masters.stream().map(machines::get).distinct().toList();
+    return masters.size() > 1 && used.size() == 1 && used.getFirst() instanceof String machine
+        ? Optional.of(
+            ("Warning: all masters run on the machine %s (%s), so no standby can take over if it"
+                    + " fails. Once another machine is free, delete a standby's pod.")
+                .formatted(machine, String.join(", ", masters)))
+        : Optional.empty();
+  }
+
+  private static Map<?, ?> machines(ClusterView view) {
+    return discovery(view).get("machines") instanceof Map<?, ?> all ? all : Map.of();
   }
 
   private static Map<?, ?> discovery(ClusterView view) {

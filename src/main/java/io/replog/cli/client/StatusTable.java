@@ -147,7 +147,7 @@ final class StatusTable {
       leading = leading(now == null ? view : now, otherMasters(client, view));
     }
     printSplitBrain(leading, out);
-    Stream.concat(MachineWarning.ofMaster(best).stream(), MachineWarning.of(best).stream())
+    MachineWarning.all(best)
         .forEach(warning -> out.println(TerminalWriter.escapeLine(out, warning)));
     printAtRisk(best.atRisk(), out);
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);

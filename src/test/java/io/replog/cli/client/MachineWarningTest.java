@@ -18,11 +18,26 @@ class MachineWarningTest {
     assertThat(MachineWarning.of(view("null"))).isEmpty();
   }
 
-  private static ClusterView view(String discovery) {
-    var nodes =
-        Stream.of("a", "b")
-            .map(id -> new ClusterView.NodeView(id, null, null, null, true, null, 0L, 0L, 0L))
-            .toList();
+  @Test
+  void warnsIfAllMastersShareAMachine() {
+    String shared = "{'machines':{'m':'x','n':'x','o':'y','a':'y','b':'z'}}";
+    assertThat(MachineWarning.all(view(shared, "n")))
+        .singleElement()
+        .asString()
+        .contains("all masters run on the machine x (m, n)");
+    assertThat(MachineWarning.all(view(shared, "n", "o"))).isEmpty();
+    assertThat(MachineWarning.all(view(shared, "n", "unplaced"))).isEmpty();
+    assertThat(MachineWarning.all(view(shared))).isEmpty();
+    assertThat(MachineWarning.all(view("{}", "n"))).isEmpty();
+  }
+
+  private static List<ClusterView.NodeView> nodes(String... ids) {
+    return Stream.of(ids)
+        .map(id -> new ClusterView.NodeView(id, null, null, null, true, null, 0L, 0L, 0L))
+        .toList();
+  }
+
+  private static ClusterView view(String discovery, String... standbys) {
     return new ClusterView(
         null,
         "m",
@@ -36,8 +51,8 @@ class MachineWarningTest {
         0L,
         new ClusterView.Active("m", null),
         new ClusterView.Quorum(3L, 2L, 3L),
-        nodes,
-        List.of(),
+        nodes("a", "b"),
+        nodes(standbys),
         List.of(),
         ("{'discovery':" + discovery + "}").replace('\'', '"'));
   }

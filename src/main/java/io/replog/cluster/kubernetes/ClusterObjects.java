@@ -12,6 +12,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The pods, the Events and the published authorities of the cluster. Each call blocks for at most a
@@ -39,18 +41,30 @@ public final class ClusterObjects {
    */
   public record Event(boolean isWarning, String reason, String message) {}
 
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterObjects.class);
+
   private final KubernetesApi api;
   private final NodeSettings.Kubernetes settings;
+  private boolean hasWarnedOfEndpoints;
 
   public ClusterObjects(NodeSettings.Kubernetes settings) {
     this.api = new KubernetesApi(settings, KubernetesApi.LIMIT);
     this.settings = settings;
   }
 
-  /** Returns the pods that a Service selects. */
+  /** Returns the pods that a Service selects. A Service without pods has Endpoints too. */
   public List<Pod> pods(String service) throws IOException {
     List<Pod> pods = new ArrayList<>();
-    for (JsonElement endpoints : array(found(api.endpoints(service)), "items")) {
+    JsonArray objects = array(found(api.endpoints(service)), "items");
+    if (objects.isEmpty() && !hasWarnedOfEndpoints) {
+      hasWarnedOfEndpoints = true;
+      LOG.warn(
+          "a Service has no Endpoints object service={} why=the Service is missing, or the"
+              + " cluster's Endpoints controller is off. Without these objects, the masters get no"
+              + " role label and no deletion cost, and silent pods stay in the Services",
+          service);
+    }
+    for (JsonElement endpoints : objects) {
       for (JsonElement subset : array(endpoints, "subsets")) {
         addPods(array(subset, "addresses"), true, pods);
         addPods(array(subset, "notReadyAddresses"), false, pods);

@@ -43,6 +43,7 @@ public final class ApiServerStub implements AutoCloseable {
   private final List<Watch> watches = new CopyOnWriteArrayList<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private volatile Behaviour behaviour = Behaviour.WELL;
+  private volatile boolean hasEndpoints = true;
   private @Nullable HttpServer server;
   private JsonObject statefulSet = new JsonObject();
   private List<String> addresses = List.of();
@@ -135,6 +136,10 @@ public final class ApiServerStub implements AutoCloseable {
     for (Watch watch : watches) {
       sendEvent(watch, event);
     }
+  }
+
+  void turnEndpointsControllerOff() {
+    hasEndpoints = false;
   }
 
   /** Adds a pod to the Service {@code clients}. */
@@ -274,7 +279,7 @@ public final class ApiServerStub implements AutoCloseable {
             case "fieldSelector=metadata.name=clients-read" -> endpointsOf(readers);
             default -> endpoints();
           });
-      send(exchange, 200, list("EndpointsList", items));
+      send(exchange, 200, list("EndpointsList", hasEndpoints ? items : new JsonArray()));
     } else if (path.endsWith("/events")) {
       send(exchange, 201, new JsonObject());
     } else if (path.endsWith("/status")) {

@@ -2,13 +2,19 @@ package io.replog.cluster.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.gson.JsonObject;
 import io.replog.config.NodeSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class ClusterObjectsTest {
   @AutoClose private final ApiServerStub stub = new ApiServerStub();
@@ -51,6 +57,29 @@ class ClusterObjectsTest {
     assertThat(stub.configMap("record").get("metadata").toString()).contains("Prune=false");
     assertThat(stub.configMap("record").get("data")).isEqualTo(data);
     assertThat(stub.requests()).filteredOn(request -> request.startsWith("PUT")).hasSize(1);
+  }
+
+  @Test
+  void missingEndpointsGetOneWarningAndAServiceWithoutPodsNone() throws IOException {
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    Logger logger = (Logger) LoggerFactory.getLogger(ClusterObjects.class);
+    logger.setLevel(Level.WARN);
+    logger.addAppender(log);
+    try {
+      assertThat(objects.pods("clients")).isEmpty();
+      assertThat(log.list).isEmpty();
+
+      stub.turnEndpointsControllerOff();
+      for (String service : List.of("clients", "sec", "clients")) {
+        assertThat(objects.pods(service)).isEmpty();
+      }
+
+      assertThat(log.list).singleElement().asString().contains("Endpoints controller is off");
+    } finally {
+      logger.detachAppender(log);
+      logger.setLevel(null);
+    }
   }
 
   @Test

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the packaged jar like a user does. */
 @Tag("quick")
@@ -26,6 +29,23 @@ class JarIT {
 
     assertThat(new String(replog.getInputStream().readAllBytes(), UTF_8))
         .matches("replog \\d+\\.\\d+\\.\\d+\\S*\\R");
+    assertThat(replog.waitFor()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "help, Usage: replog [",
+    "help --help, Usage: replog [",
+    "help append, Usage: replog append",
+    "help master, Usage: replog master",
+    "help stream read, Usage: replog stream read"
+  })
+  void helpIsAlsoAWord(String words, String usage) throws IOException, InterruptedException {
+    ProcessBuilder command = new ProcessBuilder(java.toString(), "-jar", jar.toString());
+    command.command().addAll(List.of(words.split(" ", -1)));
+    Process replog = command.start();
+
+    assertThat(new String(replog.getInputStream().readAllBytes(), UTF_8)).startsWith(usage);
     assertThat(replog.waitFor()).isZero();
   }
 

@@ -57,6 +57,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -224,7 +225,8 @@ public final class Commands {
    * @param top the picocli command object of {@code replog} itself
    * @param runner starts the node for the commands {@code master} and {@code secondary}
    */
-  public static int execute(Object top, NodeRunner runner, String... arguments) {
+  public static int execute(Object top, NodeRunner runner, String... typed) {
+    String[] arguments = withHelpAsOption(typed);
     OutputStream err = new FileOutputStream(FileDescriptor.err);
     if (runsNodes(List.of(arguments))) {
       err = nonBlocking(err);
@@ -256,6 +258,16 @@ public final class Commands {
       buffer.awaitEmpty();
     }
     return checked.hasFailed() ? ExitCodes.FAILED : code;
+  }
+
+  /** Turns {@code help stream append} into {@code stream append --help}. */
+  private static String[] withHelpAsOption(String... arguments) {
+    if (arguments.length == 0 || !arguments[0].equals("help")) {
+      return arguments;
+    }
+    Stream<String> command =
+        Stream.of(arguments).dropWhile("help"::equals).takeWhile(word -> !word.startsWith("-"));
+    return Stream.concat(command, Stream.of("--help")).toArray(String[]::new);
   }
 
   private static boolean runsNodes(List<String> arguments) {

@@ -155,7 +155,7 @@ final class LogFollower {
       }
       if (event.isComment() && event.data().equals("no master")) {
         lacksMaster = true;
-        throw ActiveNode.unavailable(node.url() + " has no master");
+        throw ActiveNode.unavailable(node.url() + " is behind, or has no master");
       }
       if (lacksMaster && (!event.isComment() || event.data().isEmpty())) { // or a plain heartbeat
         lacksMaster = false;

@@ -13,8 +13,8 @@ public interface TailListener {
   boolean onEntry(LogRecord entry);
 
   /**
-   * The connection to the node was lost, or the node has no master. The client calls this method
-   * once and then reconnects until it succeeds.
+   * The connection to the node was lost, or the node is behind or has no master. The client calls
+   * this method once and then reconnects until it succeeds.
    */
   void onDisconnected(ClientException reason);
 

@@ -92,6 +92,8 @@ class ClientTest {
           list of things|-|list of things
           status quo|-|status quo
           w 2|-|w 2
+          W=1 Msg1|1|Msg1
+          W=Majority Msg2|majority|Msg2
           """)
   void parsesMessages(String line, String w, String text) {
     assertThat(ClientLine.parse(line)).isEqualTo(new ClientLine.AppendMessage(w, text));

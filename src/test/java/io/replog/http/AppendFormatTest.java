@@ -43,6 +43,31 @@ class AppendFormatTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "'{message:first,w:1}'",
+        "'{w:1,msg:a}'",
+        "'{messages:[a]}'\r\n",
+        "'{\"message\":\"a\"}'"
+      })
+  void aFormThatCmdExeHasLeftInQuotesIsRefusedButTheSameTextIsNot(String body) {
+    Answer refusal = post("/messages", FORM, body);
+    assertThat(refusal.status()).isEqualTo(400);
+    assertThat(refusal.body()).contains("single quotes", "cmd.exe");
+
+    assertThat(post("/messages", "text/plain", body).status()).isEqualTo(201);
+    assertThat(messages()).containsExactly(body);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"'", "'{", "'{}'", "'{errormessage:a}'", "'{message:a} and more", "'message:a'"})
+  void otherQuotedFormsAreMessages(String body) {
+    assertThat(post("/messages", FORM, body).status()).isEqualTo(201);
+    assertThat(messages()).containsExactly(body);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
         "text/plain",
         "text/plain; charset=utf-8",
         "Text/Plain",

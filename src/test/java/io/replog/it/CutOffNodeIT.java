@@ -148,7 +148,7 @@ class CutOffNodeIT {
   private static void assertMovesOn(ReplogProcess tail, TestNode left, String message) {
     awaitPrinted(tail, message);
     assertThat(tail.output())
-        .containsOnlyOnce("replog: " + left.url() + " has no master; reconnecting")
+        .containsOnlyOnce("replog: " + left.url() + " is behind, or has no master; reconnecting")
         .containsOnlyOnce(message);
     tail.kill();
   }

@@ -42,14 +42,14 @@ public sealed interface ClientLine {
   record Invalid(String why) implements ClientLine {}
 
   /**
-   * Parses a line. Every line that is not exactly a command is a message. Text after {@code w=} and
-   * a space is always a message.
+   * Parses a line. Every line that is not exactly a command is a message. Text after {@code w=} or
+   * {@code W=} and a space is always a message.
    */
   static ClientLine parse(String line) {
     if (line.isBlank()) {
       return new Empty();
     }
-    if (line.startsWith("w=")) {
+    if (line.startsWith("w=") || line.startsWith("W=")) {
       return message(line);
     }
     Matcher list = Forms.LIST.matcher(line);

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,8 @@ public final class AppendBodyReader {
 
   private static final List<String> MEMBERS =
       Stream.concat(Stream.of("message", "msg", "messages", "key"), OPTIONS.stream()).toList();
+  private static final Pattern MESSAGE_FIELD =
+      Pattern.compile("[{,]\\s*+\"?(?:message|msg|messages)\"?\\s*+:");
   private static final String ALLOWED_CONCERN =
       "must be a whole number from 1 to %d, \"majority\", \"all\" or \"certified\""
           .formatted(WriteConcern.MAX_COPIES);
@@ -111,8 +114,10 @@ public final class AppendBodyReader {
           throw ProblemException.invalid("one of message, msg and messages is required");
         }
       }
-      case OBJECT_OR_TEXT ->
-          readBody(bytes, beginsWithBrace(bytes) ? AppendFormat.OBJECT : AppendFormat.TEXT);
+      case OBJECT_OR_TEXT -> {
+        rejectQuotedObject(bytes);
+        readBody(bytes, beginsWithBrace(bytes) ? AppendFormat.OBJECT : AppendFormat.TEXT);
+      }
       case TEXT, CLOUD_EVENT -> {
         RequestBody.requireUtf8(bytes);
         payloads.add(StrictJsonReader.limited(bytes));
@@ -120,6 +125,20 @@ public final class AppendBodyReader {
       case LINES -> readLines(bytes, false);
       case BASE64_LINES -> readLines(bytes, true);
       case ARRAY -> StrictJsonReader.elements(bytes, this::addToBatch);
+    }
+  }
+
+  /** cmd.exe passes the single quotes of a curl line on, and removes the double quotes. */
+  private static void rejectQuotedObject(byte[] bytes) {
+    if (bytes.length < 2 || bytes[0] != '\'' || bytes[1] != '{') {
+      return;
+    }
+    String body = new String(bytes, UTF_8).stripTrailing();
+    if (body.endsWith("}'") && MESSAGE_FIELD.matcher(body).find()) {
+      throw ProblemException.invalid(
+          "the body is wrapped in single quotes, which cmd.exe does not remove; there, write -d"
+              + " \"{\\\"message\\\":\\\"text\\\"}\". To store this text as it is, send it with"
+              + " Content-Type: text/plain");
     }
   }
 

@@ -122,7 +122,10 @@ public final class IsolationWatch {
       boolean hasNewMaster = active != null && !active.equals(asked); // it gets its chance first
       if (!isCutOff && !hasNewMaster && loop.nanoTime() - since >= unhealthy.toNanos()) {
         isCutOff = true;
-        LOG.info("letting go of clients node={} reason={}", node.id(), doubt);
+        LOG.info(
+            "letting go of clients node={} reason={} why=this node is behind, or has no master",
+            node.id(),
+            doubt);
       }
       checkSoon();
     }

@@ -70,6 +70,7 @@ public final class Archive {
   private final AtomicLong newOrigins = new AtomicLong();
   private volatile long floorExpiresNanos = System.nanoTime();
   private volatile LongSupplier expectedFloor = () -> 0;
+  private volatile LongSupplier lowestFloor = () -> 0;
   private volatile Status status;
   private volatile Runnable listener = () -> {};
 
@@ -250,9 +251,13 @@ public final class Archive {
     return readers;
   }
 
-  /** Makes every read ask the store for the floor, while the floor is below this sequence. */
-  public void expectFloor(LongSupplier seal) {
-    expectedFloor = seal;
+  /**
+   * @param expected while the floor is below this sequence, every read asks the store for it
+   * @param lowest readers get no earlier entry, whatever floor the store has
+   */
+  public void boundFloor(LongSupplier expected, LongSupplier lowest) {
+    expectedFloor = expected;
+    lowestFloor = lowest;
   }
 
   /** Returns the first sequence that the packs may serve. */
@@ -340,8 +345,7 @@ public final class Archive {
    *     passes gaps
    */
   public List<Packed> framesBefore(long sequence, int bytes, boolean passesGaps) {
-    ArchivedLog log = log();
-    log.readFloor();
+    ArchivedLog log = new ArchivedLog(directoryForReads()); // with the store's own floor
     List<Packed> found = new ArrayList<>();
     long first = log.first();
     long left = bytes;
@@ -433,6 +437,7 @@ public final class Archive {
     } else if (log.first() < expectedFloor.getAsLong()) {
       log.readFloor();
     }
+    log.raiseFirst(lowestFloor.getAsLong());
     return log;
   }
 

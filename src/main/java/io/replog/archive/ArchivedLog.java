@@ -167,7 +167,11 @@ public final class ArchivedLog {
   }
 
   void readFloor() {
-    first.accumulateAndGet(Math.max(origin.first(), directory.floor()), Math::max);
+    raiseFirst(Math.max(origin.first(), directory.floor()));
+  }
+
+  void raiseFirst(long sequence) {
+    first.accumulateAndGet(sequence, Math::max);
   }
 
   boolean has(long sequence) {

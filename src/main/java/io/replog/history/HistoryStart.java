@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>An old floor would serve erased entries from a cache. So a node that knows of the final
  *       catalog reads the floor anew for each read, until the floor has reached the seal.
+ *   <li>No erasure reaches an archive that the cluster has left, whose URL a node may still have.
+ *       So the seal of a complete erasure is the lowest floor of every archive.
  *   <li>An old catalog would call kept entries given up. So {@link #requireCertain} fails while the
  *       floor may be the seal of an erasure whose final catalog this node lacks.
  * </ul>
@@ -65,6 +67,13 @@ public final class HistoryStart {
         log, kept, archive, clusterHasArchive, () -> Long.MAX_VALUE, new KnownSeals(() -> 0));
   }
 
+  /** Makes an archive obey the seals that this node knows. */
+  public void bound(Archive archive) {
+    archive.boundFloor(
+        seals::compacted,
+        () -> clusterHasArchive.getAsBoolean() ? seals.erased() : seals.compacted());
+  }
+
   /**
    * Returns whether a cache may serve an entry that it has taken from the segments. Each node trims
    * its segments before it reports an erasure. Does not block.
@@ -73,12 +82,9 @@ public final class HistoryStart {
     return sequence >= log.firstSequence();
   }
 
-  /**
-   * Returns the archive whose packs this node reads, or null. No erasure reaches an archive that
-   * the cluster has ended, although this node may still have its URL. Does not block.
-   */
+  /** Returns null while this node has no archive. Does not block. */
   @Nullable Archive archive() {
-    return clusterHasArchive.getAsBoolean() || seals.compacted() == 0 ? configured.get() : null;
+    return configured.get();
   }
 
   /** Returns the sequence from which the packs and the segments have every entry. */

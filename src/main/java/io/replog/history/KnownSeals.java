@@ -15,7 +15,7 @@ public final class KnownSeals {
   private final LongSupplier eraOfNode;
   private final NavigableSet<Long> withoutCatalog = new TreeSet<>();
   private long era;
-  private long compacted;
+  private Erasure erasure = Erasure.NONE;
 
   public KnownSeals(LongSupplier eraOfNode) {
     this.eraOfNode = eraOfNode;
@@ -27,20 +27,25 @@ public final class KnownSeals {
       era = Era.of(entry.epoch());
       withoutCatalog.clear();
     }
-    compacted = entry.erasure().compacted();
-    if (entry.erasure().needsSteps()) {
-      withoutCatalog.add(entry.erasure().compacting());
+    erasure = entry.erasure();
+    if (erasure.needsSteps()) {
+      withoutCatalog.add(erasure.compacting());
     }
   }
 
   /** Readers now get the catalog of an entry with this state of the erasures. */
-  public synchronized void onCatalogServed(Erasure erasure) {
-    withoutCatalog.headSet(erasure.compacted(), true).clear();
+  public synchronized void onCatalogServed(Erasure served) {
+    withoutCatalog.headSet(served.compacted(), true).clear();
   }
 
   /** Returns the seal to which the master raises the archive's floor, or has raised it; else 0. */
-  public synchronized long compacted() {
-    return era == eraOfNode.getAsLong() ? compacted : 0;
+  synchronized long compacted() {
+    return era == eraOfNode.getAsLong() ? erasure.compacted() : 0;
+  }
+
+  /** Returns the seal of the last complete erasure, or 0. */
+  synchronized long erased() {
+    return era == eraOfNode.getAsLong() ? erasure.erased() : 0;
   }
 
   /** Returns whether readers still lack the final catalog of a seal up to this sequence. */

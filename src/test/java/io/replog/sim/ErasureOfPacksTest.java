@@ -102,6 +102,36 @@ class ErasureOfPacksTest {
     assertThat(progress().erasedBefore()).isPositive();
   }
 
+  @Test
+  void aNodeWithTheUrlOfAnEndedArchiveServesNoErasedPack() {
+    var delete = new StreamRequest("s", StreamRequests.DELETE, null, null);
+    run.active().node().streams().write(delete, _ -> {}, Runnable::run, () -> {}, Runnable::run);
+    run.load(5);
+    SimNode master = run.active();
+    SimNode standby = run.standby();
+    SimNode secondary = run.cluster.secondaries().getFirst();
+    run.urls.put(secondary, "memory:/orders");
+    run.urls.put(master, ArchivingCluster.NONE);
+    master.setCompacts(true);
+    List.of(standby, master, secondary).forEach(SimNode::kill);
+    List.of(master, secondary).forEach(SimNode::start);
+    assertThat(run.active()).isSameAs(master);
+    standby.start();
+    run.clock.run(Duration.ofSeconds(15));
+    assertThat(standby.node().wholeLog().messages().read(2)).isInstanceOf(Result.Found.class);
+
+    assertThat(erase().waitsFor()).isNull();
+
+    assertThat(secondary.node().wholeLog().messages().read(2)).isInstanceOf(Result.GivenUp.class);
+    run.clock.run(Duration.ofSeconds(2));
+    run.cluster.nodes().forEach(SimNode::kill);
+    for (SimNode node : List.of(standby, secondary)) {
+      node.start();
+      run.clock.run(Duration.ofSeconds(1));
+      assertThat(node.node().wholeLog().messages().read(2)).isInstanceOf(Result.GivenUp.class);
+    }
+  }
+
   /** The standby is cut off before compaction begins, before the seal, or right after it. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})

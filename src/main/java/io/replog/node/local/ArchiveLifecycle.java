@@ -12,6 +12,7 @@ import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.Erasure;
 import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRow;
+import io.replog.history.HistoryStart;
 import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.storage.kept.Catalog;
@@ -37,6 +38,7 @@ public final class ArchiveLifecycle {
   private final CatalogEntries catalogEntries;
   private final NodeLoop loop;
   private final ArchiveNote note;
+  private final HistoryStart start;
   private final BeginningSearch search;
   private volatile @Nullable Archive archive;
   private @Nullable Archiver archiver;
@@ -56,6 +58,14 @@ public final class ArchiveLifecycle {
     this.catalogEntries = catalogEntries;
     this.loop = loop;
     this.note = note;
+    this.start =
+        new HistoryStart(
+            localLog.log(),
+            kept,
+            this::archive,
+            note::hasArchive,
+            () -> localLog.streams().appliedSequence(),
+            catalogEntries.seals());
     this.search = new BeginningSearch(localLog, kept, loop);
   }
 
@@ -63,7 +73,7 @@ public final class ArchiveLifecycle {
   public void require(@Nullable Archive configured) {
     note.require();
     if (configured != null) {
-      configured.expectFloor(catalogEntries.seals()::compacted);
+      start.bound(configured);
     }
     archive = configured;
     kept.setRemote(configured == null ? null : configured.keptFiles());
@@ -71,6 +81,10 @@ public final class ArchiveLifecycle {
 
   @Nullable Archive archive() {
     return archive;
+  }
+
+  HistoryStart start() {
+    return start;
   }
 
   ArchiveNote note() {

@@ -2,7 +2,6 @@ package io.replog.node.local;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveNote;
-import io.replog.history.HistoryStart;
 import io.replog.history.WholeLog;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.kept.Catalog;
@@ -33,16 +32,7 @@ public final class LocalHistory {
             localLog, kept, catalogEntries, loop, new ArchiveNote(directory.disk()));
     this.wholeLog =
         new WholeLog(
-            localLog.log(),
-            kept,
-            new HistoryStart(
-                localLog.log(),
-                kept,
-                archiveLifecycle::archive,
-                archiveLifecycle.note()::hasArchive,
-                () -> localLog.streams().appliedSequence(),
-                catalogEntries.seals()),
-            () -> directory.state().clusterId());
+            localLog.log(), kept, archiveLifecycle.start(), () -> directory.state().clusterId());
   }
 
   /** Returns the segments and the history as one log, for reads. From any thread. */

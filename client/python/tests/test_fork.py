@@ -78,6 +78,17 @@ class Fork(Test):
         client = replog.AsyncClient(URL, token=TOKEN)
         self.fork_beside_calls(client, asyncio.run, lambda: asyncio.run(client.aclose()))
 
+    def test_a_child_has_an_id_of_its_own(self):
+        relay = self.relay(Exchange.forward)
+        client = self.client(relay.url)
+        self.fill(self.name)
+        client.append(self.name, 1)
+        for value in 2, 3:
+            self.join(self.fork(client.append, self.name, value))
+        client.append(self.name, 4)
+        ids = [request.headers["Producer-Id"] for request in relay.requests]
+        self.assertEqual((self.values(), len(set(ids)), ids[0]), ([1, 2, 3, 4], 3, ids[3]))
+
     def test_a_child_does_not_wait_for_the_calls_of_its_parent(self):
         relay = self.relay(lambda request: request.stay_silent() if "/stuck" in request.path else request.forward())
         client = self.client(relay.url)

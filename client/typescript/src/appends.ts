@@ -3,7 +3,8 @@ import type { Call, Cluster } from "./cluster.js";
 import { OutcomeUnknownError, ReplogError, StreamClosedError, hasStatus, isRefusal, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import type { Answer } from "./outcomes.js";
-import { offsetOf, pathOf, poll, randomId } from "./pages.js";
+import { offsetOf, pathOf, poll } from "./pages.js";
+import { Producer } from "./producer.js";
 import { Queue } from "./queue.js";
 import { type Content, idOfKey } from "./values.js";
 
@@ -18,29 +19,21 @@ export interface AppendOptions extends CallOptions {
   contentType?: string;
 }
 
-interface Producer {
-  id: string;
-  epoch: number;
-  /** That of the next append. */
-  number: number;
-}
-
 interface Stored {
   offset: string;
   isDuplicate: boolean;
 }
 
-const MAX_IDLE_PRODUCERS = 1000;
 const MAX_ID_BYTES = 200;
 
 export class Appends {
   readonly #cluster: Cluster;
-  /** A failure begins a new epoch. So no number ever has two bodies, and the stream refuses a failed append that arrives after the next one. */
-  readonly #producers = new Map<string, Producer>();
+  readonly #producer: Producer;
   readonly #queues = new Map<string, Queue>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+    this.#producer = new Producer(cluster.patienceMs);
   }
 
   /** Runs a write after the earlier ones of its stream have ended. The write gets the rules for its requests. */
@@ -74,36 +67,25 @@ export class Appends {
 
   async #send(name: string, { body, type }: Content, { at, keyId, create }: { at?: string; keyId?: string; create?: boolean }, call: Call): Promise<Stored> {
     const path = `/v1/stream/${pathOf(name)}`;
-    const known = keyId ? undefined : this.#producers.get(name);
-    const id = known?.id ?? keyId ?? randomId();
-    let { epoch, number } = known ?? { epoch: 0, number: 0 };
-    let stored: Stored | undefined;
-    try {
-      for (let isInDoubt = false; !stored; call = { ...call, turn: call.turn && { ...call.turn, outage: undefined } }) {
-        const headers = { "Content-Type": type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}` };
-        try {
-          stored = await this.#cluster.send("POST", path, { ...call, headers, body, isInDoubt }, storedOf);
-        } catch (error) {
-          isInDoubt = error instanceof OutcomeUnknownError;
-          if (create && isRefusal(error, 404)) {
-            create = false;
-            await this.#createIfAbsent(path, { ...call, headers: { "Content-Type": type }, turn: undefined, isWrite: false, isInDoubt });
-          } else if (isInDoubt || number === 0 || error instanceof StreamClosedError || !isRefusal(error, 400, 409)) {
-            throw error;
-          }
-          if (number > 0) [epoch, number] = [epoch + 1, 0]; // the stream is new, or may have forgotten the number; any other refusal comes again
+    let numbers = keyId ? { id: keyId, epoch: 0, number: 0 } : this.#producer.take(name);
+    for (let isInDoubt = false; ; call = { ...call, turn: call.turn && { ...call.turn, outage: undefined } }) {
+      const { id, epoch, number } = numbers;
+      const headers = { "Content-Type": type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}` };
+      try {
+        const stored = await this.#cluster.send("POST", path, { ...call, headers, body, isInDoubt }, storedOf);
+        if (!keyId) this.#producer.noteStored(name, numbers);
+        return stored;
+      } catch (error) {
+        isInDoubt = error instanceof OutcomeUnknownError;
+        if (create && isRefusal(error, 404)) {
+          create = false;
+          await this.#createIfAbsent(path, { ...call, headers: { "Content-Type": type }, turn: undefined, isWrite: false, isInDoubt });
+        } else if (isInDoubt || number === 0 || error instanceof StreamClosedError || !isRefusal(error, 400, 409)) {
+          throw error;
         }
+        if (number > 0) numbers = this.#producer.beginEpoch(); // the stream is new, or may have forgotten the number; any other refusal comes again
       }
-      return stored;
-    } finally {
-      if (!keyId) this.#remember(name, stored ? { id, epoch, number: number + 1 } : { id, epoch: epoch + 1, number: 0 });
     }
-  }
-
-  #remember(name: string, producer: Producer): void {
-    this.#producers.delete(name); // so that it becomes the newest
-    this.#producers.set(name, producer);
-    if (this.#producers.size > MAX_IDLE_PRODUCERS) this.#producers.delete(this.#producers.keys().next().value ?? "");
   }
 
   async #createIfAbsent(path: string, call: Call): Promise<void> {

@@ -66,9 +66,9 @@ const LONGEST_PAUSE_AFTER_MISHAP_MS = 10_000;
 export class Cluster {
   readonly warn: (text: string, cause?: unknown) => void;
   readonly tokens: Tokens;
+  readonly patienceMs: number;
   /** In the order in which the next call tries them. */
   #urls: string[];
-  readonly #patienceMs: number;
   readonly #fetch: NonNullable<ClientOptions["fetch"]>;
   readonly #lanes = { reads: new Queue(REQUESTS_IN_A_LANE), writes: new Queue(REQUESTS_IN_A_LANE), messages: new Queue(REQUESTS_IN_A_LANE) };
   readonly #resends = new Resends();
@@ -80,7 +80,7 @@ export class Cluster {
     this.warn = warnOf(options);
     this.#urls = urlsOf(options, this.warn);
     this.tokens = new Tokens(tokenOf(options));
-    this.#patienceMs = options.patienceMs ?? 120_000;
+    this.patienceMs = options.patienceMs ?? 120_000;
     const { fetch: send = (url, init) => fetch(url, init) } = options;
     this.#fetch = (url, init) => send(url, init); // a browser's fetch refuses to be called as a method
   }
@@ -91,7 +91,7 @@ export class Cluster {
 
   /** Returns what `parse` makes of the first response with a status of 2xx. */
   async send<T>(method: string, path: string, call: Call, parse: (answer: Answer) => T): Promise<T> {
-    const request = { ...call, method, path, parse, patienceMs: call.patienceMs ?? this.#patienceMs, began: Infinity, mishaps: 0 };
+    const request = { ...call, method, path, parse, patienceMs: call.patienceMs ?? this.patienceMs, began: Infinity, mishaps: 0 };
     try {
       inherit(request, call.turn?.outage);
       return await this.#repeat(request);
@@ -127,7 +127,7 @@ export class Cluster {
       if (result.wasSent || result.isUntrusted || !cause?.status) cause = result.error; // a refusal says more than another node's absence
       // A runtime reads its authorities once, so only a restart helps. Even a follower or a worker ends.
       const since = (untrustedSince[node] = result.isUntrusted ? Math.min(untrustedSince[node] ?? now, now) : Infinity);
-      if (request.patienceMs === Infinity && now - since >= Math.max(this.#patienceMs, 1000)) throw result.error;
+      if (request.patienceMs === Infinity && now - since >= Math.max(this.patienceMs, 1000)) throw result.error;
       ready[node] = now + (result.retryAfterMs ?? 0);
       node = nextNode(node, ready, now);
       const resume = Math.max(ready[node] ?? 0, now + Math.min(10 * 2 ** failures++, 500));

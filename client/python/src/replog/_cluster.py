@@ -90,8 +90,8 @@ class Cluster:
     def __init__(self, transport: Transport, urls: list[str], token: Token | None, patience: float) -> None:
         self.transport = transport
         self.runtime = transport.runtime
+        self.patience = patience
         self._urls = urls  # in the order in which the next call tries them
-        self._patience = patience
         self._token_source = token if callable(token) else None
         self._token = None if token is None or callable(token) else checked_token(token)
         self._has_reached_node = False
@@ -126,7 +126,7 @@ class Cluster:
     async def queue(self, request: Request, name: Hashable, width: int) -> AsyncIterator[None]:
         """Waits until fewer than `width` earlier requests with this name run."""
         gate, arrival = self.transport.gate(name, width), time.monotonic()
-        patience = max(self._patience, _LEAST_PATIENCE_IN_QUEUE)
+        patience = max(self.patience, _LEAST_PATIENCE_IN_QUEUE)
         with self.transport.alarm() as alarm, gate.place(alarm) as must_wait:
             while must_wait:
                 self._check_time(request)
@@ -162,7 +162,7 @@ class Cluster:
             request.failing_since = math.inf
 
     async def _repeat(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
-        patience = self._patience if request.patience is None else request.patience
+        patience = self.patience if request.patience is None else request.patience
         urls = self._urls
         ready = [0.0] * len(urls)  # when each node's Retry-After ends
         node, failures, has_renewed = 0, 0, False
@@ -252,7 +252,7 @@ class Cluster:
         if token := self._token or await self._new_token(request):
             headers["Authorization"] = f"Bearer {token}"
         self._check_time(request)
-        if request.doubt and request.doubt.seconds() >= self._patience:  # a token or a lane has taken the time
+        if request.doubt and request.doubt.seconds() >= self.patience:  # a token or a lane has taken the time
             raise named(UnavailableError, "the patience has ended", request.stream)
         stopwatch = Stopwatch()
         result = await self._exchange(url, request, headers, parse)

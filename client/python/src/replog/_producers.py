@@ -1,37 +1,99 @@
 """Numbers the appends, so that a stream recognizes a repeated one."""
 
 import threading
+import time
 import uuid
+from collections import OrderedDict
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from itertools import count
 from urllib.parse import quote
 
-from ._errors import ReplogError, named
+from ._errors import OutcomeUnknownError, ReplogError, named
 
 Key = str | int | uuid.UUID
 
 _MAX_IDLE = 1000
 _MAX_ID_BYTES = 200
 
+# The mark in an id lets the master forget the producer after ten idle minutes.
+_MARK = "replog:"
+_SURELY_REMEMBERED_SECONDS = 300
+
+
+@dataclass
+class Producer:
+    """An id's place in one stream."""
+
+    id: str
+    epoch: int = 0
+    number: int = 0  # of the next append
+    stored_at: float = 0  # the wall clock's time of the last append
+    doubter: int | None = None  # the thread whose failed append may still arrive
+
 
 class Producers:
-    """The id, the epoch and the next number of a producer for each recent stream.
+    """The producers of one client in one process. All streams share a few ids, because each id takes memory there.
 
-    An append takes its producer out, and after a failure puts it back with a new epoch. So no number ever has two
-    bodies, and the stream refuses a failed append that arrives after the next one.
+    An id serves one call on a stream at a time. After a failure, and in a stream that the client does not remember, it
+    begins an epoch above all its earlier ones. So no number ever has two bodies, and the stream refuses a failed append
+    that arrives after the id's next one.
     """
 
     def __init__(self) -> None:
         self._lock = threading.RLock()
-        self._idle: dict[str, tuple[str, int, int]] = {}
+        self._ids: list[str] = []
+        self._epochs = count()
+        # the keys are a stream's name and an id
+        self._busy: set[tuple[str, str]] = set()
+        self._idle: OrderedDict[tuple[str, str], Producer] = OrderedDict()
 
-    def take(self, name: str) -> tuple[str, int, int]:
+    @contextmanager
+    def lend(self, name: str, patience: float) -> Iterator[Producer]:
+        """Yields the producer for one append, which counts as stored unless the block raises."""
+        is_marked = patience <= _SURELY_REMEMBERED_SECONDS
         with self._lock:
-            return self._idle.pop(name, None) or (str(uuid.uuid4()), 0, 0)
+            id_ = self._free_id(name) or self._new_id(is_marked)
+            self._busy.add((name, id_))
+            producer = self._idle.pop((name, id_), None) or Producer(id_)
+        # A stream that has forgotten the producer refuses a number above 0. After a lost response, that refusal would
+        # leave the outcome unknown.
+        if producer.number == 0 or (is_marked and time.time() - producer.stored_at > _SURELY_REMEMBERED_SECONDS):
+            self.begin_epoch(producer)
+        try:
+            yield producer
+        except BaseException as error:  # also a cancellation
+            producer.number = 0
+            if isinstance(error, OutcomeUnknownError) or not isinstance(error, ReplogError):
+                producer.doubter = threading.get_ident()
+            self._put_back(name, producer)
+            raise
+        self._put_back(name, Producer(id_, producer.epoch, producer.number + 1, time.time()))
 
-    def put_back(self, name: str, producer: str, epoch: int, number: int) -> None:
+    def begin_epoch(self, producer: Producer) -> None:
         with self._lock:
-            self._idle[name] = producer, epoch, number
+            producer.epoch, producer.number = next(self._epochs), 0
+
+    def _free_id(self, name: str) -> str | None:
+        """Prefers an id whose last outcome is unknown, above all to this thread, and then the oldest id."""
+
+        def rank(id_: str) -> tuple[bool, bool]:
+            doubter = producer.doubter if (producer := self._idle.get((name, id_))) else None
+            return doubter != threading.get_ident(), doubter is None
+
+        return min((id_ for id_ in self._ids if (name, id_) not in self._busy), key=rank, default=None)
+
+    def _new_id(self, is_marked: bool) -> str:
+        self._ids.append(id_ := (_MARK if is_marked else "") + uuid.uuid4().hex)
+        return id_
+
+    def _put_back(self, name: str, producer: Producer) -> None:
+        with self._lock:
+            self._idle[name, producer.id] = producer
+            self._busy.remove((name, producer.id))
             if len(self._idle) > _MAX_IDLE:
-                del self._idle[next(iter(self._idle))]
+                self._idle.popitem(last=False)
 
 
 def text_of_key(key: Key) -> str:

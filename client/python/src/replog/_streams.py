@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import AsyncIterator, Iterable
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, nullcontext
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -24,7 +24,7 @@ from ._errors import (
 from ._json import Encoder, decode, values_to_json
 from ._outcomes import is_framed
 from ._pages import BEGINNING, JSON, NOW, Page, page_of, path_of, poll
-from ._producers import Key, producer_of_key
+from ._producers import Key, Producer, producer_of_key
 
 
 @dataclass(frozen=True)
@@ -160,31 +160,22 @@ async def _send_once(
     cluster: Cluster, name: str, request: Request, content_type: str, of_key: str | None, creates: bool
 ) -> httpx.Response:
     producers = cluster.transport.producers
-    producer, epoch, number = (of_key, 0, 0) if of_key else producers.take(name)
-    try:
+    with nullcontext(Producer(of_key)) if of_key else producers.lend(name, cluster.patience) as producer:
         while True:
-            numbers = {"Producer-Id": producer, "Producer-Epoch": str(epoch), "Producer-Seq": str(number)}
-            request.headers = {**request.headers, **numbers}
+            numbers = {"Producer-Epoch": str(producer.epoch), "Producer-Seq": str(producer.number)}
+            request.headers = {**request.headers, "Producer-Id": producer.id, **numbers}
             try:
-                response = await cluster.send(request, _with_offset)
-                break
+                return await cluster.send(request, _with_offset)
             except ReplogError as error:
                 if not is_from_node(error.problem) or isinstance(error, StreamClosedError):
                     raise
                 if error.status == 404 and creates:
                     creates = False
                     await _create_if_absent(cluster, name, content_type, request)
-                elif request.is_in_doubt or number == 0 or error.status not in (400, 409):
+                elif request.is_in_doubt or producer.number == 0 or error.status not in (400, 409):
                     raise
-            if number > 0:  # the stream is new, or may have forgotten the number; any other refusal comes again
-                epoch, number = epoch + 1, 0
-    except BaseException:  # also a cancellation
-        if not of_key:
-            producers.put_back(name, producer, epoch + 1, 0)
-        raise
-    if not of_key:
-        producers.put_back(name, producer, epoch, number + 1)
-    return response
+            if producer.number > 0:  # the stream is new, or may have forgotten the number; other refusals come again
+                producers.begin_epoch(producer)
 
 
 async def _is_absent(cluster: Cluster, name: str, end: float) -> bool:

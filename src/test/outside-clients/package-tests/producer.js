@@ -1,0 +1,75 @@
+// A client's one id serves all streams, and each append is still stored once and in order.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { connect, direct, relay, streamOf, valuesOf } from "./support.js";
+
+const MARKED = /^replog:[0-9a-f]{32}$/;
+const UNKNOWN = { name: "OutcomeUnknownError" };
+const idsOf = (requests) => [...new Set(requests.map(({ headers }) => headers["producer-id"]))];
+
+/** Makes a stream forget its producers. */
+async function recreate(name) {
+  await direct.delete(name);
+  await direct.create(name);
+}
+
+/** Makes a client forget its streams. Its relay must answer for the streams "elsewhere". */
+const appendElsewhere = (client) => Promise.all(Array.from({ length: 1000 }, (_, number) => client.append(`elsewhere/${number}`, 1)));
+const answerElsewhere = ({ url }) => (url.includes("/elsewhere/") ? { status: 200, headers: { "stream-next-offset": "1" }, body: "" } : undefined);
+
+test("only a client that gives up within five minutes marks its id, and no key is a marked id", async (t) => {
+  const [name, { url, requests }] = [await streamOf(), await relay(t)];
+  for (const patienceMs of [undefined, 300_000, 300_001]) await connect({ urls: url, patienceMs }).append(name, 1);
+  await connect({ urls: url }).append(name, 1, { key: `replog:${"a".repeat(32)}` });
+  assert.deepEqual(idsOf(requests).map((id) => MARKED.test(id)), [true, true, false, false]);
+});
+
+test("a stream that the client has forgotten gets a higher epoch, also after a failure", async (t) => {
+  const [name, { url, requests }] = [await streamOf(), await relay(t, answerElsewhere)];
+  const client = connect({ urls: url });
+  await client.append(name, 1);
+  await assert.rejects(client.append(name, "refused", { at: "-1" }), { name: "OffsetMismatchError" });
+  await client.append(name, 2);
+  await appendElsewhere(client);
+  await client.append(name, 3);
+  assert.deepEqual([await valuesOf(name), idsOf(requests).length, requests.at(-1).headers["producer-seq"]], [[1, 2, 3], 1, "0"]);
+});
+
+test("a failed append does not arrive after the next one", async (t) => {
+  const [name, { url, requests }] = [await streamOf(), await relay(t, (request, count) => (count === 1 ? "drop" : answerElsewhere(request)))];
+  const client = connect({ urls: url, patienceMs: 0 });
+  await assert.rejects(client.append(name, "late"), UNKNOWN);
+  await appendElsewhere(client);
+  await client.append(name, "next");
+  assert.deepEqual([(await requests[0].forward()).status, await valuesOf(name)], [403, ["next"]]);
+});
+
+test("a forgotten producer goes on with its id", async (t) => {
+  const [name, { url, requests }] = [await streamOf(), await relay(t)];
+  const client = connect({ urls: url });
+  await client.append(name, 1);
+  await recreate(name);
+  for (const value of [2, 3]) await client.append(name, value);
+  assert.deepEqual([await valuesOf(name), idsOf(requests).length], [[2, 3], 1]);
+});
+
+test("after an idle time, it does so also beside a lost response", async (t) => {
+  let now = Date.now();
+  t.mock.method(Date, "now", () => now);
+  const [name, { url }] = [await streamOf(), await relay(t, ({ forward }, count) => (count === 2 ? forward().then(() => "drop") : undefined))];
+  const client = connect({ urls: url });
+  await client.append(name, 1);
+  await recreate(name);
+  now += 600_000;
+  await client.append(name, 2);
+  assert.deepEqual(await valuesOf(name), [2]);
+});
+
+test("a producer that is forgotten between two attempts does not append again", async (t) => {
+  const name = await streamOf();
+  const { url } = await relay(t, ({ forward }, count) => (count === 2 ? forward().then(() => recreate(name)).then(() => "drop") : undefined));
+  const client = connect({ urls: url });
+  await client.append(name, 1);
+  await assert.rejects(client.append(name, 2), UNKNOWN);
+  assert.deepEqual(await valuesOf(name), []);
+});

@@ -350,34 +350,50 @@ public final class NamedStream {
 
   /**
    * Appends as a producer, and returns the offset after the data. Returns null if the stream has
-   * forgotten the producer or its last appends, and certainly lacks the data.
+   * forgotten the producer, and certainly lacks the data.
+   *
+   * @param confirmed the offset after the producer's last append
+   * @throws ProblemException with status 410 if the stream has lost confirmed appends
    */
-  @Nullable String produce(String contentType, byte[] data, String id, long seq)
+  @Nullable String produce(String contentType, byte[] data, String id, long seq, String confirmed)
       throws ClientException {
-    boolean[] isForgotten = {false};
+    String[] expected = {""};
     try {
       return retries.send(
           // a stream that has forgotten the producer refuses every number but 0
           seq == 0 ? Kind.KEYED_WRITE : Kind.REPEATABLE_WRITE,
           node -> {
             HttpResponse<InputStream> head = postAs(node, id, seq, contentType, "", data);
-            isForgotten[0] = seq > 0 && !header(head, "Producer-Expected-Seq").isEmpty();
+            expected[0] = seq == 0 ? "" : header(head, "Producer-Expected-Seq");
             return answer(node, head).page.nextOffset();
           });
     } catch (ProblemException e) {
-      if (isForgotten[0]) {
-        return null;
+      if (expected[0].isEmpty()) {
+        throw e;
       }
-      throw e;
+      requireOffset(confirmed, expected[0].equals("0"));
+      return null;
+    } catch (LostAnswerException e) {
+      // the stream may have stored the data before it forgot the producer, but not if it ends there
+      if (!expected[0].equals("0") || !endsAt(confirmed, e)) {
+        throw e;
+      }
+      return null;
     }
   }
 
+  /** Returns whether a producer gives a batch up within this time. */
+  boolean givesUpWithin(Duration time) {
+    return retries.givesUpWithin(time);
+  }
+
   /**
-   * Checks that the stream still has what a producer has written.
+   * Checks that no restore has taken what a producer has written.
    *
+   * @param isForgotten false if the stream remembers an earlier number of the producer
    * @throws ProblemException with status 410 if the stream no longer has this offset
    */
-  void requireOffset(String confirmed) throws ClientException {
+  private void requireOffset(String confirmed, boolean isForgotten) throws ClientException {
     try {
       pageAt(confirmed);
     } catch (ProblemException e) {
@@ -385,8 +401,23 @@ public final class NamedStream {
       if (gone.status() != 410) {
         throw e;
       }
-      String title = "The stream has lost confirmed appends of this producer";
-      throw new ProblemException(new Problem(410, gone.name(), title, gone.detail(), gone.facts()));
+      // with resumeOffset, the stream is past the offset, and a cap, a cut or retention has taken
+      // it
+      if (!isForgotten || !gone.facts().containsKey("resumeOffset")) {
+        String title = "The stream has lost confirmed appends of this producer";
+        throw new ProblemException(
+            new Problem(410, gone.name(), title, gone.detail(), gone.facts()));
+      }
+    }
+  }
+
+  /** Returns false if no node tells, and adds that failure to the append's. */
+  private boolean endsAt(String offset, ClientException ofAppend) {
+    try {
+      return metadata().endOffset().equals(offset);
+    } catch (ClientException e) {
+      ofAppend.addSuppressed(e);
+      return false;
     }
   }
 

@@ -110,6 +110,11 @@ final class Retries {
     return failover == null && client.limits().attempts() == 1;
   }
 
+  /** Returns whether every call ends its repetitions within this time. */
+  boolean givesUpWithin(Duration time) {
+    return outages == null && keyPatience().compareTo(time) <= 0;
+  }
+
   MasterWatch watch(Transport node, boolean mayRenew) {
     return new MasterWatch(client, urls, node, mayRenew && !isSingleAttempt(), keyPatience());
   }

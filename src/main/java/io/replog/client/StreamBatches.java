@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntFunction;
@@ -14,6 +15,14 @@ import java.util.function.IntFunction;
 /** Appends the batches of a {@link Producer} to a stream, as a producer of the protocol. */
 final class StreamBatches implements Producer.Target<byte[], String> {
   private static final int MAX_APPEND_BYTES = 8 << 20;
+
+  /**
+   * The master may forget a producer after ten idle minutes if its id is this mark and 32
+   * hexadecimal digits.
+   */
+  private static final String MARK = "replog:";
+
+  private static final Duration MAX_MARKED_PATIENCE = Duration.ofMinutes(5);
 
   private final NamedStream stream;
   private final String contentType;
@@ -49,14 +58,11 @@ final class StreamBatches implements Producer.Target<byte[], String> {
   @Override
   public IntFunction<String> append(List<byte[]> items, String key) throws ClientException {
     byte[] body = join(items);
-    String offset = seq == 0 ? null : stream.produce(contentType, body, producerId, seq);
+    String offset = seq == 0 ? null : stream.produce(contentType, body, producerId, seq, confirmed);
     if (offset == null) { // the stream does not know this producer yet, or has forgotten it
-      if (seq > 0) {
-        stream.requireOffset(confirmed); // a restore makes it forget the producer's data too
-      }
-      producerId = key;
+      producerId = stream.givesUpWithin(MAX_MARKED_PATIENCE) ? MARK + key.replace("-", "") : key;
       seq = 0;
-      offset = stream.produce(contentType, body, producerId, seq);
+      offset = stream.produce(contentType, body, producerId, seq, confirmed);
     }
     seq++;
     String end = Objects.requireNonNull(offset);

@@ -140,6 +140,7 @@ class ProducerTest {
     node.answers(200, JSON, "[]", end); // the stream still has the confirmed offset
     node.answers(200, JSON, "{}", end).answers(504, PROBLEM, "{}");
     node.answers(409, PROBLEM, "{}", forgotten);
+    node.answers(200, JSON, "[]", Map.of("Stream-Next-Offset", "2")); // the stream has grown
     var producer = client.stream("s").producer("a/b");
     for (int i = 0; i < 2; i++) {
       assertThat(producer.send(new byte[1]).get()).isEqualTo("1");
@@ -149,7 +150,7 @@ class ProducerTest {
     assertThatThrownBy(producer::close).isInstanceOf(LostAnswerException.class);
     assertThat(node.requests())
         .map(request -> request.header("Producer-seq"))
-        .containsExactly("0", "1", "", "0", "1", "1");
+        .containsExactly("0", "1", "", "0", "1", "1", "");
   }
 
   @Test
@@ -204,6 +205,72 @@ class ProducerTest {
 
     assertThatThrownBy(producer::close).hasMessageContaining("lost confirmed appends");
     assertThat(node.requests().getLast().line()).isEqualTo("GET /v1/stream/s?offset=7");
+  }
+
+  @Test
+  void aForgottenProducerGoesOnIfACapHasTakenItsOffset() throws Exception {
+    var producer = producerWithOneBatch();
+    node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0"));
+    node.answers(410, PROBLEM, "{\"resumeOffset\":\"8\"}");
+    node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "9"));
+
+    assertThat(producer.send(new byte[1]).get()).isEqualTo("9");
+    assertThat(node.requests()).map(one -> one.header("Producer-seq")).endsWith("1", "", "0");
+    producer.close();
+  }
+
+  @Test
+  void aCapDoesNotHideThatTheStreamRemembersAnEarlierNumber() throws Exception {
+    var producer = producerWithOneBatch();
+    node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "7"));
+    producer.send(new byte[1]).get();
+    node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "1"));
+    node.answers(410, PROBLEM, "{\"resumeOffset\":\"8\"}");
+    var _ = producer.send(new byte[1]);
+
+    assertThatThrownBy(producer::close).hasMessageContaining("lost confirmed appends");
+  }
+
+  @Test
+  void afterALostAnswerAForgottenProducerGoesOnIfTheStreamHasNotGrown() throws Exception {
+    try (var producer = producerWithOneBatch()) {
+      node.answers(504, PROBLEM, "{}");
+      node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0"));
+      node.answers(200, JSON, "[]", Map.of("Stream-Next-Offset", "6"));
+      node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "7"));
+
+      assertThat(producer.send(new byte[1]).get()).isEqualTo("7");
+    }
+  }
+
+  @Test
+  void onlyAProducerThatGivesUpWithinFiveMinutesMarksItsId() throws Exception {
+    Duration limit = Duration.ofMinutes(5);
+    for (NamedStream stream :
+        List.of(
+            client.stream("s"),
+            client.stream("s", new Failover(limit, List.of())),
+            client.stream("s", new Failover(limit.plusMillis(1), List.of())),
+            client.stream("s", Failover.DEFAULT, new OutageListener() {}))) {
+      node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "6"));
+      try (var producer = stream.producer("a/b")) {
+        producer.send(new byte[1]).get();
+      }
+    }
+
+    assertThat(node.requests())
+        .map(one -> one.header("Producer-id"))
+        .doesNotHaveDuplicates()
+        .map(id -> id.matches("replog:[0-9a-f]{32}"))
+        .containsExactly(true, true, false, false);
+  }
+
+  /** Returns a producer whose stream ends at the offset 6. */
+  private Producer<byte[], String> producerWithOneBatch() throws Exception {
+    node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "6"));
+    var producer = client.stream("s").producer("a/b");
+    producer.send(new byte[1]).get();
+    return producer;
   }
 
   /** After a restore, the log is shorter, or other writers have filled it again. */

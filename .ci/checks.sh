@@ -107,7 +107,8 @@ check_benchmarks() (
   maven -Pjmh -Dmaven.test.skip=true '-Djmh=.* -foe true -f 1 -wi 0 -i 1 -r 100ms' process-classes &&
     bench/appends --only one --no-peers --beside . "${briefly[@]}" &&
     bench/reads --only short chat --no-ursula "${briefly[@]}" &&
-    bench/copies --mib 16 --turns 3
+    bench/copies --mib 16 --turns 3 &&
+    bench/lifetime --streams 1200 --days 1 --seconds 0.1
 )
 
 check_packaging() {

@@ -19,4 +19,9 @@ public record Producer(String id, long epoch, long seq) {
   public static String checkId(String id) {
     return Utf8.checkLength("Producer-Id", id, MAX_ID_BYTES);
   }
+
+  /** Returns the memory that this producer takes in a {@link StreamTable}. */
+  public int memoryBytes() {
+    return RowCodec.length(this);
+  }
 }

@@ -50,6 +50,16 @@ final class RowCodec {
     return in.buffer.limit(in.buffer.position() + length);
   }
 
+  /** Returns the number of bytes that a producer adds to a row. */
+  static int length(Producer producer) {
+    int id = producer.id().getBytes(UTF_8).length;
+    return length(id) + id + length(producer.epoch()) + length(producer.seq());
+  }
+
+  private static int length(long number) {
+    return (Long.SIZE - Long.numberOfLeadingZeros(number | 1) + 6) / 7;
+  }
+
   private void write(StreamRow row) {
     StreamSettings settings = row.settings();
     put(row.name());

@@ -159,6 +159,11 @@ public record StreamRow(
     return StreamTable.memoryBytes(RowCodec.encode(this));
   }
 
+  /** Returns how much of {@link #memoryBytes} the producers take. */
+  public long producerBytes() {
+    return producers.stream().mapToLong(Producer::memoryBytes).sum();
+  }
+
   /** Returns this row with another count of forks, for {@link StreamFrame#state}. */
   public StreamRow withForks(long count) {
     return with(count, gone, anchor, front);

@@ -24,6 +24,7 @@ public final class StreamTable {
   private byte[] @Nullable [] slots = new byte[MIN_SLOTS][];
   private int size;
   private long memoryBytes;
+  private long producerBytes;
 
   /**
    * The effect of one entry on a row.
@@ -94,6 +95,7 @@ public final class StreamTable {
     for (byte[] row : encodedRows) {
       insert(row);
       memoryBytes += memoryBytes(row);
+      producerBytes += RowCodec.decode(row).producerBytes();
     }
   }
 
@@ -144,6 +146,11 @@ public final class StreamTable {
     return memoryBytes;
   }
 
+  /** Returns how much of {@link #memoryBytes()} the producers and keys take. */
+  public long producerBytes() {
+    return producerBytes;
+  }
+
   /** Copies the slots, but not the rows. */
   public Snapshot snapshot() {
     return new Snapshot(slots.clone(), seed);
@@ -152,6 +159,10 @@ public final class StreamTable {
   /** Counts the array with its header and padding, and two slots. */
   static long memoryBytes(byte @Nullable [] row) {
     return row == null ? 0 : ((16 + row.length + 7) & ~7) + 8;
+  }
+
+  private static long producerBytes(@Nullable StreamRow row) {
+    return row == null ? 0 : row.producerBytes();
   }
 
   private void apply(
@@ -166,6 +177,7 @@ public final class StreamTable {
     byte[] row = after == null ? null : RowCodec.encode(after);
     slots[slot] = row;
     memoryBytes += memoryBytes(row) - memoryBytes(old);
+    producerBytes += producerBytes(after) - producerBytes(before);
     if (old == null) {
       size++;
     } else if (row == null) {

@@ -65,6 +65,7 @@ class StreamTableTest {
     update(true, new Producer("p7", 0, 1));
     update(false, null);
     assertThat(log.table.get("s").producers()).containsExactly(new Producer("p7", 0, 1));
+    assertThat(log.table.producerBytes()).isEqualTo(5);
   }
 
   @Test

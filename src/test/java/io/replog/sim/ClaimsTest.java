@@ -121,6 +121,16 @@ class ClaimsTest {
         .isEqualTo("the lease has ended without a result from its worker");
   }
 
+  /** Workers begin with the lowest names, so the old work of such a sample would end first. */
+  @Test
+  void aBacklogsSampleIsNotItsLowestNames() {
+    begin(new ClaimLimits(1, 1000, 10));
+    IntStream.range(10, 50).forEach(i -> create("o/" + i));
+    assertThat(view("o/").behind())
+        .hasSize(5)
+        .anyMatch(stream -> stream.row().name().compareTo("o/20") > 0);
+  }
+
   @Test
   void aBacklogBeyondThePoolsMemoryIsCountedAndShownWithoutAScanForEachView() {
     begin(new ClaimLimits(1, 1000, 10));

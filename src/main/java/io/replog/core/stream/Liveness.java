@@ -1,7 +1,8 @@
 package io.replog.core.stream;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
+import static java.util.Objects.requireNonNull;
+
+import io.replog.core.stream.Heirs.Heir;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,25 +21,17 @@ public final class Liveness {
 
   /** The stream of a name, and the rows that read its own appends. */
   private static final class Owner {
-    final List<Heir> readers = new ArrayList<>(1);
+    List<Heir> readers = List.of();
     long inherited;
 
     /** Entries of this name from here on are the stream's. Earlier ones may be a predecessor's. */
     long ownsFrom = Long.MAX_VALUE;
   }
 
-  /** A row that reads the appends of itself or an ancestor, from its floor up to this number. */
-  @SuppressWarnings("ArrayRecordComponent") // a decoded row can be far larger
-  private record Heir(byte[] row, Floor floor, long upTo, boolean isTrimmedWithLog) {
-    static Heir of(byte[] encoded, StreamRow row, long upTo) {
-      return new Heir(encoded, row.floor(), upTo, row.settings().trimmedWithLog());
-    }
-  }
-
   private final StreamTable.Snapshot table;
   private final Links.Lookup<RuntimeException> log;
   private final Map<String, Owner> owners = new HashMap<>();
-  private @Nullable Map<String, List<byte[]>> forksBySource;
+  private final Heirs heirs;
   private @Nullable String undecided;
 
   /**
@@ -48,6 +41,7 @@ public final class Liveness {
   public Liveness(StreamTable.Snapshot table, Links.Lookup<RuntimeException> log) {
     this.table = table;
     this.log = log;
+    this.heirs = new Heirs(table);
   }
 
   /**
@@ -66,7 +60,7 @@ public final class Liveness {
           && n <= reader.upTo()
           && !reader.floor().hides(n, bytes)
           && (sequence >= messagesFrom || !reader.isTrimmedWithLog())
-          && owns(owner, reader, n, sequence)) {
+          && owns(name, owner, reader, n, sequence)) {
         return true;
       }
     }
@@ -90,46 +84,26 @@ public final class Liveness {
 
   private Owner ownerOf(String name) {
     Owner owner = new Owner();
-    byte[] encoded = table.encodedRow(name);
-    if (encoded == null) {
+    Object packed = table.packedRow(name);
+    if (packed == null) {
       return owner;
     }
-    StreamRow own = RowCodec.decode(encoded);
-    owner.inherited = inherited(own);
+    StreamRow own = RowCodec.unpack(packed);
+    owner.inherited = Heirs.inherited(own);
     if (owner.inherited == 0) {
       owner.ownsFrom = own.tail().first();
     }
-    ArrayDeque<Heir> heirs = new ArrayDeque<>(List.of(Heir.of(encoded, own, own.end().n())));
-    long wholeUpTo = owner.inherited;
-    while (!heirs.isEmpty()) {
-      Heir heir = heirs.removeFirst();
-      if (heir.upTo() <= wholeUpTo) {
-        continue;
-      }
-      StreamRow row = RowCodec.decode(heir.row());
-      if (!row.gone()) {
-        owner.readers.add(heir);
-        wholeUpTo = heir.floor().isNone() && !heir.isTrimmedWithLog() ? heir.upTo() : wholeUpTo;
-      }
-      // the forks of any other row read no more than that row, and for no longer
-      if (row.gone() || (row.forks() > 0 && !heir.floor().isNone())) {
-        for (byte[] fork : forksOf(row.name())) {
-          StreamRow next = RowCodec.decode(fork);
-          if (!next.name().equals(name)) {
-            heirs.add(Heir.of(fork, next, Math.min(heir.upTo(), inherited(next))));
-          }
-        }
-      }
-    }
+    owner.readers = heirs.of(packed, own);
     return owner;
   }
 
   /** A fork's {@code first} is its source's, so only the links tell which appends are its own. */
-  private boolean owns(Owner owner, Heir reader, long n, long sequence) {
+  private boolean owns(String name, Owner owner, Heir reader, long n, long sequence) {
     if (owner.inherited > 0 && sequence < owner.ownsFrom) {
-      StreamRow row = RowCodec.decode(reader.row());
+      StreamRow row = RowCodec.unpack(reader.row());
       try {
-        owner.ownsFrom = Math.min(owner.ownsFrom, Links.sequenceOf(row, n, log));
+        long own = Links.sequenceOf(nearestRow(name, reader, row), n, log);
+        owner.ownsFrom = Math.min(owner.ownsFrom, own);
       } catch (UnreadableStreamException e) {
         // the way to an append above the floor never leads below it
         if (e.reason() != UnreadableStreamException.Reason.TRIMMED || reader.floor().bytes() == 0) {
@@ -141,21 +115,17 @@ public final class Liveness {
     return sequence >= owner.ownsFrom;
   }
 
-  private List<byte[]> forksOf(String source) {
-    if (forksBySource == null) {
-      forksBySource = new HashMap<>();
-      for (byte[] row : table.encodedRows()) {
-        StreamSettings.Fork fork = RowCodec.decode(row).settings().fork();
-        if (fork != null) {
-          forksBySource.computeIfAbsent(fork.source(), _ -> new ArrayList<>(1)).add(row);
-        }
-      }
-    }
-    return forksBySource.getOrDefault(source, List.of());
-  }
-
-  private static long inherited(StreamRow row) {
-    StreamSettings.Fork fork = row.settings().fork();
-    return fork == null ? 0 : fork.offset().n();
+  /**
+   * Returns the row from whose end the fewest links lead to an append of a name. That is the name's
+   * own row if the reader keeps all its appends, because only then are all those links live.
+   */
+  private StreamRow nearestRow(String name, Heir reader, StreamRow readersRow) {
+    StreamRow own = RowCodec.unpack(requireNonNull(table.packedRow(name)));
+    boolean hasAllLinks =
+        reader.isWhole()
+            && reader.upTo() == own.end().n()
+            && own.floor().isNone()
+            && !own.settings().trimmedWithLog();
+    return hasAllLinks ? own : readersRow;
   }
 }

@@ -10,9 +10,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Packs a row into one array for {@link StreamTable}, because a million rows as records would make
+ * Encodes a row as one array for {@link StreamTable}, because a million rows as records would make
  * a full garbage collection outlast the election timeout. The array begins with the name. The file
  * {@code streams} stores these arrays, so a change of this form needs a new version of that file,
  * or a flag that only a fenced directory can have.
@@ -27,6 +28,14 @@ final class RowCodec {
   private static final int SEQ = 64;
   private static final int FORGETS = 128;
 
+  /**
+   * A packed row with a long list of producers, which its versions share.
+   *
+   * @param head the encoding of the row without its producers
+   */
+  @SuppressWarnings("ArrayRecordComponent")
+  private record Split(byte[] head, Producers producers) {}
+
   private ByteBuffer buffer;
 
   private RowCodec(ByteBuffer buffer) {
@@ -34,20 +43,94 @@ final class RowCodec {
   }
 
   static byte[] encode(StreamRow row) {
-    RowCodec out = new RowCodec(ByteBuffer.allocate(192));
-    out.write(row);
-    return Arrays.copyOf(out.buffer.array(), out.buffer.position());
+    return encode(row, Producers.copyOf(row.producers()));
   }
 
-  static StreamRow decode(byte[] row) {
-    return new RowCodec(ByteBuffer.wrap(row)).read();
+  /** Encodes producers as a row has them, without their number. */
+  static byte[] encode(List<Producer> producers) {
+    RowCodec out = new RowCodec(ByteBuffer.allocate(64));
+    for (Producer producer : producers) {
+      out.put(producer.id());
+      out.put(producer.epoch());
+      out.put(producer.seq());
+    }
+    return out.written();
   }
 
-  /** Returns the UTF-8 of a row's name, without a copy. */
-  static ByteBuffer name(byte[] row) {
-    RowCodec in = new RowCodec(ByteBuffer.wrap(row));
-    int length = (int) in.number();
-    return in.buffer.limit(in.buffer.position() + length);
+  /**
+   * Returns a row as the table keeps it: as its encoding, or as a {@link Split}. The type is {@code
+   * Object}, because a wrapper around each array would take a sixth more memory.
+   */
+  static Object pack(StreamRow row) {
+    Producers producers = Producers.copyOf(row.producers());
+    return producers.isLong()
+        ? new Split(encode(row, Producers.NONE), producers.inBlocks())
+        : encode(row, producers);
+  }
+
+  static StreamRow unpack(Object packed) {
+    return new RowCodec(ByteBuffer.wrap(head(packed)))
+        .read(packed instanceof Split split ? split.producers() : null);
+  }
+
+  /** Returns the encoding of a packed row. Nobody may modify it. */
+  static byte[] encoding(Object packed) {
+    return packed instanceof byte[] whole ? whole : encode(unpack(packed));
+  }
+
+  /** Returns the length of {@link #encoding}, without copying the producers. */
+  static int encodedLength(Object packed) {
+    return packed instanceof Split(byte[] head, Producers producers)
+        ? head.length - length(0) + length(producers.size()) + producers.bytes()
+        : head(packed).length;
+  }
+
+  /** Returns an array that begins like the encoding of a packed row: with the name. */
+  static byte[] head(Object packed) {
+    return packed instanceof byte[] whole ? whole : ((Split) packed).head();
+  }
+
+  static boolean startsWith(Object packed, byte[] prefix) {
+    byte[] head = head(packed);
+    int from = textStart(head, 0);
+    int to = Math.min(textEnd(head, 0), from + prefix.length);
+    return Arrays.equals(head, from, to, prefix, 0, prefix.length);
+  }
+
+  static boolean isGone(Object packed) {
+    return hasFlag(head(packed), GONE);
+  }
+
+  static boolean isFork(Object packed) {
+    return hasFlag(head(packed), FORK);
+  }
+
+  /** Decodes the producer at a position. */
+  static Producer producer(byte[] bytes, int at) {
+    RowCodec in = new RowCodec(ByteBuffer.wrap(bytes).position(at));
+    return new Producer(in.text(), in.number(), in.number());
+  }
+
+  /** Returns the position after the number at a position. */
+  static int numberEnd(byte[] bytes, int at) {
+    int last = at;
+    while (bytes[last] < 0) {
+      last++;
+    }
+    return last + 1;
+  }
+
+  /** Returns where the UTF-8 of the text at a position begins. */
+  static int textStart(byte[] bytes, int at) {
+    return numberEnd(bytes, at);
+  }
+
+  /** Returns the position after the text at a position. */
+  static int textEnd(byte[] bytes, int at) {
+    int length = bytes[at];
+    return length >= 0
+        ? at + 1 + length
+        : textStart(bytes, at) + (int) new RowCodec(ByteBuffer.wrap(bytes).position(at)).number();
   }
 
   /** Returns the number of bytes that a producer adds to a row. */
@@ -60,7 +143,22 @@ final class RowCodec {
     return (Long.SIZE - Long.numberOfLeadingZeros(number | 1) + 6) / 7;
   }
 
-  private void write(StreamRow row) {
+  /** Works for the seven lowest flags, which lie in the first byte after the name. */
+  private static boolean hasFlag(byte[] head, int flag) {
+    return (head[textEnd(head, 0)] & flag) != 0;
+  }
+
+  private static byte[] encode(StreamRow row, Producers producers) {
+    RowCodec out = new RowCodec(ByteBuffer.allocate(192 + producers.bytes()));
+    out.write(row, producers);
+    return out.written();
+  }
+
+  private byte[] written() {
+    return Arrays.copyOf(buffer.array(), buffer.position());
+  }
+
+  private void write(StreamRow row, Producers producers) {
     StreamSettings settings = row.settings();
     put(row.name());
     put(
@@ -98,12 +196,8 @@ final class RowCodec {
     if (row.seq() != null) {
       put(row.seq());
     }
-    put(row.producers().size());
-    for (Producer producer : row.producers()) {
-      put(producer.id());
-      put(producer.epoch());
-      put(producer.seq());
-    }
+    put(producers.size());
+    producers.write(room(producers.bytes()));
     put(row.readers().size());
     for (Reader reader : row.readers()) {
       put(reader.name());
@@ -121,7 +215,7 @@ final class RowCodec {
     }
   }
 
-  private StreamRow read() {
+  private StreamRow read(@Nullable Producers apart) {
     String name = text();
     long flags = number();
     long anchor = number();
@@ -142,7 +236,7 @@ final class RowCodec {
         new Tail(end, number(), list(Long.bitCount(end.n()), this::number), number()),
         (flags & CLOSED) != 0,
         (flags & SEQ) == 0 ? null : text(),
-        list(number(), () -> new Producer(text(), number(), number())),
+        producers(apart),
         list(number(), () -> new Reader(text(), offset())),
         number(),
         number(),
@@ -201,6 +295,10 @@ final class RowCodec {
     byte[] bytes = new byte[(int) number()];
     buffer.get(bytes);
     return new String(bytes, UTF_8);
+  }
+
+  private Producers producers(@Nullable Producers apart) {
+    return Objects.requireNonNullElse(apart, Producers.read(buffer, (int) number()));
   }
 
   private Floor floor() {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id a random number that tells this stream from earlier ones of its name
  * @param seq the last {@code Stream-Seq}, or null
- * @param producers the remembered producers, the most recently active one last
+ * @param producers the remembered producers, the most recently active one last. The list decodes
+ *     them on each read, so a scan should look at {@link #producerBytes} first
  * @param readers the stored positions of readers, by name
  * @param usedMillis the last recorded use on the stream clock, from which a TTL counts
  * @param forks number of rows that name this stream as their source; a table may count too many
@@ -47,6 +48,10 @@ public record StreamRow(
    * @param offset null only in a {@link RowChange}, where it removes the reader
    */
   public record Reader(String name, @Nullable Offset offset) {}
+
+  public StreamRow {
+    producers = Producers.copyOf(producers);
+  }
 
   /**
    * Returns the row of a new stream, for {@link StreamFrame#create}.
@@ -136,12 +141,7 @@ public record StreamRow(
 
   /** Returns the last accepted request of a producer, or null if the stream remembers none. */
   public @Nullable Producer producer(String producerId) {
-    for (Producer producer : producers.reversed()) {
-      if (producer.id().equals(producerId)) {
-        return producer;
-      }
-    }
-    return null;
+    return Producers.copyOf(producers).find(producerId);
   }
 
   /** Returns the stored position of a reader, or the beginning if it has none. */
@@ -156,12 +156,12 @@ public record StreamRow(
 
   /** Returns the memory that this row takes in a {@link StreamTable}. It encodes the row. */
   public long memoryBytes() {
-    return StreamTable.memoryBytes(RowCodec.encode(this));
+    return StreamTable.memoryBytes(RowCodec.pack(this));
   }
 
   /** Returns how much of {@link #memoryBytes} the producers take. */
   public long producerBytes() {
-    return producers.stream().mapToLong(Producer::memoryBytes).sum();
+    return Producers.copyOf(producers).bytes();
   }
 
   /** Returns this row with another count of forks, for {@link StreamFrame#state}. */
@@ -175,8 +175,8 @@ public record StreamRow(
   }
 
   /**
-   * Returns this row without what only writes need. Each lookup decodes a row of its own, which
-   * takes over 100 KB with all producers, and a live read keeps it.
+   * Returns this row without what only writes need. The producers and readers can take 250 KB, and
+   * a live read keeps its row.
    */
   public StreamRow forReads() {
     return new StreamRow(
@@ -249,18 +249,9 @@ public record StreamRow(
 
   /** A closed stream keeps only the producer that closed it. */
   private List<Producer> producersAfter(RowChange change) {
-    List<Producer> kept = change.closed() && !closed ? List.of() : producers;
+    Producers kept = change.closed() && !closed ? Producers.NONE : Producers.copyOf(producers);
     Producer active = change.producer();
-    if (active == null) {
-      return kept;
-    }
-    List<Producer> next = new ArrayList<>(kept);
-    next.removeIf(producer -> producer.id().equals(active.id()));
-    next.add(active);
-    if (next.size() > MAX_PRODUCERS) {
-      next.removeFirst();
-    }
-    return next;
+    return active == null ? kept : kept.with(active, MAX_PRODUCERS);
   }
 
   private List<Reader> readersAfter(@Nullable Reader moved) {

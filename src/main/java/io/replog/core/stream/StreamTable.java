@@ -5,24 +5,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
 import java.nio.ByteBuffer;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
+import java.util.Spliterator;
+import java.util.Spliterators;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of all streams by name, as they result from the frames that were applied. One thread
- * uses it; other threads get a {@link Snapshot}. Each row is one immutable array, in a hash table
- * with linear probing that is at most half full.
+ * uses it; other threads get a {@link Snapshot}. The rows are packed, and sorted by name.
  */
 public final class StreamTable {
-  private static final int MIN_SLOTS = 16;
-
-  private final long seed;
-  private byte[] @Nullable [] slots = new byte[MIN_SLOTS][];
-  private int size;
+  private final SortedRows rows;
   private long memoryBytes;
   private long producerBytes;
 
@@ -41,40 +40,60 @@ public final class StreamTable {
 
   /** The rows at one moment. Any thread may read it. */
   public static final class Snapshot {
-    private final byte[] @Nullable [] slots;
+    private final SortedRows rows;
 
-    private final long seed;
-
-    private Snapshot(byte[] @Nullable [] slots, long seed) {
-      this.slots = slots;
-      this.seed = seed;
+    private Snapshot(SortedRows rows) {
+      this.rows = rows;
     }
 
-    byte @Nullable [] encodedRow(String name) {
-      return slots[slotOf(slots, seed, utf8(name))];
-    }
-
-    /** Decodes the rows one by one, in no particular order. */
+    /** Decodes the rows one by one, in the order of their names by {@link String#compareTo}. */
     public Stream<StreamRow> rows() {
-      return Arrays.stream(slots).filter(Objects::nonNull).map(RowCodec::decode);
+      return rows("");
     }
 
-    /** Like {@link #rows()}, and decodes only the rows whose names begin with a prefix. */
+    /** Like {@link #rows()}, and reads only the rows whose names begin with a prefix. */
     public Stream<StreamRow> rows(String prefix) {
-      ByteBuffer wanted = utf8(prefix);
-      return Arrays.stream(slots)
-          .filter(Objects::nonNull)
-          .filter(
-              row -> {
-                int mismatch = RowCodec.name(row).mismatch(wanted);
-                return mismatch < 0 || mismatch == wanted.remaining();
-              })
-          .map(RowCodec::decode);
+      return packedRows(prefix, prefix).map(RowCodec::unpack);
     }
 
-    /** Returns the table's own arrays, for a file. Nobody may modify them. */
+    /** Like {@link #rows(String)}, for the streams after a name that are not gone. */
+    public Stream<StreamRow> streams(String prefix, String after) {
+      String from = after.compareTo(prefix) < 0 ? prefix : after + '\0';
+      return packedRows(prefix, from).filter(row -> !RowCodec.isGone(row)).map(RowCodec::unpack);
+    }
+
+    /**
+     * Returns the rows for a file. Nobody may modify the arrays. The list encodes a row with many
+     * producers only when it is read, so it takes little memory.
+     */
     public List<byte[]> encodedRows() {
-      return Arrays.stream(slots).filter(Objects::nonNull).toList();
+      Object[] packed = new Object[rows.size()];
+      Iterator<Object> all = rows.from(utf8(""));
+      Arrays.setAll(packed, _ -> all.next());
+      return new AbstractList<>() {
+        @Override
+        public byte[] get(int index) {
+          return RowCodec.encoding(packed[index]);
+        }
+
+        @Override
+        public int size() {
+          return packed.length;
+        }
+      };
+    }
+
+    @Nullable Object packedRow(String name) {
+      return rows.find(utf8(name)).row();
+    }
+
+    /** Returns the rows from a name on, while their names begin with a prefix. */
+    Stream<Object> packedRows(String prefix, String from) {
+      byte[] wanted = utf8(prefix);
+      return StreamSupport.stream(
+              Spliterators.spliteratorUnknownSize(rows.from(utf8(from)), Spliterator.ORDERED),
+              false)
+          .takeWhile(row -> RowCodec.startsWith(row, wanted));
     }
   }
 
@@ -84,25 +103,22 @@ public final class StreamTable {
    * @param seed a random number, so that no client knows which names collide
    */
   public StreamTable(long seed) {
-    this.seed = seed;
+    this(seed, List.of());
   }
 
-  /** Creates a table from the {@link Snapshot#encodedRows} of another. */
+  /** Creates a table from the {@link Snapshot#encodedRows} of another, in any order. */
   public StreamTable(long seed, List<byte[]> encodedRows) {
-    this(seed);
-    size = encodedRows.size();
-    resize(Math.max(MIN_SLOTS, Integer.highestOneBit(Math.max(1, size - 1)) * 4));
+    rows = new SortedRows(seed, encodedRows);
     for (byte[] row : encodedRows) {
-      insert(row);
       memoryBytes += memoryBytes(row);
-      producerBytes += RowCodec.decode(row).producerBytes();
+      producerBytes += RowCodec.unpack(row).producerBytes();
     }
   }
 
   /** Returns the row of a stream, also of one that is gone, or null. */
   public @Nullable StreamRow get(String name) {
-    byte[] row = slots[slotOf(utf8(name))];
-    return row == null ? null : RowCodec.decode(row);
+    Object row = rows.find(utf8(name)).row();
+    return row == null ? null : RowCodec.unpack(row);
   }
 
   /**
@@ -138,7 +154,7 @@ public final class StreamTable {
 
   /** Returns the number of rows. */
   public int size() {
-    return size;
+    return rows.size();
   }
 
   /** Returns the sum of {@link StreamRow#memoryBytes} over all rows. */
@@ -151,96 +167,48 @@ public final class StreamTable {
     return producerBytes;
   }
 
-  /** Copies the slots, but not the rows. */
+  /** Returns the rows as they are now. It copies one reference for about 150 rows. */
   public Snapshot snapshot() {
-    return new Snapshot(slots.clone(), seed);
+    return new Snapshot(rows.copy());
   }
 
-  /** Counts the array with its header and padding, and two slots. */
-  static long memoryBytes(byte @Nullable [] row) {
-    return row == null ? 0 : ((16 + row.length + 7) & ~7) + 8;
+  /** Counts the row's encoding as an array with header and padding, and its place in the table. */
+  static long memoryBytes(@Nullable Object packed) {
+    return packed == null ? 0 : ((16 + RowCodec.encodedLength(packed) + 7) & ~7) + 8;
+  }
+
+  private void apply(
+      StreamEntry entry, long sequence, @Nullable StreamBody body, List<Applied> effects) {
+    byte[] name = utf8(entry.name());
+    SortedRows.Slot slot = rows.find(name);
+    Object old = slot.row();
+    StreamRow before = old == null ? null : RowCodec.unpack(old);
+    StreamRow after = entry.applyTo(before, sequence);
+    if (isSame(before, after)) {
+      return;
+    }
+    Object row = after == null ? null : RowCodec.pack(after);
+    rows.set(slot, name, row);
+    memoryBytes += memoryBytes(row) - memoryBytes(old);
+    producerBytes += producerBytes(after) - producerBytes(before);
+    effects.add(new Applied(entry.name(), before, after, body));
+  }
+
+  /** Compares the ends and anchors first, so that most entries need no look at the producers. */
+  private static boolean isSame(@Nullable StreamRow before, @Nullable StreamRow after) {
+    if (before == null || after == null) {
+      return before == null && after == null;
+    }
+    return before.end().n() == after.end().n()
+        && before.anchor() == after.anchor()
+        && before.equals(after);
   }
 
   private static long producerBytes(@Nullable StreamRow row) {
     return row == null ? 0 : row.producerBytes();
   }
 
-  private void apply(
-      StreamEntry entry, long sequence, @Nullable StreamBody body, List<Applied> effects) {
-    int slot = slotOf(utf8(entry.name()));
-    byte[] old = slots[slot];
-    StreamRow before = old == null ? null : RowCodec.decode(old);
-    StreamRow after = entry.applyTo(before, sequence);
-    if (Objects.equals(before, after)) {
-      return;
-    }
-    byte[] row = after == null ? null : RowCodec.encode(after);
-    slots[slot] = row;
-    memoryBytes += memoryBytes(row) - memoryBytes(old);
-    producerBytes += producerBytes(after) - producerBytes(before);
-    if (old == null) {
-      size++;
-    } else if (row == null) {
-      size--;
-      closeGap(slot);
-    }
-    if (size > slots.length / 2) {
-      resize(slots.length * 2);
-    } else if (size < slots.length / 8 && slots.length > MIN_SLOTS) {
-      resize(slots.length / 2);
-    }
-    effects.add(new Applied(entry.name(), before, after, body));
-  }
-
-  /** Inserts the rows behind an emptied slot again, so that a search does not stop before them. */
-  private void closeGap(int emptied) {
-    for (int slot = next(emptied); slots[slot] != null; slot = next(slot)) {
-      byte[] row = slots[slot];
-      slots[slot] = null;
-      insert(row);
-    }
-  }
-
-  private void resize(int length) {
-    byte[] @Nullable [] old = slots;
-    slots = new byte[length][];
-    for (byte[] row : old) {
-      insert(row);
-    }
-  }
-
-  private void insert(byte @Nullable [] row) {
-    if (row != null) {
-      slots[slotOf(RowCodec.name(row))] = row;
-    }
-  }
-
-  /** Returns the slot that has the name, or else the empty slot where it belongs. */
-  private int slotOf(ByteBuffer name) {
-    return slotOf(slots, seed, name);
-  }
-
-  private static int slotOf(byte[] @Nullable [] slots, long seed, ByteBuffer name) {
-    long hash = seed;
-    for (int i = name.position(); i < name.limit(); i++) {
-      hash = (hash ^ (name.get(i) & 0xff)) * 0x9e3779b97f4a7c15L;
-      hash ^= hash >>> 32;
-    }
-    int slot = (int) hash & (slots.length - 1);
-    while (true) {
-      byte[] row = slots[slot];
-      if (row == null || RowCodec.name(row).equals(name)) {
-        return slot;
-      }
-      slot = (slot + 1) & (slots.length - 1);
-    }
-  }
-
-  private int next(int slot) {
-    return (slot + 1) & (slots.length - 1);
-  }
-
-  private static ByteBuffer utf8(String name) {
-    return ByteBuffer.wrap(name.getBytes(UTF_8));
+  private static byte[] utf8(String name) {
+    return name.getBytes(UTF_8);
   }
 }

@@ -65,6 +65,19 @@ public final class Utf8 {
     return at;
   }
 
+  /** Compares two texts in UTF-8 as {@link String#compareTo} does, which compares their UTF-16. */
+  static int compare(byte[] a, int aFrom, int aTo, byte[] b, int bFrom, int bTo) {
+    int same = Arrays.mismatch(a, aFrom, aTo, b, bFrom, bTo);
+    return same < 0 || aFrom + same == aTo || bFrom + same == bTo
+        ? (aTo - aFrom) - (bTo - bFrom)
+        : rank(a[aFrom + same]) - rank(b[bFrom + same]);
+  }
+
+  /** In UTF-16, U+E000 to U+FFFF follow the surrogates of all higher characters. */
+  private static int rank(byte b) {
+    return (b & 0xfe) == 0xee ? (b & 0xff) + 0x10 : b & 0xff;
+  }
+
   static boolean isContinuation(byte b) {
     return (b & 0xc0) == 0x80;
   }

@@ -2,11 +2,10 @@ package io.replog.node.claim;
 
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -37,6 +36,12 @@ final class Backlog {
    * @param nextNanos when the first append after {@code batchEnd} came, if there is one
    */
   private record Wait(String name, long sinceNanos, long batchEnd, long nextNanos) {}
+
+  /**
+   * A stream in a scan's sample, which has the highest lots. Workers get streams by name and by id,
+   * so a sample in either order would lose its old work first.
+   */
+  private record Drawn(String name, int lot) {}
 
   private final String reader;
   private final String prefix;
@@ -141,7 +146,8 @@ final class Backlog {
       untimedNanos = nowNanos;
     }
     return new Scan() {
-      private final List<String> found = new ArrayList<>();
+      private final PriorityQueue<Drawn> found =
+          new PriorityQueue<>(Comparator.comparingInt(Drawn::lot));
       private long foundBytes;
       private long foundStreams;
       private long foundAppends;
@@ -150,9 +156,13 @@ final class Backlog {
       public void visit(StreamRow row) {
         foundStreams++;
         foundAppends += lag(row);
-        if (foundBytes < maxBytes) {
-          found.add(row.name());
-          foundBytes += bytes(row.name());
+        Drawn drawn = new Drawn(row.name(), Integer.reverse(row.id()));
+        if (foundBytes < maxBytes || (!found.isEmpty() && drawn.lot() > found.element().lot())) {
+          found.add(drawn);
+          foundBytes += bytes(drawn.name());
+          while (foundBytes - bytes(found.element().name()) >= maxBytes) {
+            foundBytes -= bytes(found.remove().name());
+          }
         }
       }
 
@@ -164,8 +174,8 @@ final class Backlog {
             streams += foundStreams;
             appends += foundAppends;
           }
-          for (String name : found) {
-            StreamRow row = rows.apply(name);
+          for (Drawn drawn : found) {
+            StreamRow row = rows.apply(drawn.name());
             if (row != null && hasWork(row)) {
               add(row, untimedNanos);
             }

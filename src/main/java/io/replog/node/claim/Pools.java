@@ -44,7 +44,7 @@ final class Pools implements Iterable<Pool> {
   private final List<Pool> pools = new CopyOnWriteArrayList<>();
   private final AtomicLong queuedBytes = new AtomicLong();
 
-  /** Each scan keeps a copy of the table's slots, so the pools take turns. */
+  /** Each scan keeps a snapshot of the table, so the pools take turns. */
   private final LinkedHashSet<Pool> toScan = new LinkedHashSet<>();
 
   private @Nullable Pool scanning;

@@ -70,7 +70,7 @@ public final class StreamApplier {
   private volatile long memoryBytes;
   private volatile @Nullable Hold reportedHold;
 
-  /** The last snapshot while it is current and in use, since each copies all slots. */
+  /** The last snapshot while it is current and in use, so that scans share it. */
   private WeakReference<StreamTable.@Nullable Snapshot> snapshot = new WeakReference<>(null);
 
   private boolean hasClockRow;

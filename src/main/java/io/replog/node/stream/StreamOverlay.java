@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * only.
  */
 public final class StreamOverlay {
-  /** These take 10 to 30 MB. */
+  /** These take 4 to 30 MB. */
   private static final int MAX_MEMBERS = 100_000;
 
   /**
@@ -47,7 +47,7 @@ public final class StreamOverlay {
   /** The true counts of the sources whose row in the table counts too many forks, or is unused. */
   private final Map<String, Long> recounted = new LinkedHashMap<>();
 
-  /** The producers and readers of all versions. */
+  /** The producers and readers of each stream's newest version. An older one shares them. */
   private long members;
 
   private long latestUseMillis;
@@ -94,8 +94,8 @@ public final class StreamOverlay {
   }
 
   /**
-   * Returns whether the rows of uncommitted frames use up their memory. The table packs its rows,
-   * but these are objects: one small append to a stream with 1000 producers keeps over 100 KB.
+   * Returns whether the rows of uncommitted frames use up their memory. One small append keeps a
+   * version of its row, with up to 1000 producers and 100 readers.
    */
   boolean isCrowded() {
     dropApplied();
@@ -124,9 +124,9 @@ public final class StreamOverlay {
     rows.forEach(
         (name, row) -> {
           Version version = new Version(row, lastSequence);
-          members += version.members();
+          count(newest(name), version);
           latestUseMillis = Math.max(latestUseMillis, row == null ? 0 : row.usedMillis());
-          forget(unwritten.putLast(name, version));
+          unwritten.putLast(name, version);
         });
     if (bytes > 0) {
       growths.add(new Growth(lastSequence, bytes));
@@ -141,14 +141,14 @@ public final class StreamOverlay {
   public void onWritten() {
     if (!unwritten.isEmpty()) {
       dropApplied();
-      unwritten.forEach((name, version) -> forget(written.putLast(name, version)));
+      unwritten.forEach(written::putLast);
       unwritten.clear();
     }
   }
 
   /** The frames of this turn are not in the log, and later ones get their sequences. */
   public void onRefused() {
-    unwritten.values().forEach(this::forget);
+    unwritten.forEach((name, version) -> count(version, written.get(name)));
     unwritten.clear();
     while (!growths.isEmpty() && growths.getLast().sequence() > localLog.lastSequence()) {
       addedBytes -= growths.removeLast().bytes();
@@ -160,7 +160,9 @@ public final class StreamOverlay {
     long applied = localLog.streams().appliedSequence();
     while (!written.isEmpty() && written.firstEntry().getValue().sequence() <= applied) {
       Map.Entry<String, Version> oldest = written.pollFirstEntry();
-      forget(oldest.getValue());
+      if (!unwritten.containsKey(oldest.getKey())) {
+        count(oldest.getValue(), null);
+      }
       keepCount(oldest.getKey(), oldest.getValue().row());
     }
     while (!growths.isEmpty() && growths.getFirst().sequence() <= applied) {
@@ -179,8 +181,9 @@ public final class StreamOverlay {
     }
   }
 
-  private void forget(@Nullable Version version) {
-    members -= version == null ? 0 : version.members();
+  /** Notes that a stream's newest version has changed. */
+  private void count(@Nullable Version before, @Nullable Version after) {
+    members += (after == null ? 0 : after.members()) - (before == null ? 0 : before.members());
   }
 
   private @Nullable Version newest(String name) {

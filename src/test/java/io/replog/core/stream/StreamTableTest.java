@@ -1,12 +1,19 @@
 package io.replog.core.stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.Allocations;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,6 +41,68 @@ class StreamTableTest {
             .isEqualTo(expected.values().stream().mapToLong(StreamRow::memoryBytes).sum());
       }
     }
+  }
+
+  @Test
+  void snapshotsKeepTheOrderOfStringsWhileChunksSplitAndJoin() {
+    Random random = new Random(1);
+    List<String> letters =
+        List.of("a", "b", "/", "\u0001", "é", "\ud7ff", "\ue000", "\uffff", "😀");
+    IntFunction<String> text =
+        length ->
+            random.ints(length, 0, letters.size()).mapToObj(letters::get).collect(joining(""));
+    TreeMap<String, StreamRow> expected = new TreeMap<>();
+    StreamTable.Snapshot snapshot = log.table.snapshot();
+    List<StreamRow> inSnapshot = List.of();
+    for (int step = 1; step <= 48_000; step++) {
+      String name = "n".repeat(step % 7 == 0 ? 130 : 1) + text.apply(1 + random.nextInt(4));
+      String next = expected.ceilingKey(name);
+      assertThat(log.table.get(name)).isEqualTo(expected.get(name));
+      if (next != null && random.nextInt(10) < (step / 12_000 % 2 == 0 ? 1 : 8)) {
+        log.write(frame -> frame.delete(next));
+        expected.remove(next);
+      } else {
+        expected.put(name, log.create(name, "text/plain"));
+      }
+      if (step % 500 == 0) {
+        assertThat(snapshot.rows().toList()).isEqualTo(inSnapshot);
+        snapshot = log.table.snapshot();
+        inSnapshot = List.copyOf(expected.values());
+        String prefix = "n" + text.apply(random.nextInt(3));
+        assertThat(snapshot.streams(prefix, name).toList())
+            .isEqualTo(
+                expected.tailMap(name, false).values().stream()
+                    .filter(row -> row.name().startsWith(prefix))
+                    .toList());
+
+        // the files of releases up to 0.9.0 have no order
+        List<byte[]> file = new ArrayList<>(snapshot.encodedRows());
+        Collections.shuffle(file, random);
+        StreamTable restored = new StreamTable(2, file);
+        assertThat(restored.snapshot().rows().toList()).isEqualTo(inSnapshot);
+        assertThat(inSnapshot).allMatch(row -> row.equals(restored.get(row.name())));
+      }
+    }
+  }
+
+  @Test
+  void aPageAfterAChangeCostsAboutItsOwnLength() {
+    long[] bytes = new long[2];
+    for (int i = 0; i < 2; i++) {
+      while (log.table.size() < (i == 0 ? 20_000 : 200_000)) {
+        log.create("s/" + log.table.size(), "text/plain");
+      }
+      bytes[i] =
+          Allocations.of(
+              () -> {
+                for (int page = 0; page < 100; page++) {
+                  log.create("s/10" + page + "x", "text/plain");
+                  var rows = log.table.snapshot().streams("s/", "s/15").limit(100).toList();
+                  assertThat(rows.getFirst().name()).isEqualTo("s/150");
+                }
+              });
+    }
+    assertThat(bytes[1]).isLessThan(2 * bytes[0]);
   }
 
   @Test

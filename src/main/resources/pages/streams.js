@@ -58,7 +58,7 @@ function forgetWith(listed) {
   if (listed && listed.skipped !== live.skipped) Object.assign(live, { skipped: listed.skipped, isStale: true });
 }
 
-/** A listing scans the node's whole table, so the page asks only after a change, and seldom if that is slow. */
+/** The page asks for a listing only after a change, and seldom if that is slow. */
 async function followList() {
   let listed = null;
   for (;;) {

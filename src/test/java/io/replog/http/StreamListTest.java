@@ -2,14 +2,20 @@ package io.replog.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.replog.Allocations;
 import io.replog.core.stream.StreamSettings;
 import io.replog.http.Api.Answer;
+import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.MasterApi.ReadPermit;
 import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +57,46 @@ class StreamListTest {
     for (String path : List.of("/v1/streams", "/v1/readers/new/other", "/v1/readers/new/none")) {
       assertThat(api.get(path).problem()).isEqualTo("no-quorum");
     }
+  }
+
+  @Test
+  void aLongReadDoesNotWaitForLists() {
+    streams.create("s", "text/plain");
+    streams.append("s", "x".repeat(300_000));
+    ThreadPoolExecutor thread = api.threads(ReaderThreads.LISTS);
+    CompletableFuture<Void> slowList = new CompletableFuture<>();
+    thread.execute(slowList::join);
+    var lists =
+        IntStream.range(0, 20)
+            .mapToObj(_ -> api.later(api.request("/v1/streams").build()))
+            .toList();
+    try {
+      await().until(() -> thread.getQueue().size() == 20);
+      assertThat(api.get("/v1/stream/s").body()).hasSize(300_000);
+    } finally {
+      slowList.complete(null);
+    }
+    assertThat(lists).allMatch(list -> list.join().status() == 200);
+  }
+
+  @Test
+  void aPageReadsOnlyItsOwnRows() {
+    IntStream.range(0, 10).forEach(i -> streams.create("few/" + i, "text/plain"));
+    Thread thread =
+        CompletableFuture.supplyAsync(Thread::currentThread, api.threads(ReaderThreads.LISTS))
+            .join();
+    LongSupplier pages =
+        () -> {
+          long before = Allocations.of(thread);
+          for (String query : List.of("prefix=few/", "limit=9", "after=few/3&limit=5")) {
+            assertThat(api.get("/v1/streams?" + query).body()).contains("few/8");
+          }
+          return Allocations.of(thread) - before;
+        };
+    var _ = pages.getAsLong();
+    long amongFew = pages.getAsLong();
+    IntStream.range(0, 5000).forEach(i -> streams.create("many/" + i, "text/plain"));
+    assertThat(pages.getAsLong()).isLessThan(2 * amongFew);
   }
 
   @Tag("slow")

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * pool whose workers are dead.
  */
 final class UnclaimedWork {
-  /** The master scans its whole table for every thousand. */
+  /** A master up to 0.9.0 scans its whole table for every thousand. */
   private static final int MAX_SEARCHED = 5000;
 
   private static final int MAX_READERS = 5;

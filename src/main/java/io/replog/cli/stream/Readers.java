@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 
 /** What the commands that move readers tell their users: a mistyped name, and the next command. */
 public final class Readers {
-  /** For each prefix. The master scans its whole table for every thousand. */
+  /** For each prefix. A master up to 0.9.0 scans its whole table for every thousand. */
   private static final int MAX_SEARCHED = 5000;
 
   private static final int MAX_NAMED = 5;

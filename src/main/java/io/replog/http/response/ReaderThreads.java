@@ -32,6 +32,9 @@ public final class ReaderThreads {
    */
   public static final String LONG_READERS = "long-readers";
 
+  /** A thread on which lists of streams take turns, so that no read waits for them. */
+  public static final String LISTS = "lists";
+
   /** A thread for old frames that another node needs for a repair, which replays must not delay. */
   public static final String REPAIRS = "repairs";
 
@@ -62,6 +65,13 @@ public final class ReaderThreads {
   @Bean(preDestroy = "shutdown")
   ThreadPoolExecutor repairs() {
     return new Started(1, "repair-reader-");
+  }
+
+  @Context
+  @Named(LISTS)
+  @Bean(preDestroy = "shutdown")
+  ThreadPoolExecutor lists() {
+    return new Started(1, "list-reader-");
   }
 
   static class Started extends ThreadPoolExecutor {

@@ -9,15 +9,15 @@ import io.replog.core.stream.StreamSettings;
 import io.replog.http.problem.Json;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of {@code GET /v1/streams}. It takes rows in any order, and keeps those with the lowest
- * names, as many as its limit and 1 MiB allow. It omits the source of a fork, which the client's
- * token may not reach.
+ * One page of {@code GET /v1/streams}. It has as many rows as its limit and 1 MiB allow. It omits
+ * the source of a fork, which the client's token may not reach.
  */
 final class StreamList {
   private static final int MAX_BYTES = 1 << 20;
@@ -25,30 +25,27 @@ final class StreamList {
   /**
    * @param row without its producers, which can be large
    */
-  private record Listed(StreamRow row, List<StreamRow.Reader> readers, int jsonBytes) {}
+  private record Listed(StreamRow row, List<StreamRow.Reader> readers) {}
 
-  private final int limit;
-  private final TreeMap<String, Listed> kept = new TreeMap<>();
+  private final List<Listed> kept = new ArrayList<>();
   private long keptBytes;
 
-  /** The lowest name that belongs to a later page. */
-  private @Nullable String firstOmitted;
+  /** The last name of this page, or null if no page follows. */
+  private @Nullable String next;
 
-  StreamList(int limit) {
-    this.limit = limit;
-  }
-
-  void add(StreamRow row) {
-    if (firstOmitted != null && row.name().compareTo(firstOmitted) > 0) {
-      return;
-    }
-    int bytes = Json.bytes(json -> write(json, row, row.readers(), Remainder.atMost(row))).length;
-    kept.put(row.name(), new Listed(row.forReads(), row.readers(), bytes));
-    keptBytes += bytes;
-    while (kept.size() > limit || (keptBytes > MAX_BYTES && kept.size() > 1)) {
-      Map.Entry<String, Listed> last = kept.pollLastEntry();
-      keptBytes -= last.getValue().jsonBytes();
-      firstOmitted = last.getKey();
+  /**
+   * @param rows sorted by name
+   */
+  StreamList(Iterator<StreamRow> rows, int limit) {
+    while (next == null && rows.hasNext()) {
+      StreamRow row = rows.next();
+      int bytes = Json.bytes(json -> write(json, row, row.readers(), Remainder.atMost(row))).length;
+      if (kept.size() == limit || (keptBytes + bytes > MAX_BYTES && !kept.isEmpty())) {
+        next = kept.getLast().row().name();
+      } else {
+        kept.add(new Listed(row.forReads(), row.readers()));
+        keptBytes += bytes;
+      }
     }
   }
 
@@ -58,7 +55,7 @@ final class StreamList {
 
   /** Returns the listed streams whose appends retention or a cap may have taken. */
   List<StreamRow> aging() {
-    return kept.values().stream()
+    return kept.stream()
         .map(Listed::row)
         .filter(
             row ->
@@ -71,7 +68,7 @@ final class StreamList {
         json -> {
           json.writeStartObject();
           json.writeArrayFieldStart("streams");
-          for (Listed stream : kept.values()) {
+          for (Listed stream : kept) {
             write(
                 json,
                 stream.row(),
@@ -79,7 +76,7 @@ final class StreamList {
                 remainders.getOrDefault(stream.row().name(), Remainder.atMost(stream.row())));
           }
           json.writeEndArray();
-          json.writeStringField("next", firstOmitted == null ? null : kept.lastKey());
+          json.writeStringField("next", next);
           json.writeEndObject();
         });
   }

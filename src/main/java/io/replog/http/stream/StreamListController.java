@@ -25,6 +25,7 @@ import io.replog.node.read.Doubt;
 import io.replog.node.read.ReadIndex;
 import io.replog.node.read.View;
 import io.replog.trust.Caller;
+import io.replog.trust.Scope;
 import jakarta.inject.Named;
 import java.time.Duration;
 import java.util.List;
@@ -33,8 +34,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Serves what the table of streams knows: the list of streams, and the positions of readers. */
 @Controller("/v1")
@@ -46,22 +47,22 @@ final class StreamListController {
   private final ReadableLog log;
   private final BufferedResponses buffered;
   private final Duration hold;
-  private final Executor longReaders;
+  private final Executor lists;
 
   StreamListController(
       ReadIndex readIndex,
       ReadableLog log,
       BufferedResponses buffered,
       HttpSettings settings,
-      @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
+      @Named(ReaderThreads.LISTS) Executor lists) {
     this.readIndex = readIndex;
     this.log = log;
     this.buffered = buffered;
     this.hold = settings.proxy().hold();
-    this.longReaders = longReaders;
+    this.lists = lists;
   }
 
-  /** A list copies and scans the whole table, so lists take turns on the threads for long reads. */
+  /** A list takes its snapshot only in its turn, so that waiting lists keep no rows in memory. */
   @Get("/streams")
   CompletableFuture<HttpResponse<?>> list(HttpRequest<?> request) {
     QueryParameters query = QueryParameters.of(request, List.of("prefix", "after", "limit"));
@@ -69,15 +70,12 @@ final class StreamListController {
     String prefix = name(request, query, "prefix");
     String after = name(request, query, "after");
     ClientConnection client = ClientConnection.of(request);
-    Caller caller = client.caller();
-    Predicate<String> isWanted =
-        name -> caller.reaches(name) && name.startsWith(prefix) && name.compareTo(after) > 0;
     return confirmed(
         client,
         view ->
             () ->
                 client
-                    .supply(longReaders, () -> scan(view, isWanted, limit))
+                    .supply(lists, () -> page(view, client.caller(), prefix, after, limit))
                     .thenCompose(list -> respond(list, client)));
   }
 
@@ -96,13 +94,14 @@ final class StreamListController {
         });
   }
 
-  private StreamList scan(View view, Predicate<String> isWanted, int limit) {
-    StreamList list = new StreamList(limit);
-    snapshot(view)
-        .rows()
-        .filter(row -> !row.gone() && isWanted.test(row.name()))
-        .forEach(list::add);
-    return list;
+  private StreamList page(View view, Caller caller, String prefix, String after, int limit) {
+    String own = caller.scope() instanceof Scope.Prefix(String limited) ? limited : "";
+    StreamTable.Snapshot table = snapshot(view);
+    Stream<StreamRow> rows =
+        own.startsWith(prefix) || prefix.startsWith(own)
+            ? table.streams(own.startsWith(prefix) ? own : prefix, after)
+            : Stream.empty();
+    return new StreamList(rows.filter(row -> caller.reaches(row.name())).iterator(), limit);
   }
 
   private CompletableFuture<HttpResponse<?>> respond(StreamList list, ClientConnection client) {

@@ -99,7 +99,10 @@ final class StepSearch {
   }
 
   @Nullable Obstacle heldBy() {
-    return heldBy;
+    // an erasure moves all anchors by itself, so nobody has to try again
+    return seal > 0 && heldBy instanceof Obstacle.OldAnchor
+        ? new Obstacle.MovingAnchors(anchors.streamsLeft())
+        : heldBy;
   }
 
   /**

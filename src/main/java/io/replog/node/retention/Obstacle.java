@@ -20,6 +20,13 @@ public sealed interface Obstacle {
   /** A stream's anchor has not moved yet. */
   record OldAnchor(Need need) implements Obstacle {}
 
+  /**
+   * The master moves the anchors that are in an erasure's way.
+   *
+   * @param streams how many are left, or 0 if it has not counted them
+   */
+  record MovingAnchors(long streams) implements Obstacle {}
+
   /** A trim has asked for a sequence inside a segment. */
   record InsideSegment(long sequence) implements Obstacle {}
 
@@ -127,6 +134,9 @@ public sealed interface Obstacle {
               ? unknown
               : "the stream %s has its newest state in entry %d; the master writes a newer one once enough entries follow, so try again"
                   .formatted(StreamName.toPath(stream), at);
+      case MovingAnchors(long streams) ->
+          "the master still rewrites the state of "
+              + (streams == 0 ? "its streams" : streams + (streams == 1 ? " stream" : " streams"));
       case InsideSegment(long sequence) ->
           "only whole segments are deleted, and the next one has entries from " + sequence + " on";
       case Unfinished(Obstacle heldBy) ->

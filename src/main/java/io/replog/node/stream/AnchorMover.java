@@ -34,7 +34,10 @@ public final class AnchorMover {
   /** The anchors below this sequence are being replaced; 0 if none are. */
   private long movingBefore;
 
-  private boolean hasMoreNames;
+  /** The streams that the last scan has found beyond {@link #names}. */
+  private long moreNames;
+
+  private long streamsLeft;
   private boolean isErasing;
   private boolean hasEnded;
 
@@ -72,6 +75,11 @@ public final class AnchorMover {
     return writes.isReady() && !overlay.hasUnusedRows();
   }
 
+  /** Returns how many anchors are still to be replaced; 0 also during the first scan. */
+  public long streamsLeft() {
+    return streamsLeft;
+  }
+
   private void moveBefore(long before, boolean forErasure) {
     StreamHold.Need oldest = applier.hold().anchors();
     if (oldest.stream() != null && oldest.keepFrom() < before) {
@@ -82,13 +90,14 @@ public final class AnchorMover {
   }
 
   private void findNames() {
-    hasMoreNames = false;
+    moreNames = 0;
     applier.scan(
         row -> {
           if (row.anchor() < movingBefore) {
-            hasMoreNames = names.size() == MAX_NAMES;
-            if (!hasMoreNames) {
+            if (names.size() < MAX_NAMES) {
               names.add(row.name());
+            } else {
+              moreNames++;
             }
           }
         },
@@ -110,6 +119,7 @@ public final class AnchorMover {
         bytes += frame.state(isErasing && row.gone() ? row.forReads() : row).memoryBytes();
       }
     }
+    streamsLeft = names.size() + moreNames;
     if (frame.size() == 0) {
       stop();
     } else {
@@ -120,7 +130,7 @@ public final class AnchorMover {
   /** Continues in a later turn, when the table has the frame. */
   private void onWritten(AppendOutcome outcome) {
     if (outcome instanceof AppendOutcome.Appended) {
-      Runnable next = names.isEmpty() && hasMoreNames ? this::findNames : this::writeFrame;
+      Runnable next = names.isEmpty() && moreNames > 0 ? this::findNames : this::writeFrame;
       context.loop().schedule(Duration.ZERO, next);
     } else {
       stop(); // the next round of the retention begins again
@@ -129,6 +139,7 @@ public final class AnchorMover {
 
   private void stop() {
     names.clear();
+    streamsLeft = 0;
     movingBefore = 0;
   }
 }

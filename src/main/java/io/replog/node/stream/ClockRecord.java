@@ -2,7 +2,6 @@ package io.replog.node.stream;
 
 import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamRow;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from one scan of the table whether the master writes the {@link StreamRow#clock} row. The
@@ -37,13 +36,12 @@ final class ClockRecord {
   }
 
   /**
-   * Returns the frame that writes or deletes the row, or null.
+   * Adds the entry that writes or deletes the row to a frame, if one is due.
    *
    * @param row as it should be now
    * @param isUrgent whether the write cannot wait for its interval
    */
-  @Nullable StreamFrame frame(long sequence, StreamRow row, boolean hasRow, boolean isUrgent) {
-    StreamFrame frame = new StreamFrame(sequence);
+  void write(StreamFrame frame, StreamRow row, boolean hasRow, boolean isUrgent) {
     long interval =
         Math.clamp(shortestMillis / RECORDS_PER_LIMIT, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS);
     if (isNeeded() && (isUrgent || row.usedMillis() - recordedMillis > interval)) {
@@ -51,6 +49,5 @@ final class ClockRecord {
     } else if (!isNeeded() && hasRow) {
       frame.delete(StreamRow.CLOCK);
     }
-    return frame.size() == 0 ? null : frame;
   }
 }

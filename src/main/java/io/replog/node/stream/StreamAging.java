@@ -1,6 +1,5 @@
 package io.replog.node.stream;
 
-import io.replog.core.AppendOutcome;
 import io.replog.core.stream.Floor;
 import io.replog.core.stream.RowChange;
 import io.replog.core.stream.StreamFrame;
@@ -9,9 +8,6 @@ import io.replog.node.local.StreamApplier;
 import io.replog.node.membership.MasterContext;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,12 +26,10 @@ final class StreamAging {
 
   private final MasterContext context;
   private final StreamApplier applier;
-  private final MasterLog log;
   private final StreamOverlay overlay;
   private final StreamHeadroom headroom;
   private final StreamClock clock;
-  private final BooleanSupplier mayAppend;
-  private final BiConsumer<StreamFrame, Consumer<AppendOutcome>> append;
+  private final OwnAppends own;
   private final ArrayDeque<String> due = new ArrayDeque<>();
 
   /** Of the streams with aging appends and no TTL, the one with the shortest cap. */
@@ -49,24 +43,20 @@ final class StreamAging {
 
   StreamAging(
       MasterContext context,
-      MasterLog log,
       StreamOverlay overlay,
       StreamHeadroom headroom,
       StreamClock clock,
-      BooleanSupplier mayAppend,
-      BiConsumer<StreamFrame, Consumer<AppendOutcome>> append) {
+      OwnAppends own) {
     this.context = context;
     this.applier = context.localLog().streams();
-    this.log = log;
     this.overlay = overlay;
     this.headroom = headroom;
     this.clock = clock;
-    this.mayAppend = mayAppend;
-    this.append = append;
+    this.own = own;
   }
 
-  void onCreated(@Nullable StreamRow row) {
-    if (row != null && row.settings().caps().seconds() > 0) {
+  void onCreated(StreamRow row) {
+    if (row.settings().caps().seconds() > 0) {
       mayHaveCaps = true;
       lastCreation = row.anchor();
     }
@@ -111,7 +101,7 @@ final class StreamAging {
   }
 
   private void writeFrame() {
-    StreamFrame frame = new StreamFrame(log.nextSequence());
+    StreamFrame frame = own.newFrame();
     while (!due.isEmpty() && frame.size() < CUTS_PER_FRAME) {
       StreamRow row = overlay.row(due.removeFirst());
       Floor floor = row == null ? null : row.cutDueAt(clock.millis());
@@ -124,7 +114,7 @@ final class StreamAging {
     }
     isBusy = frame.size() > 0 && mayWrite();
     if (isBusy) {
-      append.accept(frame, _ -> context.loop().schedule(Duration.ZERO, this::writeFrame));
+      own.append(frame, _ -> context.loop().schedule(Duration.ZERO, this::writeFrame));
     }
   }
 
@@ -150,8 +140,6 @@ final class StreamAging {
   }
 
   private boolean mayWrite() {
-    return mayAppend.getAsBoolean()
-        && log.refusalOfAll() == null
-        && headroom.refusalWithinShare(0) == null;
+    return own.mayAppend() && headroom.refusalWithinShare(0) == null;
   }
 }

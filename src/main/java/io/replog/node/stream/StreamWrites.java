@@ -122,7 +122,8 @@ public final class StreamWrites {
     this.log = log;
     this.headroom = headroom;
     this.overlay = overlay;
-    this.upkeep = new StreamUpkeep(context, log, overlay, headroom, this::appendOwn);
+    OwnAppends own = new OwnAppends(context, log, overlay, headroom, this::appendOwn);
+    this.upkeep = new StreamUpkeep(context, log, overlay, headroom, own);
     this.checks = new OffsetChecks(context.history().wholeLog(), context.loop());
   }
 
@@ -159,13 +160,12 @@ public final class StreamWrites {
 
   /** Returns whether the end of this epoch would lose a renewal of a TTL. */
   public boolean hasUnrecordedUses() {
-    return upkeep.hasUnrecordedUses();
+    return upkeep.uses().hasUnrecordedUses();
   }
 
   /** Called when the master begins to hold requests, in order to end its epoch. */
   public void recordClock() {
-    upkeep.tickClock();
-    upkeep.recordClock(true);
+    upkeep.recordClock();
   }
 
   /** Returns the number of requests that wait here, and not in the {@link MasterLog}. */
@@ -182,7 +182,7 @@ public final class StreamWrites {
   /** Restarts the TTL of a stream that a client has read. */
   public void renew(String name) {
     if (context.config().streams().enabled()) {
-      upkeep.renew(name);
+      upkeep.uses().renew(name);
     }
   }
 
@@ -295,12 +295,12 @@ public final class StreamWrites {
       return answerNow(new StreamOutcome.TableFull(limit), onResult);
     }
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
-    upkeep.claimRoom();
+    upkeep.uses().claimRoom();
     long first = log.nextSequence();
     Cancellable handle =
         log.append(append, outcome -> onResult.accept(outcomeOf(outcome, success)));
     if (record(write.frame(), first, write.addedBytes()) && request.action() instanceof Create) {
-      upkeep.watch(request.name());
+      upkeep.onCreated(request.name());
     }
     return handle;
   }

@@ -137,6 +137,9 @@ default
 {{- if and ($.Values.messages).show (eq .name "REPLOG_MESSAGES_SHOW") -}}
 {{- fail "messages.show: extraEnv also sets REPLOG_MESSAGES_SHOW; remove one of them" -}}
 {{- end -}}
+{{- if and ($.Values.streams).producerAge (eq .name "REPLOG_STREAMS_PRODUCER_AGE") -}}
+{{- fail "streams.producerAge: extraEnv also sets REPLOG_STREAMS_PRODUCER_AGE; remove one of them" -}}
+{{- end -}}
 {{- end -}}
 {{- range $name, $value := .Values.log -}}
 {{- range $.Values.extraEnv -}}
@@ -460,6 +463,10 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 {{- end }}
 {{- with (.Values.messages).show }}
 - name: REPLOG_MESSAGES_SHOW
+  value: {{ quote . }}
+{{- end }}
+{{- with (.Values.streams).producerAge }}
+- name: REPLOG_STREAMS_PRODUCER_AGE
   value: {{ quote . }}
 {{- end }}
 {{- range $name, $value := .Values.log }}

@@ -147,9 +147,24 @@ public record NodeSettings(
                   + " that adds a stream, a producer or a reader (507). Must fit the smallest node."
                   + " Default: a third of the heap.")
           @Nullable Long memory,
+      @Setting(
+              name = "streams.producer-age",
+              byDefault = "never",
+              min = "1s",
+              max = "1h",
+              form = Setting.Form.DURATION_OR_NEVER)
+          @Doc(
+              "While streams take over three quarters of `streams.memory`, the master forgets the"
+                  + " keys and producers that have been idle for this long. It stores a later"
+                  + " repetition again, so choose more than your clients' longest retry, such as"
+                  + " `10m`. Give all masters the same value.")
+          Duration producerAge,
       @Setting(name = "streams.long-poll", byDefault = "20s", min = "50ms", max = "1h")
           @Doc("How long a long poll of a named stream waits for new data.")
           Duration longPoll) {
+    /** With their default patience, replog's clients give a call up within this time. */
+    static final Duration LONGEST_RETRY = Duration.ofMinutes(5);
+
     /** Returns {@link #memory} or its default. */
     public long memoryBytes() {
       return memory != null ? memory : HeapShares.OF_PROCESS.table();
@@ -257,7 +272,7 @@ public record NodeSettings(
                   + " The secondary keeps its vote, and catches up when it returns. With `never`"
                   + " they wait for every secondary.")
           Duration absentAfter) {
-    /** The value of {@code absentAfter} with which the master leaves no secondary behind. */
+    /** The value {@code never} of a setting, such as {@code absentAfter}. */
     public static final Duration NEVER = ChronoUnit.FOREVER.getDuration();
   }
 

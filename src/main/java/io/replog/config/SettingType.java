@@ -288,8 +288,11 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
         urls()::read);
   }
 
-  /** Formats a duration in the form that {@link #duration} parses. */
+  /** Formats a duration in the form that {@link #durationOrNever} parses. */
   public static String text(Duration duration) {
+    if (duration.equals(NodeSettings.Retention.NEVER)) {
+      return "never";
+    }
     if (duration.toNanosPart() % 1_000_000 != 0) {
       return duration.toString();
     }

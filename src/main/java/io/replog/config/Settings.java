@@ -136,7 +136,7 @@ public final class Settings {
         .toList();
   }
 
-  /** Returns warnings about settings that have no effect on a node. */
+  /** Returns warnings about settings that have no effect on a node, or a dangerous one. */
   public List<String> warnings() {
     Stream<String> ofClients =
         Stream.of(AccessProperty.TOKEN, AccessProperty.TOKEN_FILE)
@@ -145,8 +145,17 @@ public final class Settings {
                 token ->
                     "%s is a setting of clients; this node requires no token until you set %s"
                         .formatted(source(token), AccessProperty.TOKENS_FILE.name()));
-    return Stream.concat(unknown().stream().map("ignoring the unknown setting "::concat), ofClients)
-        .toList();
+    Stream<String> ignored = unknown().stream().map("ignoring the unknown setting "::concat);
+    return Stream.of(ignored, ofClients, shortProducerAge()).flatMap(some -> some).toList();
+  }
+
+  private Stream<String> shortProducerAge() {
+    Duration age = SettingGroup.read(NodeSettings.Streams.class, this).producerAge();
+    return age.compareTo(NodeSettings.Streams.LONGEST_RETRY) < 0
+        ? Stream.of(
+            "replog.streams.producer-age is below 5m, so a client's retry of an append can be"
+                + " stored twice; use 10m")
+        : Stream.empty();
   }
 
   /**

@@ -77,6 +77,18 @@ class ChartOperationsTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"{producerAge: 10m}, 10m", "{},", "null,"}) // null: as with --reuse-values
+  void theNodesGetAnAgeOfProducersOnlyIfItIsSet(String values, String age) throws IOException {
+    assertThat(objects("streams: " + values))
+        .filteredOn(object -> object.has("spec.template"))
+        .hasSize(2)
+        .allSatisfy(
+            workload ->
+                assertThat(ChartTest.env(workload).get("REPLOG_STREAMS_PRODUCER_AGE"))
+                    .isEqualTo(age));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"null", "{appends: off}"})
   void theProductionValuesAllowOtherSettingsOfTheLogInExtraEnv(String log) throws IOException {
     String production = Files.readString(Chart.PRODUCTION).replaceFirst("(?m)^log:\n.*\n", "");

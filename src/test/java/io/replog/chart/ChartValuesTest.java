@@ -80,6 +80,8 @@ class ChartValuesTest {
           retention: {absentAfter: soon}            | /retention/absentAfter
           {retention: {absentAfter: 1h}, extraEnv: [{name: REPLOG_RETENTION_ABSENT_AFTER, value: 1d}]} | extraEnv also sets REPLOG_RETENTION_ABSENT_AFTER
           {retention: {age: 7d}, extraEnv: [{name: REPLOG_RETENTION_AGE, value: 1d}]} | extraEnv also sets REPLOG_RETENTION_AGE
+          streams: {producerAge: 1d}                | /streams/producerAge
+          {streams: {producerAge: 10m}, extraEnv: [{name: REPLOG_STREAMS_PRODUCER_AGE, value: 1h}]} | extraEnv also sets REPLOG_STREAMS_PRODUCER_AGE
           archive: {verify: {schedule: daily}}      | /archive/verify/schedule
           antiAffinity: strong                      | /antiAffinity
           secondaries: {autoscaling: {enabled: true, minReplicas: 9}} | autoscaling.minReplicas

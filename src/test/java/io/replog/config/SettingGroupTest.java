@@ -73,7 +73,10 @@ class SettingGroupTest {
     var defaults = Settings.defaults(NodeSettings.Streams.class);
 
     assertThat(set.node().streams().memoryBytes()).isEqualTo(1L << 40);
-    assertThat(defaults).isEqualTo(new NodeSettings.Streams(true, null, Duration.ofSeconds(20)));
+    assertThat(defaults)
+        .isEqualTo(
+            new NodeSettings.Streams(
+                true, null, NodeSettings.Retention.NEVER, Duration.ofSeconds(20)));
     assertThat(defaults.memoryBytes()).isEqualTo(Runtime.getRuntime().maxMemory() / 3);
   }
 }

@@ -152,6 +152,7 @@ class SettingsTest {
           Map.entry("replog.streams.enabled", "false"),
           Map.entry("replog.compaction.enabled", "true"),
           Map.entry("replog.streams.memory", "3MiB"),
+          Map.entry("replog.streams.producer-age", "10m"),
           Map.entry("replog.faults.enabled", "true"),
           Map.entry("replog.handover.when-slow", "false"),
           Map.entry("replog.cluster.shared-data", "true"),
@@ -386,6 +387,22 @@ class SettingsTest {
         .singleElement()
         .asString()
         .contains("this node requires no token");
+  }
+
+  @Test
+  void anAgeOfProducersHasBoundsAndAShortOneGetsAWarning() {
+    String name = "REPLOG_STREAMS_PRODUCER_AGE";
+    for (String safe : List.of("never", "5m", "1h")) {
+      assertThat(settings(NodeKind.MASTER, Map.of(), NOTHING, Map.of(name, safe)).warnings())
+          .isEmpty();
+    }
+    assertThat(settings(NodeKind.MASTER, Map.of(), NOTHING, Map.of(name, "299s")).warnings())
+        .singleElement()
+        .asString()
+        .contains("replog.streams.producer-age", "stored twice");
+    for (String wrong : List.of("0", "999ms", "61m", "-1s", "600", "off")) {
+      assertThatThrownBy(() -> master(Map.of(name, wrong))).hasMessageContainingAll(name, "never");
+    }
   }
 
   /** An unset shell variable or a typing error must not open a node. */

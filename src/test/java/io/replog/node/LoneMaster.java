@@ -37,6 +37,7 @@ final class LoneMaster implements NodeLoop {
   MasterNode node;
   Long retainedBytes;
   Duration retainedAge;
+  Duration producerAge = NodeSettings.Retention.NEVER;
   boolean compacts;
   long wallOffsetMillis = 1_700_000_000_000L;
 
@@ -80,7 +81,8 @@ final class LoneMaster implements NodeLoop {
             Records.with(Settings.defaults(NodeSettings.Appends.class), "deduplicationEntries", 1),
             AppendLogMode.OFF,
             new NodeSettings.Retention(retainedBytes, retainedAge, NodeSettings.Retention.NEVER),
-            new NodeSettings.Streams(streamsEnabled, streamMemory, Duration.ofSeconds(1)),
+            new NodeSettings.Streams(
+                streamsEnabled, streamMemory, producerAge, Duration.ofSeconds(1)),
             compacts,
             null);
     LogOptions options = new LogOptions(SEGMENT_BYTES, 256, 512, 2);

@@ -3,6 +3,7 @@ package io.replog.core.stream;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -167,6 +168,25 @@ public record StreamRow(
   /** Returns this row with another count of forks, for {@link StreamFrame#state}. */
   public StreamRow withForks(long count) {
     return with(count, gone, anchor, front);
+  }
+
+  /** Returns this row without some producers, for {@link StreamFrame#state}. */
+  public StreamRow without(Predicate<Producer> isForgotten) {
+    List<Producer> kept = producers.stream().filter(isForgotten.negate()).toList();
+    return new StreamRow(
+        name,
+        id,
+        settings,
+        tail,
+        closed,
+        seq,
+        kept,
+        readers,
+        usedMillis,
+        forks,
+        gone,
+        anchor,
+        front);
   }
 
   /** Returns this row as that of a deleted source of forks, for {@link StreamFrame#state}. */

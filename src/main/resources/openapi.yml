@@ -2337,6 +2337,7 @@ components:
           properties:
             count: {type: integer, format: int64}
             memoryBytes: {type: integer, format: int64}
+            producerBytes: {type: integer, format: int64, description: The part of `memoryBytes` that producers and keys take}
             memoryLimitBytes: {type: integer, format: int64}
             lowDisks:
               type: array

@@ -29,6 +29,15 @@ public record StreamsStatus(
         hold == null ? 0 : number(hold, "sequence"));
   }
 
+  /**
+   * Returns the part of {@link #memoryBytes} that producers and keys take in a view; 0 from a node
+   * before 0.10.0.
+   */
+  public static long producerBytes(ClusterView view) {
+    Json streams = streams(view);
+    return streams == null ? 0 : number(streams, "producerBytes");
+  }
+
   /** A node whose disk is near the reserve that it keeps for deletions of streams, or within it. */
   public record LowDisk(String node, long freeBytes, long reserveBytes) {}
 

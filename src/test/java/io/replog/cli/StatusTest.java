@@ -121,7 +121,7 @@ class StatusTest {
           "gaps":[{"from":2,"to":2},{"from":41,"to":160}]},
          "compaction":{"state":"on","boundary":9,"liveBytes":3145728,"deadBytes":0,
           "heldBy":"secondary-1 is absent","missingFiles":2,"lostFiles":0},
-         "streams":{"count":7,"memoryBytes":30,"memoryLimitBytes":120,
+         "streams":{"count":7,"memoryBytes":30,"producerBytes":18,"memoryLimitBytes":120,
           "lowDisks":[{"node":"secondary-1","freeBytes":3145728,"reserveBytes":2097152}],
           "retentionHeldBy":{"stream":"chat\\n42","sequence":5}}}\
         """);
@@ -130,6 +130,7 @@ class StatusTest {
         .contains(
             "has the log up to entry 200 except for 2, 41 to 160, and is 0 s behind",
             "Streams: 7, using 25 % of replog.streams.memory.",
+            "Producers and keys: 60 % of the streams' memory. With replog.streams.producer-age",
             "Compaction: on, 3 MiB live and 0 MiB dead, up to entry 8.",
             "Compaction waits: secondary-1 is absent.",
             "Kept files: 2 still to fetch",

@@ -71,7 +71,7 @@ final class RecordedStreams implements StreamApi {
 
   @Override
   public Stats stats() {
-    return new Stats(0, 0, 1 << 20, hold, List.of());
+    return new Stats(0, 0, 0, 1 << 20, hold, List.of());
   }
 
   @Override

@@ -143,7 +143,7 @@ final class ScriptedStreams implements StreamApi {
 
   @Override
   public Stats stats() {
-    return new Stats(0, tableBytes, 1 << 20, null, List.of());
+    return new Stats(0, tableBytes, 0, 1 << 20, null, List.of());
   }
 
   @Override

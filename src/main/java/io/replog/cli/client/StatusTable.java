@@ -151,7 +151,7 @@ final class StatusTable {
         .forEach(warning -> out.println(TerminalWriter.escapeLine(out, warning)));
     printAtRisk(best.atRisk(), out);
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
-    printStreams(StreamsStatus.of(best), out);
+    printStreams(StreamsStatus.of(best), StreamsStatus.producerBytes(best), out);
     printCompaction(CompactionStatus.of(best), out);
     Map<String, LowDisk> lowDisks = new TreeMap<>(NodeNames.ORDER);
     answers.stream()
@@ -246,13 +246,22 @@ final class StatusTable {
         disk.reserveBytes() >> 20);
   }
 
-  private static void printStreams(@Nullable StreamsStatus streams, PrintWriter out) {
+  private static void printStreams(
+      @Nullable StreamsStatus streams, long producerBytes, PrintWriter out) {
     if (streams == null) {
       return;
     }
     out.printf(
         "Streams: %d, using %d %% of replog.streams.memory.%n",
         streams.count(), 100 * streams.memoryBytes() / Math.max(1, streams.memoryLimitBytes()));
+    if (producerBytes > 0) {
+      out.printf(
+          "Producers and keys: %d %% of the streams' memory.%s%n",
+          100 * producerBytes / Math.max(1, streams.memoryBytes()),
+          producerBytes > streams.memoryBytes() / 2
+              ? " With replog.streams.producer-age, the master forgets idle ones for room."
+              : "");
+    }
     String name = streams.heldBy();
     if (name != null) {
       out.printf(

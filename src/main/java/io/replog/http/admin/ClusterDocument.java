@@ -206,6 +206,7 @@ record ClusterDocument(
   record Streams(
       long count,
       long memoryBytes,
+      long producerBytes,
       long memoryLimitBytes,
       @Nullable Hold retentionHeldBy,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LowDisk> lowDisks) {
@@ -216,6 +217,7 @@ record ClusterDocument(
           : new Streams(
               stats.streams(),
               stats.memoryBytes(),
+              stats.producerBytes(),
               stats.memoryLimitBytes(),
               hold == null ? null : new Hold(hold.stream(), hold.sequence()),
               stats.disks().stream()

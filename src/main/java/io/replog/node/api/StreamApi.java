@@ -89,12 +89,14 @@ public interface StreamApi {
    * The result of {@link #stats}.
    *
    * @param streams number of rows, with those of deleted streams that still have forks
+   * @param producerBytes the part of {@code memoryBytes} that producers and keys take
    * @param hold null unless this is the active master, and a stream holds its retention back
    * @param disks while there are streams: this node's, and on the active master the secondaries'
    */
   record Stats(
       long streams,
       long memoryBytes,
+      long producerBytes,
       long memoryLimitBytes,
       @Nullable Hold hold,
       List<Disk> disks) {}

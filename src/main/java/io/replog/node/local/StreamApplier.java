@@ -68,6 +68,7 @@ public final class StreamApplier {
   private volatile long applied;
   private volatile int size;
   private volatile long memoryBytes;
+  private volatile long producerBytes;
   private volatile @Nullable Hold reportedHold;
 
   /** The last snapshot while it is current and in use, so that scans share it. */
@@ -111,6 +112,11 @@ public final class StreamApplier {
     return memoryBytes;
   }
 
+  /** Returns how much of {@link #memoryBytes} the producers and keys take. */
+  public long producerBytes() {
+    return producerBytes;
+  }
+
   public StreamTable.Snapshot snapshot() {
     StreamTable.Snapshot current = snapshot.get();
     if (current == null) {
@@ -126,7 +132,7 @@ public final class StreamApplier {
   }
 
   public Stats stats(long memoryLimitBytes, List<Disk> disks) {
-    return new Stats(size, memoryBytes, memoryLimitBytes, reportedHold, disks);
+    return new Stats(size, memoryBytes, producerBytes, memoryLimitBytes, reportedHold, disks);
   }
 
   public UndescribedStreams undescribed() {
@@ -238,6 +244,7 @@ public final class StreamApplier {
     hasClockRow = table.get(StreamRow.CLOCK) != null;
     size = table.size() - (hasClockRow ? 1 : 0);
     memoryBytes = table.memoryBytes();
+    producerBytes = table.producerBytes();
   }
 
   private Frame dequeue() {
@@ -293,6 +300,7 @@ public final class StreamApplier {
     }
     size = table.size() - (hasClockRow ? 1 : 0);
     memoryBytes = table.memoryBytes();
+    producerBytes = table.producerBytes();
     for (StreamTable.Applied change : changes) {
       hold.onChange(change, frame.last().sequence());
       listeners.forEach(listener -> listener.changed(change));

@@ -173,7 +173,8 @@ class StreamWriteTest {
     assertProblem(new StreamOutcome.Failed(new AppendOutcome.Unknown(1, 1)), 504, "producer");
     assertProblem(StreamOutcome.refused(new Refusal.NoQuorum(2, 1)), 503, "majority");
     assertProblem(StreamOutcome.refused(new Refusal.NotMaster("http://m")), 421, "http://m");
-    assertProblem(new StreamOutcome.TableFull(9), 507, "replog.streams.memory");
+    assertProblem(new StreamOutcome.TableFull(9, false), 507, "replog.streams.memory");
+    assertProblem(new StreamOutcome.TableFull(9, true), 507, "replog.streams.producer-age");
     assertProblem(new StreamOutcome.Disabled(), 403, "replog.streams.enabled");
   }
 

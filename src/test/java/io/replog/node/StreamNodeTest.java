@@ -643,7 +643,7 @@ class StreamNodeTest {
     var outcomes = IntStream.range(0, 50).mapToObj(i -> send("s" + i, put(""))).toList();
     master.settle();
 
-    StreamOutcome full = new StreamOutcome.TableFull(1024);
+    StreamOutcome full = new StreamOutcome.TableFull(1024, false);
     assertThat(outcomes.getLast()).hasValue(full);
     assertThat(master.node.localLog.streams().memoryBytes()).isBetween(800L, 1024L);
     assertThat(write("s0", produce("p".repeat(200), 0, 0, "x"))).isEqualTo(full);

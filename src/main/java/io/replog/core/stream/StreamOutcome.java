@@ -68,8 +68,12 @@ public sealed interface StreamOutcome {
   /** A new epoch does not begin with 0, or an offset or a fork's body does not fit the stream. */
   record Invalid(String why) implements StreamOutcome {}
 
-  /** The table of streams has reached {@code replog.streams.memory}. */
-  record TableFull(long limitBytes) implements StreamOutcome {}
+  /**
+   * The table of streams has reached {@code replog.streams.memory}.
+   *
+   * @param isMostlyProducers whether producers and keys take over half of the table
+   */
+  record TableFull(long limitBytes, boolean isMostlyProducers) implements StreamOutcome {}
 
   /** {@code replog.streams.enabled} is false on the master. */
   record Disabled() implements StreamOutcome {}

@@ -71,11 +71,15 @@ public final class StreamResponses {
       case StreamOutcome.SourceNotFound(String source) ->
           problem(Kind.NOT_FOUND, "there is no stream " + StreamPath.of(source) + " to fork");
       case StreamOutcome.Invalid(String why) -> problem(Kind.INVALID_REQUEST, why);
-      case StreamOutcome.TableFull(long limit) ->
+      case StreamOutcome.TableFull(long limit, boolean isMostlyProducers) ->
           new Problem(
                   Kind.DISK_FULL,
                   "the streams and their producers use all of replog.streams.memory; delete"
-                      + " streams, or raise it on every node")
+                      + " streams, or raise it on every node"
+                      + (isMostlyProducers
+                          ? ". Producers and keys take most of it: set or lower"
+                              + " replog.streams.producer-age, so that the master forgets idle ones"
+                          : ""))
               .with("limit", limit)
               .response();
       case StreamOutcome.Disabled() -> problem(Kind.FORBIDDEN, DISABLED);

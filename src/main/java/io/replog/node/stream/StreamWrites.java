@@ -18,6 +18,7 @@ import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.NodeLoop;
+import io.replog.node.local.StreamApplier;
 import io.replog.node.membership.MasterContext;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -292,7 +293,9 @@ public final class StreamWrites {
     }
     long limit = context.config().streams().memoryBytes();
     if (write.addedBytes() > 0 && overlay.memoryBytes() + write.addedBytes() > limit) {
-      return answerNow(new StreamOutcome.TableFull(limit), onResult);
+      StreamApplier table = context.localLog().streams();
+      boolean isMostlyProducers = table.producerBytes() > table.memoryBytes() / 2;
+      return answerNow(new StreamOutcome.TableFull(limit, isMostlyProducers), onResult);
     }
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
     upkeep.uses().claimRoom();

@@ -35,6 +35,7 @@ final class LoneMaster implements NodeLoop {
 
   final SimDisk disk = new SimDisk("master-0");
   MasterNode node;
+  int segmentBytes = SEGMENT_BYTES;
   Long retainedBytes;
   Duration retainedAge;
   Duration producerAge = NodeSettings.Retention.NEVER;
@@ -85,7 +86,7 @@ final class LoneMaster implements NodeLoop {
                 streamsEnabled, streamMemory, producerAge, Duration.ofSeconds(1)),
             compacts,
             null);
-    LogOptions options = new LogOptions(SEGMENT_BYTES, 256, 512, 2);
+    LogOptions options = new LogOptions(segmentBytes, 256, 512, 2);
     node =
         new MasterNode(
             config,

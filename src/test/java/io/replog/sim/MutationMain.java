@@ -183,6 +183,7 @@ final class MutationMain {
           case ClaimRun.NAME -> List.of(seed -> new ClaimRun(seed).run());
           case ForgettingRun.NAME -> List.of(seed -> new ForgettingRun(seed).run());
           case KeyedErasureRun.NAME -> List.of(seed -> new KeyedErasureRun(seed).run());
+          case SweepRun.NAME -> List.of(seed -> new SweepRun(seed).run());
           case ForgettingRun.WITH_ABSENCES ->
               List.of(seed -> ForgettingRun.withAbsences(seed).run());
           case FloodRun.REFUSED -> List.of(seed -> new FloodRun(seed).refused());

@@ -1,5 +1,6 @@
 package io.replog.node.stream;
 
+import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamRules;
 import io.replog.node.api.Node.Cancellable;
@@ -22,6 +23,7 @@ final class StreamUpkeep {
   private final StreamExpiry expiry;
   private final ForkCounts forks;
   private final StreamAging aging;
+  private final ProducerSweep sweep;
 
   private Cancellable replay = () -> {};
 
@@ -41,6 +43,7 @@ final class StreamUpkeep {
     this.expiry = new StreamExpiry(context, log, overlay, clock, uses, own);
     this.forks = new ForkCounts(overlay, headroom, own);
     this.aging = new StreamAging(context, overlay, headroom, clock, own);
+    this.sweep = new ProducerSweep(context, overlay, headroom, clock, own);
   }
 
   /** Starts the clock once the table has the whole log that this master has adopted. */
@@ -75,6 +78,7 @@ final class StreamUpkeep {
       expiry.tick();
       forks.tick();
       aging.tick();
+      sweep.tick();
     }
   }
 
@@ -88,6 +92,13 @@ final class StreamUpkeep {
 
   UseRecorder uses() {
     return uses;
+  }
+
+  /** Called when a write arrives, before the master decides it. */
+  void onRequest(StreamRequest request) {
+    if (request.action() instanceof StreamRequest.Append append && append.producer() != null) {
+      sweep.onNamed(request.name(), append.producer());
+    }
   }
 
   /** Called when the creation of a stream has got its sequence. */

@@ -196,6 +196,7 @@ public final class StreamWrites {
           case StreamRequest.Delete _ -> null;
           case StreamRequest.Append _, StreamRequest.StoreReader _, StreamRequest.Cut _ -> name;
         };
+    upkeep.onRequest(request);
     return admit(
         request,
         outcome -> {

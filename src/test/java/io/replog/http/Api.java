@@ -15,6 +15,7 @@ import io.replog.cli.cluster.TemporaryDirectory;
 import io.replog.config.HttpLimits;
 import io.replog.config.Show;
 import io.replog.http.access.AccessSettings;
+import io.replog.http.request.StreamPath;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.ProxyTimeouts;
 import io.replog.http.settings.Timeouts;
@@ -217,7 +218,7 @@ final class Api implements AutoCloseable {
                     route ->
                         route.getHttpMethodName()
                             + " "
-                            + route.getUriMatchTemplate().toPathString().replace(":.*}", "}")))
+                            + StreamPath.documented(route.getUriMatchTemplate().toPathString())))
         .filter(route -> !route.startsWith("HEAD ") && !route.startsWith("OPTIONS "))
         .collect(Collectors.toSet());
   }

@@ -145,6 +145,8 @@ class LeaseRouteTest {
                     .contains("400", cause));
     String renew = "{\"action\":\"Renew\",\"lease\":\"a\",\"error\":null}";
     assertThat(api.post(LEASE, renew).body()).contains("409", "the lease is unknown");
+    assertThat(api.post("/v1/leases/shipper/orders%2F7", renew).body())
+        .contains("the lease is unknown");
     assertThat(api.post(LEASE + "?wait=1", renew).body()).contains("400", "unknown parameter");
     assertThat(api.post("/v1/leases/shipper", renew).body()).contains("/v1/leases/{reader}/{name}");
     assertThat(api.post(LEASE + "0", "{\"action\":\"skip\",\"from\":-1}").body())

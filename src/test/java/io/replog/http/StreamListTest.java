@@ -49,6 +49,8 @@ class StreamListTest {
     ApiDocument document = ApiDocument.of(api);
     document.assertFits(list.json(), document.schema("StreamList"), "list");
     assertThat(api.get("/v1/readers/mailer/chat/%221").body()).isEqualTo(first);
+    assertThat(api.get("/v1/readers/mailer/chat%2F%221").body()).isEqualTo(first);
+    assertThat(api.get("/v1/readers/mai%2Fler/chat").status()).isEqualTo(400);
     assertThat(api.get("/v1/readers/new/chat/%221").body()).isEqualTo("-1");
     assertThat(api.get("/v1/readers/mailer/none").problem()).isEqualTo("not-found");
     assertThat(api.get("/v1/streams?limit=1001").body()).contains("400", "1000");

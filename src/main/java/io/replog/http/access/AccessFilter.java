@@ -101,7 +101,7 @@ final class AccessFilter {
     if (!(route instanceof UriRouteInfo<?, ?> of)) {
       return Optional.empty();
     }
-    String path = of.getUriMatchTemplate().toPathString().replace(":.*}", "}");
+    String path = StreamPath.documented(of.getUriMatchTemplate().toPathString());
     if ((path.equals("/prometheus") || path.equals("/metrics")) && access.openMetrics()) {
       return Optional.of(Permission.OPEN);
     }

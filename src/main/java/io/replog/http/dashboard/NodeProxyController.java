@@ -110,7 +110,7 @@ final class NodeProxyController {
   }
 
   /** The other node checks the body, and the permission of the client. */
-  @Post("/v1/leases/{reader:.*}/{name:.*}")
+  @Post(StreamPath.LEASES + StreamPath.READER_AND_NAME)
   @Consumes(MediaType.ALL)
   CompletableFuture<HttpResponse<?>> lease(ServerHttpRequest<?> request, @PathVariable String id) {
     QueryParameters.of(request, List.of());

@@ -15,6 +15,12 @@ public final class StreamPath {
   public static final String LEASES = "/v1/leases/";
   public static final String POOLS = "/v1/pools";
 
+  /**
+   * Matches {@code READER/NAME} in a route. It is one variable, because Micronaut matches no route
+   * in which a decoded {@code %2F} would move the border between two.
+   */
+  public static final String READER_AND_NAME = "{readerAndName:.*/.*}";
+
   /** The stored position of a reader in the stream {@code name}. */
   public record Position(String reader, String name) {
     public String path() {
@@ -77,6 +83,11 @@ public final class StreamPath {
    */
   public static String claimant(String route, String rawPath) {
     return reader(rawPath.startsWith(route) ? rawPath.substring(route.length()) : "");
+  }
+
+  /** Returns a route's template as {@code openapi.yml} writes it. */
+  public static String documented(String template) {
+    return template.replace(READER_AND_NAME, "{reader}/{name}").replace(":.*}", "}");
   }
 
   /** Returns the percent-encoded path of a stream. */

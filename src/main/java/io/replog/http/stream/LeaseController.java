@@ -40,7 +40,7 @@ final class LeaseController {
     this.bodies = bodies;
   }
 
-  @Post(StreamPath.LEASES + "{reader:.*}/{name:.*}")
+  @Post(StreamPath.LEASES + StreamPath.READER_AND_NAME)
   @Consumes(MediaType.ALL)
   CompletableFuture<HttpResponse<?>> act(ServerHttpRequest<?> request) {
     StreamPath.Position path = StreamPath.lease(request.getUri().getRawPath());

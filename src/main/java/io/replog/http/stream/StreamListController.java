@@ -79,7 +79,7 @@ final class StreamListController {
                     .thenCompose(list -> respond(list, client)));
   }
 
-  @Get("/readers/{reader:.*}/{name:.*}")
+  @Get("/readers/" + StreamPath.READER_AND_NAME)
   @Produces(MediaType.ALL)
   CompletableFuture<HttpResponse<?>> position(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());

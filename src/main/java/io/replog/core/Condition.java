@@ -7,6 +7,9 @@ package io.replog.core;
  * @param detail the measurement, as a text for users
  */
 public record Condition(String node, Kind condition, long sinceMs, String detail) {
+  /** The end of the detail of a disk that has only reached its reserve, in all releases. */
+  public static final String AT_RESERVE = "for deletions of streams";
+
   /** The names are part of the HTTP API and of the protocol between nodes. */
   public enum Kind {
     /** The disk takes no entries, or has reached its reserve. */
@@ -24,6 +27,12 @@ public record Condition(String node, Kind condition, long sinceMs, String detail
     public boolean stopsWork() {
       return this != DISK_SLOW && this != SLOW;
     }
+  }
+
+  /** Returns whether the node rejects entries. A disk at its reserve still takes them. */
+  public boolean rejectsEntries() {
+    return condition == Kind.DISK_FAILED
+        || (condition == Kind.DISK_FULL && !detail.endsWith(AT_RESERVE));
   }
 
   /** Returns the same condition without the members that change while it lasts. */

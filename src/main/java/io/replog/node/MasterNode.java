@@ -18,9 +18,11 @@ import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Faults;
 import io.replog.node.api.KeyMemory;
 import io.replog.node.api.NodeStats;
+import io.replog.node.api.Stalls;
 import io.replog.node.api.StreamApi;
 import io.replog.node.evidence.EvidenceKeys;
 import io.replog.node.health.MasterReadiness;
+import io.replog.node.health.StallWatch;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
@@ -91,6 +93,8 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   private final MemberDiscovery memberDiscovery;
   private final Removals removals;
   private final MasterReadiness readiness;
+  private final StallWatch stallWatch = new StallWatch();
+  private volatile Stalls stalls = Stalls.NONE;
   private volatile ClusterView view;
   private volatile Load load = new Load(0, Map.of(), 0);
   private volatile boolean stopped;
@@ -224,6 +228,18 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     detector.tick();
     load = currentLoad();
     refresh();
+    stalls = currentStalls();
+  }
+
+  private Stalls currentStalls() {
+    long now = loop.nanoTime();
+    if (!(phases.phase() instanceof ActiveMaster active)) {
+      return new Stalls(null, stallWatch.examine(List.of(), now));
+    }
+    Stalls.Appends waiting = active.stalledAppends();
+    return new Stalls(
+        waiting != null ? waiting : faultGate.stalledAppends(id(), now),
+        stallWatch.examine(view.nodes(), now));
   }
 
   private void refresh() {
@@ -431,6 +447,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   @Override
   ClusterView buildView() {
     return correction.isElecting() ? cluster() : view(phases.phase());
+  }
+
+  @Override
+  public Stalls stalls() {
+    return stalls;
   }
 
   @Override

@@ -278,6 +278,13 @@ public final class NodeServer {
       EvidenceKeys keys) {
     NodeConfig config = config(directory.state().node());
     Faults faults = Faults.delayed(settings.delay());
+    if (settings.delay().isPositive()) {
+      LOG.warn(
+          "this node delays every entry node={} delayMs={} why=DELAY_MS, --delay or another form"
+              + " of replog.delay is set",
+          config.id(),
+          settings.delay().toMillis());
+    }
     RandomGenerator random =
         RandomGeneratorFactory.<RandomGenerator>of("L64X128MixRandom")
             .create(new SecureRandom().nextLong());

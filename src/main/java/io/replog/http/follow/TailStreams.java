@@ -51,6 +51,7 @@ public final class TailStreams {
   private final IsolationWatch isolation;
 
   private final Permits openStreams;
+  private final FollowerCounts followers = new FollowerCounts();
   private final ReadExecutor readers;
   private final ReadExecutor longReaders;
   private final SharedTail local;
@@ -120,9 +121,14 @@ public final class TailStreams {
   public Cancellable admit(ClientConnection connection) {
     if (!openStreams.tryAcquire()) {
       connection.letGo();
+      followers.logLargest();
       throw new ProblemException(openStreams.exceeded("open event streams and polls"));
     }
-    return openStreams::release;
+    Cancellable counted = followers.add(connection);
+    return () -> {
+      counted.close();
+      openStreams.release();
+    };
   }
 
   /**

@@ -75,6 +75,11 @@ public interface Node
     return List.of();
   }
 
+  /** What makes no progress, at most one heartbeat old; nothing unless this node leads. */
+  default Stalls stalls() {
+    return Stalls.NONE;
+  }
+
   /** Passes on the cluster as this node knows it now. */
   void cluster(Consumer<ClusterView> onResult);
 

@@ -13,6 +13,7 @@ public interface StorageApi {
    *
    * @param logBytes the size of the log's segments
    * @param keptBytes the size of the kept files that belong on this disk
+   * @param otherBytes the size of all other files on the file system; 0 if it does not tell
    * @param freeBytes null if the file system does not tell
    * @param oldest null unless this node is the active master and has applied its retention
    * @param leftBehind empty unless this node is the active master
@@ -20,6 +21,7 @@ public interface StorageApi {
   record Usage(
       long logBytes,
       long keptBytes,
+      long otherBytes,
       @Nullable Long freeBytes,
       @Nullable Oldest oldest,
       List<LeftBehind> leftBehind) {}

@@ -1,5 +1,6 @@
 package io.replog.node.local;
 
+import io.replog.core.Condition;
 import io.replog.node.api.StorageApi;
 import io.replog.node.api.StreamApi.Disk;
 import io.replog.storage.disk.StorageException;
@@ -25,6 +26,7 @@ public final class DiskSpace {
   private volatile @Nullable Disk own;
   private volatile List<Disk> secondaries = List.of();
   private volatile @Nullable Long measuredBytes;
+  private volatile long occupiedBytes;
   private volatile StorageApi.@Nullable Oldest oldest;
   private volatile List<StorageApi.LeftBehind> leftBehind = List.of();
   private boolean hasFailed;
@@ -112,8 +114,8 @@ public final class DiskSpace {
     Disk disk = heartbeatsOfWantedReserve > 0 ? measured : own;
     return disk == null || disk.freeBytes() >= disk.reserveBytes() + owedBytes
         ? null
-        : "the disk has %d bytes free, and keeps %d for deletions of streams"
-            .formatted(disk.freeBytes(), disk.reserveBytes() + owedBytes);
+        : "the disk has %d bytes free, and keeps %d %s"
+            .formatted(disk.freeBytes(), disk.reserveBytes() + owedBytes, Condition.AT_RESERVE);
   }
 
   /** Java cannot count inodes, and the system has one error for a lack of bytes and of inodes. */
@@ -145,7 +147,9 @@ public final class DiskSpace {
 
   /** Answers {@link StorageApi#storage}. */
   public StorageApi.Usage usage(long keptBytes) {
-    return new StorageApi.Usage(segmentBytesAfter(0), keptBytes, measuredBytes, oldest, leftBehind);
+    long logBytes = segmentBytesAfter(0);
+    long otherBytes = Math.max(0, occupiedBytes - logBytes - keptBytes);
+    return new StorageApi.Usage(logBytes, keptBytes, otherBytes, measuredBytes, oldest, leftBehind);
   }
 
   /** Returns whether a file that the node can do without stays well clear of the reserve. */
@@ -158,6 +162,7 @@ public final class DiskSpace {
   void tick() {
     Long free = measure();
     measuredBytes = free;
+    occupiedBytes = localLog.disk().occupiedBytes();
     measured =
         free == null
             ? null

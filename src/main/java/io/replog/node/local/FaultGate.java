@@ -1,6 +1,7 @@
 package io.replog.node.local;
 
 import io.replog.node.api.Faults;
+import io.replog.node.api.Stalls;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerMessage;
 import java.util.LinkedHashMap;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Faults may be set from any thread; the random decisions are made on the node's thread only.
  */
 public final class FaultGate {
-  private record Delayed(NodeLoop.Timer timer, Runnable task) {}
+  private record Delayed(NodeLoop.Timer timer, Runnable task, long sinceNanos) {}
 
   private final Faults initial;
   private final RandomGenerator random;
@@ -56,7 +57,22 @@ public final class FaultGate {
               delayed.remove(id);
               task.run();
             });
-    delayed.put(id, new Delayed(timer, task));
+    delayed.put(id, new Delayed(timer, task, loop.nanoTime()));
+  }
+
+  /**
+   * Returns the appends that a master has delayed for longer than {@link Stalls#LIMIT}, or null.
+   * Call it on the node's thread only.
+   */
+  public Stalls.@Nullable Appends stalledAppends(String master, long nowNanos) {
+    List<Long> waitedMs =
+        delayed.values().stream()
+            .map(one -> (nowNanos - one.sinceNanos()) / 1_000_000)
+            .takeWhile(ms -> ms > Stalls.LIMIT.toMillis())
+            .toList();
+    return waitedMs.isEmpty()
+        ? null
+        : new Stalls.Appends(waitedMs.size(), waitedMs.getFirst(), List.of(master));
   }
 
   /**

@@ -19,6 +19,7 @@ import io.replog.node.api.MasterApi.RegistrationResult;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.Stalls;
 import io.replog.node.compaction.Compactor;
 import io.replog.node.deduplication.DeduplicationWindow;
 import io.replog.node.kept.CompleteStores.Standing;
@@ -631,6 +632,11 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   /** Returns the number of appends that wait for their write concern. */
   public int appendsWaiting() {
     return streamWrites.waiting() + appends.waiting();
+  }
+
+  /** Answers {@link Stalls#appends}. */
+  public Stalls.@Nullable Appends stalledAppends() {
+    return appends.stalled();
   }
 
   /** Returns the bytes sent to each secondary and not yet acknowledged, by node id. */

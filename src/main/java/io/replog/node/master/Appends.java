@@ -17,6 +17,7 @@ import io.replog.core.SlewedClock;
 import io.replog.core.TokenKeys;
 import io.replog.core.WriteConcern;
 import io.replog.node.api.Node;
+import io.replog.node.api.Stalls;
 import io.replog.node.deduplication.DeduplicationWindow;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
@@ -29,6 +30,8 @@ import io.replog.storage.disk.StorageException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -219,6 +222,24 @@ final class Appends {
   boolean hasWaitedOver(Duration time) {
     long now = loop.nanoTime();
     return tracker.subjects().anyMatch(pending -> now - pending.sinceNanos > time.toNanos());
+  }
+
+  /** Returns null unless an append has waited for longer than {@link Stalls#LIMIT}. */
+  Stalls.@Nullable Appends stalled() {
+    long now = loop.nanoTime();
+    List<Pending> late =
+        tracker.subjects().filter(one -> now - one.sinceNanos > Stalls.LIMIT.toNanos()).toList();
+    if (late.isEmpty()) {
+      return null;
+    }
+    Pending oldest = Collections.max(late, Comparator.comparingLong(one -> now - one.sinceNanos));
+    List<String> awaited =
+        copies.apply(oldest.lastSequence).stream()
+            .filter(copy -> !(oldest.journal ? copy.durable() : copy.stored()))
+            .map(AppendOutcome.Copy::node)
+            .sorted()
+            .toList();
+    return new Stalls.Appends(late.size(), (now - oldest.sinceNanos) / 1_000_000, awaited);
   }
 
   int waiting() {

@@ -2,6 +2,7 @@ package io.replog.node.master;
 
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
+import io.replog.core.Condition;
 import io.replog.core.Configuration;
 import io.replog.core.Membership;
 import io.replog.core.NodeRole;
@@ -250,6 +251,10 @@ public abstract class NonLeadingPhase implements Phase, MasterApi.Refusing {
     }
     if (!session.hasReported()) {
       return ReplicationState.RETRYING;
+    }
+    if (context.health().conditionsOf(session.node()).stream()
+        .anyMatch(Condition::rejectsEntries)) {
+      return ReplicationState.CANNOT_STORE;
     }
     return lastSequence < context.localLog().lastSequence()
         ? ReplicationState.CATCHING_UP

@@ -94,6 +94,11 @@ public interface Disk {
   /** Returns the free space that the file system reports, in bytes. */
   long usableBytes() throws IOException;
 
+  /** Returns the bytes of all files on the file system, also of other programs; 0 if unknown. */
+  default long occupiedBytes() {
+    return 0;
+  }
+
   /** Injects a fault: each fsync takes this much longer. From any thread. */
   void delayFsyncs(Duration delay);
 

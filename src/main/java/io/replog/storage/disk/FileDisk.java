@@ -216,6 +216,12 @@ public final class FileDisk implements Disk {
   }
 
   @Override
+  public long occupiedBytes() {
+    long free = root.toFile().getFreeSpace(); // both calls return 0 if they fail
+    return Math.max(0, root.toFile().getTotalSpace() - free);
+  }
+
+  @Override
   public String describe(String path) {
     return root.resolve(path).toString();
   }

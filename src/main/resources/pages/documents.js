@@ -10,9 +10,12 @@
  * @property {number} firstSequence
  * @property {number} lastSequence
  * @property {{node: string, status: string, state: string}[]} [nodes]
- * @property {{logBytes: number, keptBytes: number, freeBytes?: number, oldest?: Oldest, leftBehind?: {node: string, bytesToCopy: number}[]}} [storage]
+ * @property {{logBytes: number, keptBytes: number, otherBytes?: number, freeBytes?: number, reserveBytes?: number, oldest?: Oldest, leftBehind?: {node: string, bytesToCopy: number}[]}} [storage]
  * @property {{retentionHeldBy?: {stream: string, sequence: number}, lowDisks?: LowDisk[]}} [streams]
  * @property {Condition[]} [conditions]
+ * @property {Problem[]} [problems]
+ * @property {number} [delayMs]
+ * @property {{node: string}} [active]
  * @property {Compaction} [compaction]
  * @property {Archive} [archive]
  */
@@ -20,6 +23,8 @@
 /** @typedef {{sequence: number, reason: string, heldBy: string, remedy?: string, stuck: boolean}} Oldest */
 
 /** @typedef {{node: string, condition: string, sinceMs: number, detail: string}} Condition */
+
+/** @typedef {{kind: string, severity: string, nodes: string[], summary: string, cause: string, remedy: string, view: string, runbook: string}} Problem */
 
 /** @typedef {{node: string, freeBytes: number, reserveBytes: number}} LowDisk */
 

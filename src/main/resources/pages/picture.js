@@ -5,6 +5,8 @@ import { conditions } from './conditions.js';
 import { activeFaults } from './faults.js';
 import { duration } from './format.js';
 import { linkTo } from './nodes.js';
+import { problems, toneOf } from './problems.js';
+import { reports } from './reports.js';
 import { authorization } from './token.js';
 
 const WORDS = {
@@ -28,6 +30,7 @@ export const REASONS = {
   DISK_FULL: 'disk full',
   DISK_FAILED: 'disk failed',
 };
+const STALLS = ['APPENDS_WAIT', 'STORES_NOTHING'];
 const SVG = 'http://www.w3.org/2000/svg';
 
 let known = new Map();
@@ -72,12 +75,16 @@ function atRisk({ lost, answered, readOnly }) {
     readOnly ? ', appends stop' : ', appends go on with w=majority');
 }
 
+const stallOf = (id) => problems()?.find(({ kind, nodes: ids }) => STALLS.includes(kind) && ids.includes(id));
+
 function stateOf(node, [worst]) {
   if (node.deposed) return ['✕', 'replaced', 'bad'];
   if (node.role === 'MASTER' && node.reason === 'NO_QUORUM') return ['✕', 'no majority answers it', 'bad'];
   if (node.role === 'STANDBY' && node.status === 'UNHEALTHY' && node.last !== undefined) return ['✕', 'cut off from the secondaries', 'bad'];
   if (worst && node.status === 'HEALTHY') return ['◐', worst.word, worst.tone];
   if (node.state === 'CANNOT_STORE') return ['◐', STATES.CANNOT_STORE, 'warn'];
+  const stall = node.status === 'HEALTHY' && stallOf(node.id);
+  if (stall) return ['◐', node.role === 'MASTER' ? 'holds appends back' : 'answers, but is behind', toneOf(stall)];
   return WORDS[node.status] ?? WORDS.UNKNOWN;
 }
 
@@ -97,6 +104,7 @@ function card(node) {
   const [sign, word, tone] = stateOf(node, sickness);
   const role = node.role.toLowerCase();
   const faults = activeFaults(node.id);
+  const delayMs = (node.self ? cluster.own : reports.get(node.id))?.delayMs;
   const isUnknown = node.role === 'STANDBY' && node.last === undefined; // it may have been the master
   // an operator can register any URL, and the page there would ask for the token
   const isTrusted = node.role !== 'SECONDARY' || node.status === 'HEALTHY' || !authorization().Authorization;
@@ -106,7 +114,7 @@ function card(node) {
         ? h('a', { class: 'node-name', ...linkTo(node), title: `The dashboard of ${node.id}` }, node.id)
         : h('span', { class: 'node-name' }, node.id),
       h('span', { class: 'role' }, node.voting === false ? 'learner' : isUnknown ? 'role unknown' : node.deposed ? 'old master' : role)),
-    node.role === 'STANDBY' && !isUnknown && h('p', { class: 'role' }, 'no copy for w'),
+    node.role === 'STANDBY' && !isUnknown && h('p', { class: 'role' }, 'appends do not wait for it'),
     h('p', { class: `node-status ${tone}` }, h('span', { 'aria-hidden': 'true' }, `${sign} `), word,
       node.state && !['STREAMING', 'CANNOT_STORE'].includes(node.state) && node.status === 'HEALTHY' && ` · ${STATES[node.state]}`,
       node.mode === 'READ_ONLY' && !['NOT_ACTIVE', 'NO_QUORUM'].includes(node.reason) && REASONS[node.reason] !== word && ` · ${REASONS[node.reason] ?? 'read-only'}`),
@@ -114,9 +122,10 @@ function card(node) {
       h('strong', {}, one.word), h('span', {}, ` for ${duration(one.sinceMs)}: ${one.detail}`))),
     h('dl', { class: 'numbers' },
       fact('last', node.last === undefined ? '–' : String(node.last)),
-      node.role !== 'MASTER' ? fact('lag', node.lag === undefined ? '–' : String(node.lag)) : null,
+      node.role !== 'MASTER' ? fact('lag', node.lag === undefined ? '–' : h('span', { class: node.lag > 0 && 'lagging' }, String(node.lag))) : null,
       node.epoch !== undefined && node.role !== 'SECONDARY' ? fact('epoch', String(node.epoch)) : null),
     faults && h('p', { class: 'injected' }, `Fault: ${faults}`),
+    !faults && delayMs > 0 && h('p', { class: 'injected' }, `Delays every entry by ${delayMs / 1000} s`),
     node.risk ? atRisk(node.risk) : null,
     node.self ? h('span', { class: 'here' }, 'you are here') : null);
 }
@@ -148,7 +157,7 @@ function links(root, all) {
     const from = boxOf(master.id);
     for (const { id, tone } of master.links ?? []) {
       const to = boxOf(id);
-      if (to) lines.push(line(frame, from, to, { id, tone }));
+      if (to) lines.push(line(frame, from, to, { id, tone: tone === 'ok' && stallOf(id) ? 'warn' : tone }));
     }
   }
   svg.replaceChildren(...lines);

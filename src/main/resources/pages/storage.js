@@ -2,27 +2,17 @@
 // The view Storage: each node's disk, what holds the oldest entry, compaction, the archive and erasures.
 import { byId, h, short } from './dom.js';
 import { cluster, nodes, onCluster } from './cluster.js';
-import { count, duration, number, size } from './format.js';
-import { ask, pause, Refused } from './nodes.js';
-import { link, onArrival, view, whenShown } from './views.js';
+import { count, duration, number, sentence, size } from './format.js';
+import { Refused } from './nodes.js';
+import { onReport, reports } from './reports.js';
+import { link, onArrival, view } from './views.js';
 import { cell, empty, figures, meter, note, status, table, update } from './widgets.js';
 
 /** @import { Archive, ClusterDocument, Compaction, Oldest } from './documents.js' */
 
-const EVERY = 2000;
-const LONGEST_TEXT = 2000;
 const MIN_FREE_BYTES = 256 * 2 ** 20;
 /** The other reasons that hold the oldest entry also occur in normal operation. */
 export const LASTING_HOLDS = ['STREAM', 'SECONDARY'];
-
-/**
- * Id of another node -> its GET /cluster, why it has not answered, or null before its first answer.
- * @type {Map<string, ClusterDocument | Refused | null>}
- */
-const answers = new Map();
-
-/** @param {string} clause */
-const sentence = (clause) => `${short(clause, LONGEST_TEXT).replace(/\.$/, '')}.`;
 
 /** @param {...string} texts */
 const paragraph = (...texts) => h('p', {}, ...texts);
@@ -46,26 +36,6 @@ export function holdOf(lead) {
   } : undefined);
 }
 
-/**
- * Each node has a loop of its own, so that a slow node delays no other row.
- * @param {string} id
- */
-async function follow(id) {
-  answers.set(id, null);
-  while (nodes().some((node) => node.id === id)) {
-    await whenShown('storage');
-    try {
-      answers.set(id, (await ask(id, 'cluster')).body);
-    } catch (failure) {
-      if (failure instanceof Refused) answers.set(id, failure);
-      else reportError(failure);
-    }
-    draw();
-    await pause(EVERY);
-  }
-  answers.delete(id);
-}
-
 /** @type {(id: string, answer: ClusterDocument | Refused | null | undefined) => HTMLElement[]} */
 function diskState(id, answer) {
   /** @type {(tone: 'ok' | 'warn' | 'bad' | 'mute', text: string, why?: string) => HTMLElement} */
@@ -75,13 +45,16 @@ function diskState(id, answer) {
   if (!answer) return [line('mute', 'loading …'), ...behind];
   if (answer instanceof Refused) return [line('bad', 'does not answer', short(answer.message, 200)), ...behind];
   const low = lowDisks().get(id) ?? answer.streams?.lowDisks?.find(({ node }) => node === id);
-  const isFull = ['DISK_FULL', 'DISK_FAILED'].includes(answer.modeReason ?? '')
+  const hasFailed = answer.modeReason === 'DISK_FAILED';
+  const isFull = answer.conditions?.some(({ node, condition }) => node === id && condition === 'DISK_FULL')
+    || (answer.modeReason === 'DISK_FULL' && !low)
     || cluster.lead?.nodes?.some(({ node, state }) => node === id && state === 'CANNOT_STORE');
+  const reserve = low && `It keeps ${size(low.reserveBytes)} for deletions of streams.`;
   const { missingFiles = 0, lostFiles = 0 } = answer.compaction ?? {};
   const problems = [
-    isFull && line('bad', 'full or failed'),
+    hasFailed ? line('bad', 'failed') : isFull ? line('bad', 'full', reserve) : low && line('warn', 'nearly full', reserve),
+    isShortOfSpace(answer) && isFilledByOthers(answer) && line('warn', `other files take ${size(answer.storage?.otherBytes ?? 0)}`),
     ...behind,
-    low && line('bad', 'nearly full', `It keeps ${size(low.reserveBytes)} for deletions of streams. Enlarge the disk, or free old entries.`),
     missingFiles > 0 && line('warn', `${count(missingFiles, 'kept file')} still to fetch`),
     lostFiles > 0 && line('warn', `${count(lostFiles, 'kept file')} given up`),
     !answer.storage && line('mute', 'sizes unknown', 'The node runs a release before 0.5.0.'),
@@ -91,8 +64,8 @@ function diskState(id, answer) {
 
 /** @param {{id: string, role: string, self: boolean}} node */
 function diskRow({ id, role, self }) {
-  const answer = self ? cluster.own : answers.get(id);
-  const { logBytes, keptBytes = 0, freeBytes } = (answer instanceof Refused ? null : answer?.storage) ?? {};
+  const answer = self ? cluster.own : reports.get(id);
+  const { logBytes, keptBytes = 0, freeBytes, reserveBytes = 0 } = (answer instanceof Refused ? null : answer?.storage) ?? {};
   const used = (logBytes ?? 0) + keptBytes;
   const isKnown = logBytes !== undefined;
   return h('tr', { 'data-disk': id },
@@ -100,9 +73,26 @@ function diskRow({ id, role, self }) {
     cell('log', isKnown ? size(logBytes) : '–'),
     cell('kept files', isKnown ? size(keptBytes) : '–'),
     cell('free', freeBytes === undefined ? '–' : size(freeBytes)),
-    h('td', {}, freeBytes !== undefined && [meter([used], used + freeBytes),
-      h('div', { class: 'mark' }, `${share(used, used + freeBytes)} of the room for replog`)]),
+    h('td', {}, freeBytes !== undefined && usage(used, freeBytes, reserveBytes)),
     h('td', {}, diskState(id, answer)));
+}
+
+/**
+ * A bar of the room that replog can have, with the reserve marked at its end.
+ * @type {(used: number, free: number, reserve: number) => HTMLElement[]}
+ */
+function usage(used, free, reserve) {
+  const room = used + free;
+  const bar = meter([used], room);
+  bar.classList.toggle('full', free <= reserve);
+  if (reserve > 0) bar.append(h('i', { class: 'reserve', style: { width: `${Math.min(100, (100 * reserve) / Math.max(1, room)).toFixed(1)}%` } }));
+  return [bar, h('div', { class: 'mark' }, `${share(used, room)} of the room for replog`, reserve > 0 && `; hatched: reserve of ${size(reserve)}`)];
+}
+
+/** @param {ClusterDocument | Refused | null} answer */
+function isFilledByOthers(answer) {
+  const { logBytes = 0, keptBytes = 0, otherBytes = 0 } = (answer instanceof Refused ? null : answer?.storage) ?? {};
+  return otherBytes > logBytes + keptBytes;
 }
 
 /** @type {(part: number, whole: number) => string} */
@@ -125,7 +115,7 @@ function isShortOfSpace(answer) {
  */
 function remedy({ remedy: text, stuck, reason }) {
   if (!text) return null;
-  if (stuck || LASTING_HOLDS.includes(reason) || [cluster.own, cluster.lead, ...answers.values()].some(isShortOfSpace)) {
+  if (stuck || LASTING_HOLDS.includes(reason) || [cluster.own, cluster.lead, ...reports.values()].some((one) => isShortOfSpace(one) && !isFilledByOthers(one))) {
     return h('p', {}, h('strong', {}, 'Remedy:'), ` ${sentence(text)}`);
   }
   const open = byId('oldest').querySelector('details[open]') !== null;
@@ -200,7 +190,6 @@ function draw() {
   if (view() !== 'storage') return;
   const { own, lead, isSettled } = cluster;
   const all = nodes();
-  for (const { id, self } of all) if (!self && !answers.has(id)) follow(id);
   update(byId('disks'), own ? table(['node', '#log', '#kept files', '#free', 'used', 'state'], all.map(diskRow)) : empty('Loading …'));
   const unknown = () => h('p', { class: 'mute' }, isSettled ? 'Unknown, because no master leads now.' : 'Loading …');
   update(byId('oldest'), lead ? oldest(lead) : unknown());
@@ -211,5 +200,6 @@ function draw() {
 
 export function start() {
   onCluster(draw);
+  onReport(draw);
   onArrival(draw);
 }

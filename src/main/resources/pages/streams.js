@@ -159,7 +159,7 @@ function drawSummary() {
   const liveBytes = lead?.compaction?.liveBytes;
   update(byId('streams-summary'), figures([
     ['streams', number(all)],
-    ['memory of their table', size(memoryBytes), memoryLimitBytes && `of ${size(memoryLimitBytes)}`],
+    ['memory for their names and state', size(memoryBytes), memoryLimitBytes && `of ${size(memoryLimitBytes)}`],
     liveBytes !== undefined && ['live data', size(liveBytes), 'with messages'],
     own.storage && [`log on ${own.node}`, size(own.storage.logBytes + own.storage.keptBytes), 'with messages'],
   ]));

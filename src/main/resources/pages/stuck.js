@@ -2,45 +2,36 @@
 // The header's list of what is stuck. Each item links to the view that explains it.
 import { byId, h, say, short } from './dom.js';
 import { cluster, nodes, onCluster } from './cluster.js';
-import { conditions } from './conditions.js';
-import { count, duration } from './format.js';
-import { REASONS, STATES } from './picture.js';
+import { count, duration, sentence } from './format.js';
+import { ofOlderMaster } from './older-problems.js';
 import { isLate, onPools, pools } from './pools.js';
-import { holdOf, LASTING_HOLDS, lowDisks } from './storage.js';
-import { link, onArrival } from './views.js';
+import { problems, toneOf } from './problems.js';
+import { areAllAsked, onReport } from './reports.js';
+import { link, onArrival, view } from './views.js';
 import { SIGNS, status, update } from './widgets.js';
 
-/** @import { ClusterDocument, Pool } from './documents.js' */
+/** @import { Pool, Problem } from './documents.js' */
 /** @import { Place } from './views.js' */
 /** @typedef {[tone: 'bad' | 'warn', text: string, place: Place] | false | undefined} Finding */
 
-/** A secondary in one of these states does not catch up by itself. */
-const BLOCKED = ['CANNOT_STORE', 'OTHER_CLUSTER', 'DIVERGED'];
+const LONGEST_SUMMARY = 200;
 
 let announced = 0;
 
-/** @type {(words: Record<string, string>, key?: string) => string} */
-const wordFor = (words, key = '') => words[key] ?? key.toLowerCase().replaceAll('_', ' ');
-
-/** @type {(lead: ClusterDocument | null) => Finding[]} */
-function ofReplication(lead) {
+/**
+ * No node can list that the node of this page cannot reach a master.
+ * @type {(listed: Problem[]) => Finding[]}
+ */
+function ofUnreached(listed) {
   const place = { view: 'replication' };
-  if (lead === null) return [['bad', 'No master leads', place]];
-  const absent = nodes().filter((node) => node.status === 'UNHEALTHY' && !node.deposed);
-  const explained = conditions().filter(({ tone }) => tone === 'bad').map(({ node }) => node);
-  const blocked = (lead.nodes ?? []).filter((node) => node.status !== 'UNHEALTHY' && BLOCKED.includes(node.state) && !explained.includes(node.node));
-  return [
-    lead.mode !== 'READ_WRITE' && ['bad', `Appends have stopped: ${wordFor(REASONS, lead.modeReason)}`, place],
-    absent.length > 0 && ['warn', absent.length === 1 ? `${absent[0].id} does not answer` : `${absent.length} nodes do not answer`, place],
-    blocked.length > 0 && ['warn', blocked.length === 1 ? `${blocked[0].node}: ${wordFor(STATES, blocked[0].state)}` : `${blocked.length} nodes store nothing`, place],
-  ];
-}
-
-/** @returns {Finding} */
-function ofSickNodes() {
-  const all = conditions();
-  const sick = new Set(all.map(({ node }) => node)).size;
-  return sick > 0 && [all[0].tone, sick === 1 ? `${all[0].node}: ${all[0].word}` : `${sick} nodes are sick`, { view: 'replication' }];
+  const { own, lead } = cluster;
+  if (lead === null) {
+    const active = own?.role === 'STANDBY' && own.active?.node;
+    return [!listed.some(({ kind }) => kind === 'NO_MASTER') && ['bad', active ? `${own.node} cannot reach ${active}` : 'No master leads', place]];
+  }
+  const silent = listed.filter(({ kind }) => kind === 'NODE_SILENT').flatMap((problem) => problem.nodes);
+  return nodes().filter(({ id, role, status: health }) => role === 'STANDBY' && health === 'UNHEALTHY' && !silent.includes(id))
+    .map(({ id }) => ['warn', `${id} does not answer`, place]);
 }
 
 /** @returns {Finding[]} */
@@ -58,28 +49,33 @@ function ofWorkers() {
   ];
 }
 
-/** @returns {Finding[]} */
-function ofStorage() {
-  const place = { view: 'storage' };
-  const { compaction, archive } = cluster.lead ?? {};
-  const low = [...lowDisks().keys()];
-  return [
-    low.length > 0 && ['bad', low.length === 1 ? `The disk of ${low[0]} is nearly full` : `${low.length} disks are nearly full`, place],
-    archive?.lastError !== undefined && ['bad', 'The archive has a problem', place],
-    Boolean(compaction?.missingFiles) && ['warn', 'Kept files are missing', place],
-    compaction?.heldBy !== undefined && ['warn', 'Compaction waits', place],
-    compaction?.erasureWaitsFor !== undefined && ['warn', 'An erasure is unfinished', place],
-    LASTING_HOLDS.includes(holdOf(cluster.lead)?.reason ?? '') && ['warn', 'Retention waits', place],
-  ];
+/** @param {Problem} problem */
+const explanation = (problem) => h('section', { class: `note ${toneOf(problem)}` },
+  h('h2', {}, short(problem.summary, LONGEST_SUMMARY)),
+  h('dl', {},
+    h('dt', {}, 'Cause'), h('dd', {}, sentence(problem.cause)),
+    h('dt', {}, 'Remedy'), h('dd', {}, sentence(problem.remedy.charAt(0).toUpperCase() + problem.remedy.slice(1))),
+    h('dt', {}, 'Runbook'), h('dd', {}, h('code', {}, short(problem.runbook, LONGEST_SUMMARY)))));
+
+/** @type {(listed: Problem[] | null) => Finding[]} */
+function ofCluster(listed) {
+  if (listed === null) return ofOlderMaster();
+  /** @type {Finding[]} */
+  const findings = listed.map((problem) => [toneOf(problem), short(problem.summary, LONGEST_SUMMARY), { view: problem.view }]);
+  return [...findings, ...ofUnreached(listed)];
 }
 
 function draw() {
   const isKnown = cluster.connected && cluster.isSettled;
-  const all = isKnown ? [...ofReplication(cluster.lead), ofSickNodes(), ...ofWorkers(), ...ofStorage()] : cluster.denied === null ? [] : ofWorkers();
+  const listed = isKnown ? problems() : null;
+  const all = isKnown ? [...ofCluster(listed), ...ofWorkers()] : cluster.denied === null ? [] : ofWorkers();
+  const explained = (listed ?? []).filter((problem) => problem.view === view());
+  byId('problems').hidden = explained.length === 0;
+  update(byId('problems'), explained.map(explanation));
   const found = all.filter((finding) => Array.isArray(finding)).toSorted(([one], [other]) => one.localeCompare(other));
   update(byId('stuck'),
     found.map(([tone, text, place]) => h('li', { class: tone }, link(place, {}, h('span', { 'aria-hidden': 'true' }, `${SIGNS[tone]} `), text))),
-    isKnown && found.length === 0 && pools.list !== null && h('li', { class: 'mute' }, status('ok', ''), 'Nothing is stuck'));
+    isKnown && found.length === 0 && pools.list !== null && areAllAsked() && h('li', { class: 'mute' }, status('ok', ''), 'Nothing is stuck'));
   const severe = found.filter(([tone]) => tone === 'bad').map(([, text]) => text);
   if (severe.length > announced) say(severe.join('. '));
   announced = severe.length;
@@ -88,5 +84,6 @@ function draw() {
 export function start() {
   onCluster(draw);
   onPools(draw);
+  onReport(draw);
   onArrival(draw);
 }

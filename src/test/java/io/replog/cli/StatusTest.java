@@ -233,6 +233,45 @@ class StatusTest {
             "  Remedy: see docs/operate/troubleshooting.md#a-node-is-sick of that node's release.");
   }
 
+  @ParameterizedTest
+  @CsvSource({"problems, 2", "unknown, 0"})
+  void statusJoinsTheListsOfProblemsUnlessTheMasterIsOlder(String field, int problems) {
+    String problem =
+        """
+        {"kind":"%s","severity":"%s","nodes":["s"],"summary":"%s","cause":"a\\nb",
+         "remedy":"act","runbook":"docs/x.md#y"}\
+        """;
+    node.answers(
+            200,
+            JSON,
+            """
+            {"node":"m","role":"MASTER","nodes":[{"node":"s","status":"HEALTHY"}],
+             "storage":{"logBytes":0},"%s":[%s]}\
+            """
+                .formatted(field, problem.formatted("LATER", "WARNING", "by the master")))
+        .answersTo(
+            "/nodes/s/cluster",
+            200,
+            JSON,
+            "{\"node\":\"s\",\"role\":\"SECONDARY\",\"problems\":[%s,%s]}"
+                .formatted(
+                    problem.formatted("LATER", "WARNING", "again"),
+                    problem.formatted("LIMIT_NEAR", "CRITICAL", "its own")));
+    assertThat(replog("status")).isZero();
+    List<String> lines =
+        Stream.of("its own", "by the master")
+            .limit(problems)
+            .flatMap(
+                summary ->
+                    Stream.of(
+                        "Problem: " + summary + ".",
+                        "  Cause: a" + '\\' + "u000ab.",
+                        "  Remedy: act.",
+                        "  See docs/x.md#y"))
+            .toList();
+    assertThat(out.toString().lines().skip(6).toList()).isEqualTo(lines);
+  }
+
   @Test
   void statusWarnsOfTwoActiveMasters() {
     node.answers(

@@ -120,6 +120,11 @@ class ClusterTest {
                 + "\"lastContactMs\":12},{\"node\":\"http://s1:8082\",\"role\":\"SECONDARY\","
                 + "\"url\":\"http://s1:8082\",\"status\":\"UNHEALTHY\",\"voting\":false,\"state\":\"RETRYING\","
                 + "\"lastSequence\":0,\"lag\":42}],\"conditions\":[],"
+                + "\"problems\":[{\"kind\":\"NODE_SILENT\",\"severity\":\"WARNING\",\"nodes\":[\"http://s1:8082\"],\"summary\":\"http://s1:8082"
+                + " does not answer\",\"cause\":\"master-0 hears nothing from"
+                + " http://s1:8082\",\"remedy\":\"start each of these nodes. If it runs, repair its"
+                + " network\",\"view\":\"replication\","
+                + "\"runbook\":\"docs/operate/troubleshooting.md#a-node-is-down\"}],"
                 + "\"storage\":{\"logBytes\":0,\"keptBytes\":0}}");
   }
 

@@ -29,9 +29,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Causes incidents under the eyes of a real {@link Prometheus}, and names the alert that each must
- * raise. Two releases share a namespace: {@code replog} has two masters and their secondaries, and
- * {@code replog-audit} has a single master with tokens and an archive. The tests build on each
- * other, and the incidents of one test happen side by side.
+ * raise, and the problem that {@code status} and the dashboard's header must show. Two releases
+ * share a namespace: {@code replog} has two masters and their secondaries, and {@code replog-audit}
+ * has a single master with tokens and an archive. The tests build on each other, and the incidents
+ * of one test happen side by side.
  */
 @Tag("load")
 @Timeout(900)
@@ -52,6 +53,7 @@ class MonitoringDrillIT {
   private TestNode audit;
   private Path archive;
   private Prometheus prometheus;
+  private Chromium chromium;
   private int masterPods;
 
   /**
@@ -62,6 +64,7 @@ class MonitoringDrillIT {
   @BeforeAll
   void start() throws IOException {
     Prometheus.assumeInstalled();
+    chromium = Chromium.start();
     Path released = ReleasedJar.of("0.8.0", processes).path();
     startAudit();
     cluster =
@@ -94,6 +97,9 @@ class MonitoringDrillIT {
 
   @AfterAll
   void stop() throws IOException {
+    if (chromium != null) {
+      chromium.close();
+    }
     if (prometheus != null) {
       prometheus.close();
     }
@@ -136,9 +142,12 @@ class MonitoringDrillIT {
       // longer than the alerts on responses wait
       Thread.sleep(Prometheus.minutes(6));
       startInNewPod(crashed);
+      cluster.masters().forEach(master -> assertShows(master));
       statuses.forEach((usual, got) -> assertThat(got).contains(usual));
     }
     Thread.sleep(Prometheus.minutes(6)); // an idle cluster
+    cluster.masters().forEach(master -> assertShows(master));
+    assertShows(audit);
 
     assertThat(prometheus.history("ALERTS{alertstate=\"firing\"}"))
         .filteredOn( // the alert is right if the crash has hit an append that was not committed
@@ -199,15 +208,27 @@ class MonitoringDrillIT {
       assertThat(active.api().status(stuck.id())).isEqualTo("HEALTHY");
 
       // what the runbooks tell an operator to look for
+      String stall = stuck.id() + " stores nothing";
+      String connections = stuck.id() + " (nears|has reached) its limit of connections";
+      assertShows(
+          audit,
+          "master-0 has reached its limit of followers",
+          "master-0 (nears|has reached) its limit of memory");
       assertThat(standby.process().output())
           .contains("a request failed route=append", "route=stream-read", "could not forward");
       assertThat(stuck.process().output()).contains("evicted a connection");
       assertThat(audit.process().output())
           .contains("problem=archive-unavailable token=drill", "rejected credentials", "expired")
+          .contains("most followers at replog.limits.streams token=drill followers=4")
           .doesNotContain(TOKEN, expired);
       assertThat(audit.api().get("/prometheus").body()).doesNotContain(TOKEN, expired, "large");
       assertThat(processes.run("status", "--url", active.url().toString()).out())
           .containsPattern(stuck.id() + " uses \\d+ % of its limit of connections");
+      blockMasters(false);
+      for (TestNode master : cluster.masters()) {
+        assertThat(assertShows(master, stall, connections))
+            .contains(stuck.id() + " delays every entry by 3600000 ms");
+      }
     } finally {
       blockMasters(false);
     }
@@ -242,6 +263,7 @@ class MonitoringDrillIT {
 
     deposed.process().kill();
     expect("the only standby is dead", "NodeDown", prometheus.pod(deposed));
+    assertShows(cluster.otherMaster(deposed), deposed.id() + " does not answer");
     for (int crashes = 0; crashes < 3; crashes++) {
       audit.process().kill();
       audit.start();
@@ -286,6 +308,18 @@ class MonitoringDrillIT {
     assertThat(prometheus.history("count by (pod) (%s)".formatted(added))).isNotEmpty();
     assertThat(prometheus.history("count by (pod) (%s) >= 500".formatted(added))).isEmpty();
     assertThat(prometheus.brokenRules()).isEmpty();
+  }
+
+  /**
+   * Demands exactly these problems of a node's header and {@code status}, and returns the latter.
+   */
+  private String assertShows(TestNode node, String... problems) {
+    try (var shown =
+        new ShownProblems(processes, chromium, node, node.equals(audit) ? TOKEN : null)) {
+      String status = shown.await(problems);
+      assertThat(status + shown.page.content()).doesNotContain(TOKEN);
+      return status;
+    }
   }
 
   /** Starts a node whose first entries are only in its archive, and that has a large append. */

@@ -16,7 +16,13 @@ final class SickNodes {
           Comparator.comparing(Condition::node, NodeNames.ORDER)
               .thenComparing(Condition::condition));
 
-  SickNodes(List<ClusterView> views) {
+  private final boolean hasProblemList;
+
+  /**
+   * @param hasProblemList whether {@link ProblemLines} will print the remedy for full disks
+   */
+  SickNodes(List<ClusterView> views, boolean hasProblemList) {
+    this.hasProblemList = hasProblemList;
     views.forEach(view -> conditions.addAll(view.conditions()));
   }
 
@@ -32,7 +38,9 @@ final class SickNodes {
           "%s has had %s for %s: %s."
               .formatted(one.node(), one.condition(), age(one.sinceMs()), one.detail());
       out.println(TerminalWriter.escapeLine(out, TerminalWriter.escapeLineFeeds(line)));
-      out.printf("  Remedy: %s.%n", remedy(one));
+      if (!(hasProblemList && one.condition().equals("DISK_FULL"))) {
+        out.printf("  Remedy: %s.%n", remedy(one));
+      }
     }
   }
 

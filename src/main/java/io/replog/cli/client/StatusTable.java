@@ -56,7 +56,8 @@ final class StatusTable {
     boolean activeAnswers = activeView != null;
     ClusterView best = activeView == null ? view : activeView;
     List<ClusterView> answers = Stream.concat(Stream.of(view, best), masters.stream()).toList();
-    SickNodes sick = new SickNodes(answers);
+    boolean hasProblemList = ProblemLines.listsProblems(best);
+    SickNodes sick = new SickNodes(answers, hasProblemList);
     out.printf(
         "cluster %s%n%s  committed %s%s%n",
         TerminalWriter.escapeLine(out, or(view.clusterId())),
@@ -157,15 +158,18 @@ final class StatusTable {
     answers.stream()
         .flatMap(one -> StreamsStatus.lowDisks(one).stream())
         .forEach(disk -> lowDisks.put(disk.node(), disk));
-    lowDisks.values().forEach(disk -> printLowDisk(disk, out));
+    lowDisks.values().forEach(disk -> printLowDisk(disk, hasProblemList, out));
     if (StorageStatus.of(best) != null) {
       out.flush(); // a secondary that has just stopped takes seconds
       List<ClusterView> views = new ArrayList<>(answers);
+      // a secondary knows no other secondary, but forwards the request through the master
+      ClusterView lister = view.nodes().isEmpty() && hasProblemList ? best : view;
       views.addAll(
-          viewsOf(client, view.nodes().stream().filter(node -> "HEALTHY".equals(node.status()))));
+          viewsOf(client, lister.nodes().stream().filter(node -> "HEALTHY".equals(node.status()))));
       StorageLines.print(views, best, wantsRemedy, out);
       printExpiringCertificates(views, out);
       NearLimits.print(views, out);
+      ProblemLines.print(views, best, out);
     }
   }
 
@@ -237,13 +241,13 @@ final class StatusTable {
     }
   }
 
-  private static void printLowDisk(LowDisk disk, PrintWriter out) {
+  private static void printLowDisk(LowDisk disk, boolean hasProblemList, PrintWriter out) {
     out.printf(
-        "Low disk: %s has %d MiB free, and keeps %d MiB for deletions of streams. Enlarge the disk,"
-            + " or delete the oldest streams and trim the log.%n",
+        "Low disk: %s has %d MiB free, and keeps %d MiB for deletions of streams.%s%n",
         TerminalWriter.escapeLine(out, disk.node()),
         disk.freeBytes() >> 20,
-        disk.reserveBytes() >> 20);
+        disk.reserveBytes() >> 20,
+        hasProblemList ? "" : " Enlarge the disk, or delete the oldest streams and trim the log.");
   }
 
   private static void printStreams(

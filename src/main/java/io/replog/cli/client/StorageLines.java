@@ -32,14 +32,9 @@ final class StorageLines {
    */
   static void print(
       List<ClusterView> views, ClusterView best, boolean wantsRemedy, PrintWriter out) {
-    Map<String, StorageStatus> disks = new TreeMap<>(NodeNames.ORDER);
-    for (ClusterView view : views) {
-      StorageStatus disk = StorageStatus.of(view);
-      if (disk != null) {
-        disks.put(view.node(), disk);
-      }
-    }
-    disks.forEach((node, disk) -> println(out, "Disk of %s: %s.".formatted(node, sizes(disk))));
+    Map<String, ClusterView> byNode = new TreeMap<>(NodeNames.ORDER);
+    views.forEach(view -> byNode.put(view.node(), view));
+    byNode.values().forEach(view -> printDisk(view, wantsRemedy, out));
     StorageStatus led = StorageStatus.of(best);
     if (led == null) {
       return;
@@ -62,10 +57,37 @@ final class StorageLines {
       if (wantsRemedy
           || oldest.stuck()
           || LASTING_HOLDS.contains(oldest.reason())
-          || views.stream().anyMatch(StorageLines::isShortOfSpace)) {
+          || views.stream().anyMatch(view -> isShortOfSpace(view) && !isFilledByOthers(view))) {
         println(out, "  Remedy: %s.".formatted(oldest.remedy()));
       }
     }
+  }
+
+  private static void printDisk(ClusterView view, boolean wantsRemedy, PrintWriter out) {
+    StorageStatus disk = StorageStatus.of(view);
+    if (disk == null) {
+      return;
+    }
+    println(out, "Disk of %s: %s.".formatted(view.node(), sizes(disk)));
+    long other = otherBytes(view);
+    if (other > 0 && (wantsRemedy || isShortOfSpace(view))) {
+      println(
+          out,
+          "  Other files take %s of this disk%s."
+              .formatted(size(other), isFilledByOthers(view) ? ", more than replog's data" : ""));
+    }
+  }
+
+  private static boolean isFilledByOthers(ClusterView view) {
+    StorageStatus disk = StorageStatus.of(view);
+    return disk != null && otherBytes(view) > disk.logBytes() + disk.keptBytes();
+  }
+
+  private static long otherBytes(ClusterView view) {
+    return MachineWarning.member(view, "storage") instanceof Map<?, ?> storage
+            && storage.get("otherBytes") instanceof Number bytes
+        ? bytes.longValue()
+        : 0;
   }
 
   /** Space is also short if the node's data fills four fifths of the room that it can have. */

@@ -69,6 +69,8 @@ record ClusterDocument(
     List<Condition> conditions,
     @Nullable Long clockOffsetMs,
     @Nullable List<ClusterView.Dropped> droppedSecondaries,
+    @Nullable Long delayMs,
+    List<ClusterProblem> problems,
     Storage storage) {
 
   /**
@@ -175,15 +177,19 @@ record ClusterDocument(
   record Storage(
       long logBytes,
       long keptBytes,
+      @Nullable Long otherBytes,
       @Nullable Long freeBytes,
+      @Nullable Long reserveBytes,
       @Nullable Oldest oldest,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LeftBehind> leftBehind) {
-    static Storage of(StorageApi.Usage usage) {
+    static Storage of(StorageApi.Usage usage, StreamApi.@Nullable Disk own) {
       StorageApi.Oldest led = usage.oldest();
       return new Storage(
           usage.logBytes(),
           usage.keptBytes(),
+          usage.otherBytes() == 0 ? null : usage.otherBytes(),
           usage.freeBytes(),
+          own == null ? null : own.reserveBytes(),
           led == null
               ? null
               : new Oldest(
@@ -298,6 +304,21 @@ record ClusterDocument(
     List<ClusterView.Dropped> dropped = node.droppedSecondaries();
     List<ClusterView.Master> masters =
         view.masters().stream().filter(master -> !isGone(master, view)).toList();
+    long delayMs = node.faults().delay().toMillis();
+    StreamApi.Stats stats = node.streams().stats();
+    StreamApi.Disk disk =
+        stats.disks().stream().filter(one -> one.node().equals(node.id())).findAny().orElse(null);
+    var facts =
+        new ProblemRules.Facts(
+            view,
+            masters,
+            node.stalls(),
+            Storage.of(node.storage(), disk),
+            Streams.of(stats),
+            Compaction.of(node.compaction()),
+            ArchiveState.of(node),
+            expiry.expiring(),
+            limits.near());
     return new ClusterDocument(
         view.clusterId(),
         view.node(),
@@ -319,15 +340,17 @@ record ClusterDocument(
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
         atRisk(view.lossForecast()),
-        ArchiveState.of(node),
-        Streams.of(node.streams().stats()),
-        Compaction.of(node.compaction()),
-        expiry.expiring(),
-        limits.near(),
+        facts.archive(),
+        facts.streams(),
+        facts.compaction(),
+        facts.certificate(),
+        facts.nearLimits(),
         view.conditions(),
         Math.abs(clockOffset) > SlewedClock.TOLERANCE_MILLIS ? clockOffset : null,
         dropped.isEmpty() ? null : dropped,
-        Storage.of(node.storage()));
+        delayMs == 0 ? null : delayMs,
+        ProblemRules.find(facts),
+        facts.storage());
   }
 
   /**

@@ -1,0 +1,506 @@
+package io.replog.http.admin;
+
+import static io.replog.http.admin.ClusterProblem.Severity.CRITICAL;
+import static io.replog.http.admin.ClusterProblem.Severity.WARNING;
+
+import io.replog.core.Condition;
+import io.replog.core.NodeRole;
+import io.replog.core.NodeStatus;
+import io.replog.core.ReplicationState;
+import io.replog.http.admin.ClusterDocument.ArchiveState;
+import io.replog.http.admin.ClusterDocument.Compaction;
+import io.replog.http.admin.ClusterDocument.ExpiringCertificate;
+import io.replog.http.admin.ClusterDocument.Storage;
+import io.replog.http.admin.ClusterDocument.Streams;
+import io.replog.http.admin.ClusterProblem.Kind;
+import io.replog.node.api.ClusterView;
+import io.replog.node.api.ClusterView.ReadOnlyReason;
+import io.replog.node.api.Stalls;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns the facts of {@code GET /cluster} into its list of problems. The active master lists those
+ * of the cluster, and every node lists its own. One cause makes one problem: a rule skips the nodes
+ * that an earlier rule has explained, and refused or waiting appends join the problem that causes
+ * them.
+ *
+ * <p>To add a problem, add a {@link Kind}, a rule, and its call in {@link #find}.
+ */
+final class ProblemRules {
+  private static final String STALL_REMEDY =
+      "remove the node's delay if it has one. Otherwise read its log, and then restart it."
+          + " Until then, append with w=majority";
+  private static final int MAX_NAMES = 2;
+  private static final int MAX_DETAILS = 5;
+
+  /** The alert {@code ReplogStreamTableFillsUp} has the same threshold. */
+  private static final double FULL_TABLE = 0.9;
+
+  /** The problems that can keep a node from storing entries. */
+  private static final Set<Kind> BLOCKING =
+      EnumSet.of(
+          Kind.NODE_SILENT, Kind.DISK_SPACE, Kind.NODE_SICK, Kind.OTHER_CLUSTER, Kind.DIVERGED);
+
+  /**
+   * @param masters the other masters that still belong to the cluster
+   */
+  record Facts(
+      ClusterView view,
+      List<ClusterView.Master> masters,
+      Stalls stalls,
+      Storage storage,
+      @Nullable Streams streams,
+      @Nullable Compaction compaction,
+      @Nullable ArchiveState archive,
+      @Nullable ExpiringCertificate certificate,
+      @Nullable List<LimitMetrics.Near> nearLimits) {}
+
+  private final Facts facts;
+  private final ClusterView view;
+  private final boolean leads;
+  private final List<String> self;
+  private final List<ClusterProblem> found = new ArrayList<>();
+
+  private ProblemRules(Facts facts) {
+    this.facts = facts;
+    this.view = facts.view();
+    this.leads = view.role() == NodeRole.MASTER;
+    this.self = List.of(view.node());
+  }
+
+  /** Returns the problems, the critical ones first. */
+  static List<ClusterProblem> find(Facts facts) {
+    ProblemRules rules = new ProblemRules(facts);
+    rules.noMaster();
+    rules.diskSpace();
+    rules.sickNodes();
+    rules.damagedLog();
+    if (rules.leads) {
+      rules.silentNodes();
+      rules.foreignLogs();
+      rules.refusedAppends();
+      rules.waitingAppends();
+      rules.stalledSecondaries();
+      rules.streamTable();
+      rules.archive();
+      rules.heldSpace();
+    }
+    rules.keptFiles();
+    rules.limits();
+    rules.certificate();
+    return rules.found.stream().sorted(Comparator.comparing(ClusterProblem::severity)).toList();
+  }
+
+  private void noMaster() {
+    if (view.role() == NodeRole.STANDBY && view.active() == null) {
+      found.add(
+          Kind.NO_MASTER.of(
+              CRITICAL,
+              List.of(),
+              "No master leads",
+              Objects.requireNonNullElse(view.readOnlyDetail(), "no master has taken over yet"),
+              "start the nodes that are down, with their data"));
+    }
+  }
+
+  private void diskSpace() {
+    Map<String, String> details = new TreeMap<>();
+    Streams streams = facts.streams();
+    for (var disk : streams == null ? List.<ClusterDocument.LowDisk>of() : streams.lowDisks()) {
+      details.put(
+          disk.node(),
+          "%d MiB are free, of which the reserve for deletions needs %d MiB"
+              .formatted(disk.freeBytes() >> 20, disk.reserveBytes() >> 20));
+    }
+    List<Condition> full = conditions().filter(ProblemRules::isFull).toList();
+    full.stream()
+        .filter(one -> one.rejectsEntries() || !details.containsKey(one.node()))
+        .forEach(one -> details.put(one.node(), one.detail()));
+    // a secondary of release 0.5.0 or earlier reports no condition
+    List<String> rejecting =
+        secondaries(one -> one.state() == ReplicationState.CANNOT_STORE).stream()
+            .filter(node -> conditions().noneMatch(one -> one.node().equals(node)))
+            .toList();
+    rejecting.forEach(node -> details.put(node, "the disk is full or has failed"));
+    if (details.isEmpty()) {
+      return;
+    }
+    List<String> nodes = List.copyOf(details.keySet());
+    boolean isFull =
+        !full.isEmpty() || !rejecting.isEmpty() || isRefusedFor(ReadOnlyReason.DISK_FULL);
+    String state = isFull ? "full" : "nearly full";
+    found.add(
+        Kind.DISK_SPACE.of(
+            isFull ? CRITICAL : WARNING,
+            nodes,
+            nodes.size() > MAX_NAMES
+                ? "%d disks are %s".formatted(nodes.size(), state)
+                : (nodes.size() == 1 ? "The disk of %s is %s" : "The disks of %s are %s")
+                    .formatted(names(nodes), state),
+            byNode(details),
+            full.stream().anyMatch(one -> one.detail().contains("no free inodes"))
+                ? "make room: delete other files on this file system, or give it more inodes (df"
+                    + " -i)"
+                : "remove other programs' files from the disk, or enlarge it. Only if neither"
+                    + " helps, delete streams and trim the log, which deletes data on all nodes"));
+  }
+
+  private void sickNodes() {
+    conditions()
+        .filter(one -> !isFull(one))
+        .collect(Collectors.groupingBy(Condition::condition, TreeMap::new, Collectors.toList()))
+        .forEach(
+            (kind, all) -> {
+              Map<String, String> details = new TreeMap<>();
+              all.forEach(one -> details.put(one.node(), one.detail()));
+              List<String> nodes = List.copyOf(details.keySet());
+              found.add(
+                  Kind.NODE_SICK.of(
+                      kind.stopsWork() ? CRITICAL : WARNING,
+                      nodes,
+                      names(nodes) + ": " + words(kind),
+                      byNode(details),
+                      remedy(kind)));
+            });
+  }
+
+  private static String remedy(Condition.Kind kind) {
+    return switch (kind) {
+      case DISK_FULL, DISK_FAILED -> "check the disk, then restart the node";
+      case DISK_STALLED -> "check the volume and the kernel's log; w=majority can avoid this disk";
+      case DISK_SLOW -> "stop other users of the disk, or give the volume more IOPS";
+      case SLOW -> "give the node more CPU time, or repair its network";
+    };
+  }
+
+  private void damagedLog() {
+    if (view.readOnlyReason() == ReadOnlyReason.LOG_DAMAGED) {
+      found.add(
+          Kind.LOG_DAMAGED.of(
+              WARNING,
+              self,
+              view.node() + " repairs its log",
+              "the node has found damage, and does not count as a copy until the repair ends",
+              "keep the other nodes running, wait for the repair, and then check the disk"));
+    }
+  }
+
+  private void silentNodes() {
+    List<String> silent = new ArrayList<>();
+    facts.masters().stream()
+        .filter(master -> master.status() == NodeStatus.UNHEALTHY)
+        .forEach(master -> silent.add(master.node()));
+    silent.addAll(secondaries(one -> one.status() == NodeStatus.UNHEALTHY));
+    if (!silent.isEmpty()) {
+      found.add(
+          Kind.NODE_SILENT.of(
+              WARNING,
+              silent,
+              names(silent) + (silent.size() == 1 ? " does not answer" : " do not answer"),
+              "%s hears nothing from %s".formatted(view.node(), String.join(", ", silent)),
+              "start each of these nodes. If it runs, repair its network"));
+    }
+  }
+
+  private void foreignLogs() {
+    List<String> foreign = secondaries(one -> one.state() == ReplicationState.OTHER_CLUSTER);
+    if (!foreign.isEmpty()) {
+      found.add(
+          Kind.OTHER_CLUSTER.of(
+              WARNING,
+              foreign,
+              names(foreign) + ": of another cluster",
+              "the secondary's log has another cluster id than that of " + view.node(),
+              "check whether the master has begun a new log on an empty directory"));
+    }
+    List<String> diverged = secondaries(one -> one.state() == ReplicationState.DIVERGED);
+    if (!diverged.isEmpty()) {
+      found.add(
+          Kind.DIVERGED.of(
+              CRITICAL,
+              diverged,
+              names(diverged) + ": diverged",
+              "the secondary's log contradicts the master's, and no longer counts as a copy",
+              "save the secondary's data directory soon, and then replace its disk"));
+    }
+  }
+
+  private void refusedAppends() {
+    ReadOnlyReason reason = view.readOnlyReason();
+    if (reason == null) {
+      return;
+    }
+    List<String> secondaries = secondaries(_ -> true);
+    ClusterProblem cause =
+        switch (reason) {
+          case DISK_FULL -> first(one -> one.kind() == Kind.DISK_SPACE);
+          case NO_QUORUM -> blocking(secondaries);
+          case DISK_FAILED, NOT_ACTIVE, LOG_DAMAGED -> blocking(self);
+        };
+    String detail = view.readOnlyDetail();
+    if (cause == null) {
+      found.add(
+          Kind.APPENDS_REFUSED.of(
+              CRITICAL,
+              self,
+              "Appends have stopped: " + words(reason),
+              Objects.requireNonNullElse(detail, view.node() + " refuses appends"),
+              "start the secondaries that are down, and wait until they have caught up"));
+    } else {
+      replace(
+          cause,
+          "Appends have stopped: " + cause.summary().replaceFirst("^The ", "the "),
+          detail == null ? cause.cause() : cause.cause() + "; " + detail);
+    }
+  }
+
+  private void waitingAppends() {
+    Stalls.Appends late = facts.stalls().appends();
+    if (late == null) {
+      return;
+    }
+    List<String> awaited = late.awaited();
+    String waited =
+        (late.count() == 1 ? "1 append has waited " : late.count() + " appends have waited up to ")
+            + time(late.longestMs());
+    String summary = waited + " for " + (awaited.isEmpty() ? "signatures" : names(awaited));
+    ClusterProblem cause = blocking(awaited);
+    if (cause != null && cause.nodes().containsAll(awaited)) {
+      replace(cause, cause.summary() + ", and " + waited, cause.cause());
+    } else if (awaited.isEmpty()) {
+      found.add(
+          Kind.APPENDS_WAIT.of(
+              CRITICAL,
+              awaited,
+              summary,
+              "all nodes have the append, but too few have signed it",
+              "check that the nodes have their keys, and the same ring of public keys"));
+    } else {
+      Map<String, String> details = new TreeMap<>();
+      awaited.forEach(node -> details.put(node, progress(node)));
+      found.add(Kind.APPENDS_WAIT.of(CRITICAL, awaited, summary, byNode(details), STALL_REMEDY));
+    }
+  }
+
+  private void stalledSecondaries() {
+    Map<String, String> details = new TreeMap<>();
+    for (String node : facts.stalls().secondariesMs().keySet()) {
+      if (blocking(List.of(node)) == null
+          && first(one -> one.kind() == Kind.APPENDS_WAIT && one.nodes().contains(node)) == null) {
+        details.put(node, progress(node));
+      }
+    }
+    if (!details.isEmpty()) {
+      List<String> nodes = List.copyOf(details.keySet());
+      found.add(
+          Kind.STORES_NOTHING.of(
+              WARNING,
+              nodes,
+              names(nodes) + (nodes.size() == 1 ? " stores nothing" : " store nothing"),
+              byNode(details),
+              STALL_REMEDY));
+    }
+  }
+
+  private String progress(String node) {
+    ClusterProblem known = blocking(List.of(node));
+    Long stalledMs = facts.stalls().secondariesMs().get(node);
+    if (known != null) {
+      return "it has another problem (" + known.summary() + ")";
+    }
+    if (node.equals(view.node())) {
+      return "it has a delay, or has not finished an fsync";
+    }
+    return stalledMs == null
+        ? "it has not caught up yet"
+        : "it answers, but has stored nothing for " + time(stalledMs);
+  }
+
+  private void streamTable() {
+    Streams streams = facts.streams();
+    if (streams != null && streams.memoryBytes() > FULL_TABLE * streams.memoryLimitBytes()) {
+      found.add(
+          Kind.STREAM_TABLE_FULL.of(
+              WARNING,
+              List.of(),
+              "The memory for streams is nearly full",
+              "%d streams use %d %% of replog.streams.memory; at the limit, new ones get 507"
+                  .formatted(
+                      streams.count(),
+                      100 * streams.memoryBytes() / Math.max(1, streams.memoryLimitBytes())),
+              "raise replog.streams.memory and the heap of every node, or delete streams"));
+    }
+  }
+
+  private void archive() {
+    ArchiveState archive = facts.archive();
+    String error = archive == null ? null : archive.lastError();
+    if (error != null) {
+      found.add(
+          Kind.ARCHIVE_FAILS.of(
+              CRITICAL,
+              List.of(),
+              "The archive has a problem",
+              error,
+              "check the object storage, and the master's access to it"));
+    }
+  }
+
+  /** A full disk or an absent node makes retention and compaction wait, so it explains them. */
+  private void heldSpace() {
+    Compaction compaction = facts.compaction();
+    String erasure = compaction == null ? null : compaction.erasureWaitsFor();
+    if (erasure != null) {
+      found.add(
+          Kind.ERASURE_WAITS.of(
+              WARNING,
+              List.of(),
+              "An erasure is unfinished",
+              erasure,
+              "wait, or remove the cause; the erasure goes on by itself"));
+    }
+    boolean isFull = first(one -> one.kind() == Kind.DISK_SPACE) != null;
+    boolean isExplained =
+        isFull
+            || blocking(secondaries(_ -> true)) != null
+            || !facts.stalls().secondariesMs().isEmpty();
+    String heldBy = compaction == null ? null : compaction.heldBy();
+    if (heldBy != null && !isExplained) {
+      found.add(
+          Kind.COMPACTION_WAITS.of(
+              WARNING,
+              List.of(),
+              "Compaction waits",
+              heldBy,
+              "remove the cause; compaction goes on by itself"));
+    }
+    ClusterDocument.Oldest oldest = facts.storage().oldest();
+    if (oldest != null
+        && (oldest.reason().equals("STREAM")
+            ? !isFull
+            : oldest.reason().equals("SECONDARY") && oldest.stuck() && !isExplained)) {
+      found.add(
+          Kind.RETENTION_WAITS.of(
+              WARNING, List.of(), "Retention waits", oldest.heldBy(), oldest.remedy()));
+    }
+  }
+
+  private void keptFiles() {
+    Compaction compaction = facts.compaction();
+    if (compaction != null && compaction.missingFiles() > 0) {
+      found.add(
+          Kind.KEPT_FILES_MISSING.of(
+              WARNING,
+              self,
+              view.node() + " lacks kept files",
+              "it still has to fetch %d of them".formatted(compaction.missingFiles()),
+              "wait while the number falls. Otherwise start the nodes that are down"));
+    }
+  }
+
+  private void limits() {
+    for (var near : Objects.requireNonNullElse(facts.nearLimits(), List.<LimitMetrics.Near>of())) {
+      boolean isReached = near.usedPercent() >= 100;
+      found.add(
+          Kind.LIMIT_NEAR.of(
+              isReached ? CRITICAL : WARNING,
+              self,
+              "%s %s its limit of %s"
+                  .formatted(view.node(), isReached ? "has reached" : "nears", near.limit()),
+              "it uses %d %% of the limit; at the limit, clients get 503, wait or are disconnected"
+                  .formatted(near.usedPercent()),
+              "find the client that uses the most, and stop it if it has a defect. Otherwise"
+                  + " spread the clients over more nodes, or raise the limit"));
+    }
+  }
+
+  private void certificate() {
+    ExpiringCertificate certificate = facts.certificate();
+    if (certificate != null) {
+      found.add(
+          Kind.CERTIFICATE_EXPIRES.of(
+              WARNING,
+              self,
+              view.node() + " needs a new certificate",
+              "%s is valid only until %s".formatted(certificate.subject(), certificate.notAfter()),
+              "replace the file; no restart is needed"));
+    }
+  }
+
+  /** Returns the conditions that this node lists: while another master leads, only its own. */
+  private Stream<Condition> conditions() {
+    return view.conditions().stream()
+        .filter(one -> leads || view.active() == null || one.node().equals(view.node()));
+  }
+
+  private static boolean isFull(Condition one) {
+    return one.condition() == Condition.Kind.DISK_FULL;
+  }
+
+  private boolean isRefusedFor(ReadOnlyReason reason) {
+    return leads && view.readOnlyReason() == reason;
+  }
+
+  /** Returns none unless this node leads, because a standby only estimates their states. */
+  private List<String> secondaries(Predicate<ClusterView.Secondary> which) {
+    return view.nodes().stream()
+        .filter(one -> leads && which.test(one))
+        .map(ClusterView.Secondary::node)
+        .toList();
+  }
+
+  /** Returns a problem that keeps one of these nodes from storing entries; null without one. */
+  private @Nullable ClusterProblem blocking(List<String> nodes) {
+    return first(
+        one ->
+            BLOCKING.contains(one.kind())
+                // a disk that is only low or slow still stores entries
+                && (one.severity() == CRITICAL
+                    || (one.kind() != Kind.DISK_SPACE && one.kind() != Kind.NODE_SICK))
+                && one.nodes().stream().anyMatch(nodes::contains));
+  }
+
+  private @Nullable ClusterProblem first(Predicate<ClusterProblem> which) {
+    return found.stream().filter(which).findFirst().orElse(null);
+  }
+
+  private void replace(ClusterProblem problem, String summary, String cause) {
+    found.set(found.indexOf(problem), problem.withEffect(summary, cause));
+  }
+
+  private static String names(List<String> nodes) {
+    return nodes.size() > MAX_NAMES ? nodes.size() + " nodes" : String.join(" and ", nodes);
+  }
+
+  /** Names the nodes that have the same detail together. */
+  private static String byNode(Map<String, String> details) {
+    Map<String, List<String>> nodes = new LinkedHashMap<>();
+    details.forEach((node, text) -> nodes.computeIfAbsent(text, _ -> new ArrayList<>()).add(node));
+    return nodes.entrySet().stream()
+            .limit(MAX_DETAILS)
+            .map(same -> String.join(", ", same.getValue()) + ": " + same.getKey())
+            .collect(Collectors.joining("; "))
+        + (nodes.size() > MAX_DETAILS ? "; and more" : "");
+  }
+
+  private static String words(Enum<?> name) {
+    return name.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
+  private static String time(long ms) {
+    return ms < 120_000 ? ms / 1000 + " s" : ms / 60_000 + " min";
+  }
+}

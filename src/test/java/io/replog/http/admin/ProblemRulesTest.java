@@ -1,0 +1,151 @@
+package io.replog.http.admin;
+
+import static io.replog.core.Condition.Kind.DISK_FULL;
+import static io.replog.core.Condition.Kind.DISK_SLOW;
+import static io.replog.core.Condition.Kind.DISK_STALLED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.core.Condition;
+import io.replog.core.NodeRole;
+import io.replog.core.NodeStatus;
+import io.replog.core.ReplicationState;
+import io.replog.http.admin.ClusterDocument.Compaction;
+import io.replog.http.admin.ClusterDocument.LowDisk;
+import io.replog.http.admin.ClusterDocument.Oldest;
+import io.replog.http.admin.ClusterDocument.Storage;
+import io.replog.http.admin.ClusterDocument.Streams;
+import io.replog.node.api.ClusterView;
+import io.replog.node.api.ClusterView.ReadOnlyReason;
+import io.replog.node.api.Stalls;
+import io.replog.node.api.Views;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class ProblemRulesTest {
+  private final List<Condition> conditions = new ArrayList<>();
+  private final List<LowDisk> lowDisks = new ArrayList<>();
+  private final List<String> silent = new ArrayList<>();
+  private NodeRole role = NodeRole.MASTER;
+  private boolean isLed;
+  private ReadOnlyReason reason;
+  private Stalls stalls = Stalls.NONE;
+  private Oldest oldest;
+  private Compaction compaction;
+
+  @Test
+  void aLagThatMovesIsNoProblem() {
+    oldest = new Oldest(1, "SECONDARY", "s1 lacks it", "wait", false);
+    assertThat(summaries()).isEmpty();
+  }
+
+  @Test
+  void aStalledSecondaryIsOneProblemWithAndWithoutAWaitingAppend() {
+    stalls = new Stalls(null, Map.of("s1", 31_000L));
+    assertThat(summaries()).containsExactly("WARNING s1 stores nothing");
+    stalls = new Stalls(new Stalls.Appends(1, 65_000, List.of("s1")), Map.of("s1", 65_000L));
+    assertThat(summaries()).containsExactly("CRITICAL 1 append has waited 65 s for s1");
+  }
+
+  @Test
+  void waitingAppendsJoinTheProblemThatCausesThem() {
+    silent.add("s1");
+    stalls = new Stalls(new Stalls.Appends(7, 180_000, List.of("s1")), Map.of("s1", 180_000L));
+    oldest = new Oldest(1, "SECONDARY", "s1 lacks it", "start it", true);
+    compaction = new Compaction("on", 1, 0L, 0L, "s1 is absent", 0, 0, null, null);
+    assertThat(summaries())
+        .containsExactly("CRITICAL s1 does not answer, and 7 appends have waited up to 3 min");
+  }
+
+  @Test
+  void aSlowOrLowDiskDoesNotExplainAStall() {
+    conditions.add(new Condition("s1", DISK_SLOW, 0, "300 ms"));
+    lowDisks.add(new LowDisk("s1", 3 << 20, 2 << 20));
+    stalls = new Stalls(null, Map.of("s1", 31_000L));
+    assertThat(summaries())
+        .containsExactly(
+            "WARNING The disk of s1 is nearly full",
+            "WARNING s1: disk slow",
+            "WARNING s1 stores nothing");
+  }
+
+  @Test
+  void aLostQuorumNamesTheNodesThatCauseIt() {
+    silent.addAll(List.of("s0", "s1"));
+    reason = ReadOnlyReason.NO_QUORUM;
+    assertThat(summaries())
+        .containsExactly("CRITICAL Appends have stopped: s0 and s1 do not answer");
+    silent.clear();
+    assertThat(summaries()).containsExactly("CRITICAL Appends have stopped: no quorum");
+  }
+
+  @Test
+  void fullDisksAreOneProblemWhoseRemedyDeletesLast() {
+    for (String node : List.of("master-0", "s0", "s1")) {
+      lowDisks.add(new LowDisk(node, 2 << 20, 2 << 20));
+      conditions.add(new Condition(node, DISK_FULL, 0, "keeps 2 " + Condition.AT_RESERVE));
+    }
+    reason = ReadOnlyReason.DISK_FULL;
+    oldest = new Oldest(1, "STREAM", "a stream needs it", "delete it", true);
+    assertThat(summaries()).containsExactly("CRITICAL Appends have stopped: 3 disks are full");
+    assertThat(problems().getFirst().cause()).startsWith("master-0, s0, s1: 2 MiB are free");
+    assertThat(problems().getFirst().remedy()).containsSubsequence("other", "enlarge", "trim");
+  }
+
+  @Test
+  void aStandbyListsOtherNodesOnlyWhileNobodyLeads() {
+    role = NodeRole.STANDBY;
+    reason = ReadOnlyReason.NOT_ACTIVE;
+    conditions.add(new Condition("s0", DISK_STALLED, 0, "6 s"));
+    assertThat(summaries())
+        .containsExactly("CRITICAL No master leads", "CRITICAL s0: disk stalled");
+    isLed = true;
+    assertThat(summaries()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theRunbookOfEachKindExists(ClusterProblem.Kind kind) throws IOException {
+    String[] runbook =
+        kind.of(ClusterProblem.Severity.WARNING, List.of(), "", "", "").runbook().split("#", -1);
+    assertThat(Files.readAllLines(Path.of(runbook[0]), UTF_8))
+        .filteredOn(line -> line.startsWith("##"))
+        .map(line -> line.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9 ]", "").strip())
+        .contains(runbook[1].replace('-', ' '));
+  }
+
+  private List<String> summaries() {
+    return problems().stream().map(one -> one.severity() + " " + one.summary()).toList();
+  }
+
+  private List<ClusterProblem> problems() {
+    var secondaries =
+        Stream.of("s0", "s1").map(this::lagging).toArray(ClusterView.Secondary[]::new);
+    ClusterView view = Views.of(role, reason, 9, secondaries).withConditions(conditions);
+    return ProblemRules.find(
+        new ProblemRules.Facts(
+            isLed ? Views.led(view) : view,
+            List.of(),
+            stalls,
+            new Storage(0, 0, null, null, null, oldest, List.of()),
+            new Streams(1, 1, 100, null, lowDisks),
+            compaction,
+            null,
+            null,
+            null));
+  }
+
+  private ClusterView.Secondary lagging(String id) {
+    NodeStatus status = silent.contains(id) ? NodeStatus.UNHEALTHY : NodeStatus.HEALTHY;
+    return new ClusterView.Secondary(id, "", status, true, ReplicationState.STREAMING, 4, 5, 0L);
+  }
+}

@@ -82,6 +82,7 @@ install_tools() { # PART...
       browser) tools+=(chromium) required+=(/usr/bin/chromium) ;;
       faketime) packages+=(libfaketime) ;;
       promtool) tools+=(promtool:prometheus) ;;
+      grafana) tools+=(npm) ;;
       haproxy) packages+=(haproxy) ;;
       spin) tools+=(spin) ;;
       go) required+=(go) ;;
@@ -138,6 +139,8 @@ prepare_commit() {
 }
 
 prepare_clients() { src/build/outside-clients; }
+
+prepare_grafana() { src/build/grafana-data; }
 
 prepare_helm4() {
   export E2E_HELM4=$PWD/target/helm4/bin

@@ -2273,6 +2273,24 @@ components:
               condition: {type: string, description: "DISK_FULL, DISK_FAILED, DISK_STALLED, DISK_SLOW or SLOW. Later releases may add kinds", example: DISK_STALLED}
               sinceMs: {type: integer, format: int64, description: Milliseconds for which the node has had the condition}
               detail: {type: string, description: The measurement as a text for operators}
+        problems:
+          type: array
+          description: >-
+            What needs an operator, the critical problems first. The active master lists the problems of the cluster, and
+            each node lists its own. Absent on nodes before release 0.10.0
+          items:
+            type: object
+            required: [kind, severity, nodes, summary, cause, remedy, view, runbook]
+            properties:
+              kind: {type: string, description: Later releases may add kinds, example: APPENDS_WAIT}
+              severity: {type: string, description: CRITICAL or WARNING, example: CRITICAL}
+              nodes: {type: array, items: {type: string}, description: The nodes that have the problem. Empty if it belongs to no node}
+              summary: {type: string, description: A headline for operators, example: 1 append has waited 65 s for secondary-1}
+              cause: {type: string, description: The facts as a text for operators}
+              remedy: {type: string, description: What an operator can do}
+              view: {type: string, description: The view of the dashboard that has the details, example: replication}
+              runbook: {type: string, description: The path of the manual's section with the steps}
+        delayMs: {type: integer, format: int64, description: "The artificial delay of this node, from its settings or from a fault. Absent without one"}
         nearLimits:
           type: array
           description: The limits of which this node uses over 80 %. Absent if there are none
@@ -2296,7 +2314,9 @@ components:
           properties:
             logBytes: {type: integer, format: int64, description: The size of the log's segments}
             keptBytes: {type: integer, format: int64, description: The size of the kept files of compaction}
+            otherBytes: {type: integer, format: int64, description: The size of all other files on the file system. Absent if it is unknown}
             freeBytes: {type: integer, format: int64, description: Absent if the file system does not tell}
+            reserveBytes: {type: integer, format: int64, description: The part of the free space that is kept for deletions of streams. Absent without a reserve}
             oldest:
               type: object
               description: Why the oldest entry is still on the disk. Only the active master reports it

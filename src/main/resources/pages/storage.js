@@ -86,7 +86,7 @@ function usage(used, free, reserve) {
   const bar = meter([used], room);
   bar.classList.toggle('full', free <= reserve);
   if (reserve > 0) bar.append(h('i', { class: 'reserve', style: { width: `${Math.min(100, (100 * reserve) / Math.max(1, room)).toFixed(1)}%` } }));
-  return [bar, h('div', { class: 'mark' }, `${share(used, room)} of the room for replog`, reserve > 0 && `; hatched: reserve of ${size(reserve)}`)];
+  return [bar, h('div', { class: 'mark' }, `${share(used, room)} of the room for replog`, reserve > 0 && '; the reserve is hatched')];
 }
 
 /** @param {ClusterDocument | Refused | null} answer */

@@ -239,7 +239,7 @@ class StatusTest {
     String problem =
         """
         {"kind":"%s","severity":"%s","nodes":["s"],"summary":"%s","cause":"a\\nb",
-         "remedy":"act","runbook":"docs/x.md#y"}\
+         "remedy":"act","runbook":"docs/README.md"}\
         """;
     node.answers(
             200,
@@ -267,7 +267,7 @@ class StatusTest {
                         "Problem: " + summary + ".",
                         "  Cause: a" + '\\' + "u000ab.",
                         "  Remedy: act.",
-                        "  See docs/x.md#y"))
+                        "  See docs/README.md"))
             .toList();
     assertThat(out.toString().lines().skip(6).toList()).isEqualTo(lines);
   }

@@ -199,7 +199,9 @@ class DashboardIT {
     String archive =
         "{\"archive\":{\"url\":\"s3://b\",\"archivedSequence\":9,\"lagMs\":0,"
             + "\"lastError\":\"the archive lacks entries 3 to 5\"},";
-    String view = archive + cluster.api().get("/cluster").body().substring(1);
+    // without a list of problems, as from a master of release 0.9.0
+    String view =
+        archive + cluster.api().get("/cluster").body().substring(1).replace("problems", "unknown");
     page.route(
         "**/cluster",
         route ->

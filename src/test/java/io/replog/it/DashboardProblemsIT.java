@@ -127,7 +127,7 @@ class DashboardProblemsIT {
           .containsPattern("secondary-0 +SECONDARY +SICK .* CANNOT_STORE")
           .containsPattern("Disk of secondary-0: .*\n  Other files take 1\\d.\\d MiB of this disk")
           .containsOnlyOnce("Remedy:")
-          .contains("Remedy: remove other programs' files")
+          .contains("remove any other files from it. Only if neither")
           .doesNotContain("is catching up");
       assertThat(active.api().secondary(small.id()).text("state")).isEqualTo("CANNOT_STORE");
       shown.page.locator("#stuck a").click();
@@ -166,6 +166,20 @@ class DashboardProblemsIT {
       assertThat(shown.page.locator("#disks .meter .reserve")).hasCount(3);
       assertThat(shown.page.locator("#disks .meter.full").first()).isVisible();
       assertFitsAPhone(shown.page, "full-disks");
+    }
+  }
+
+  @Test
+  void besideAnOlderMasterTheHeaderAndStatusKeepTheirOwnRules() {
+    TestCluster cluster = TestCluster.with(processes).faults().make();
+    cluster.master().process().setJar(ReleasedJar.of("0.9.0", processes).path());
+    TestNode full = cluster.start().secondary(0);
+    full.api().put("/faults", "{\"diskFull\":true}").expect(200);
+    try (var shown = through(full)) {
+      assertThat(shown.page.locator("#stuck li")).hasText("✕ secondary-0: disk full");
+      assertThat(shown.status())
+          .contains("Remedy: enlarge the disk, or delete streams and trim the log.")
+          .doesNotContain("Problem:");
     }
   }
 

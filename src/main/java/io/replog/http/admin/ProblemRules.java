@@ -43,6 +43,7 @@ final class ProblemRules {
   private static final String STALL_REMEDY =
       "remove the node's delay if it has one. Otherwise read its log, and then restart it."
           + " Until then, append with w=majority";
+  private static final double MIB = 1 << 20;
   private static final int MAX_NAMES = 2;
   private static final int MAX_DETAILS = 5;
 
@@ -122,8 +123,11 @@ final class ProblemRules {
     for (var disk : streams == null ? List.<ClusterDocument.LowDisk>of() : streams.lowDisks()) {
       details.put(
           disk.node(),
-          "%d MiB are free, of which the reserve for deletions needs %d MiB"
-              .formatted(disk.freeBytes() >> 20, disk.reserveBytes() >> 20));
+          String.format(
+              Locale.ROOT,
+              "%.1f MiB free, with a reserve of %.1f MiB for deletions",
+              disk.freeBytes() / MIB,
+              disk.reserveBytes() / MIB));
     }
     List<Condition> full = conditions().filter(ProblemRules::isFull).toList();
     full.stream()
@@ -154,7 +158,7 @@ final class ProblemRules {
             full.stream().anyMatch(one -> one.detail().contains("no free inodes"))
                 ? "make room: delete other files on this file system, or give it more inodes (df"
                     + " -i)"
-                : "remove other programs' files from the disk, or enlarge it. Only if neither"
+                : "enlarge the disk, or remove any other files from it. Only if neither"
                     + " helps, delete streams and trim the log, which deletes data on all nodes"));
   }
 

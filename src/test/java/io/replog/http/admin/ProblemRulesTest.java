@@ -41,6 +41,7 @@ class ProblemRulesTest {
   private Stalls stalls = Stalls.NONE;
   private Oldest oldest;
   private Compaction compaction;
+  private ClusterDocument.ArchiveState archive;
 
   @Test
   void aLagThatMovesIsNoProblem() {
@@ -97,8 +98,23 @@ class ProblemRulesTest {
     reason = ReadOnlyReason.DISK_FULL;
     oldest = new Oldest(1, "STREAM", "a stream needs it", "delete it", true);
     assertThat(summaries()).containsExactly("CRITICAL Appends have stopped: 3 disks are full");
-    assertThat(problems().getFirst().cause()).startsWith("master-0, s0, s1: 2 MiB are free");
-    assertThat(problems().getFirst().remedy()).containsSubsequence("other", "enlarge", "trim");
+    assertThat(problems().getFirst().cause()).startsWith("master-0, s0, s1: 2.0 MiB free");
+    assertThat(problems().getFirst().remedy())
+        .containsSubsequence("enlarge", "other files", "trim");
+  }
+
+  @Test
+  void whatHoldsTheLogIsAProblemOfItsOwnWhileTheNodesAreWell() {
+    archive = new ClusterDocument.ArchiveState("s3://b", 1L, 9L, 0L, "it lacks entry 3", null);
+    compaction = new Compaction("on", 1, 0L, 0L, "an import runs", 2, 0, null, "a step runs");
+    oldest = new Oldest(1, "STREAM", "a stream needs it", "delete it", true);
+    assertThat(summaries())
+        .containsExactly(
+            "CRITICAL The archive has a problem",
+            "WARNING An erasure is unfinished",
+            "WARNING Compaction waits",
+            "WARNING Retention waits",
+            "WARNING master-0 lacks kept files");
   }
 
   @Test
@@ -139,7 +155,7 @@ class ProblemRulesTest {
             new Storage(0, 0, null, null, null, oldest, List.of()),
             new Streams(1, 1, 100, null, lowDisks),
             compaction,
-            null,
+            archive,
             null,
             null));
   }

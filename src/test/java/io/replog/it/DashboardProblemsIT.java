@@ -63,6 +63,7 @@ class DashboardProblemsIT {
       assertThat(shown.await())
           .contains("secondary-0 delays every entry by 2000 ms")
           .contains("secondary-1 delays every entry by 600000 ms");
+      assertThat(shown.page.locator("#stuck")).containsText("Nothing is stuck");
       var _ = cluster.api().appendLater(Append.of("waits"));
       // secondary-0 lags all the time, but stores entries
       clients.repeat(() -> cluster.api().append(Append.of("goes on").w("majority")).status());

@@ -212,6 +212,7 @@ class MonitoringDrillIT {
       String connections = stuck.id() + " (nears|has reached) its limit of connections";
       assertShows(
           audit,
+          "The archive has a gap",
           "master-0 has reached its limit of followers",
           "master-0 (nears|has reached) its limit of memory");
       assertThat(standby.process().output())

@@ -36,19 +36,17 @@ final class ShownProblems implements AutoCloseable {
         "the header of " + node.id() + " shows " + List.of(patterns),
         PATIENCE,
         () -> {
-          if (patterns.length == 0) {
-            assertThat(header()).containsExactly("Nothing is stuck");
-          } else {
-            assertMatch(header(), patterns);
-          }
+          assertThat(page.locator("#stuck li").count()).isPositive();
+          assertMatch(header(), patterns);
         });
     String status = status();
     assertMatch(problemsIn(status), patterns);
     return status;
   }
 
-  List<String> header() {
-    return page.locator("#stuck li").allTextContents().stream()
+  /** Leaves out the stuck work of pools, which no node's list has. */
+  private List<String> header() {
+    return page.locator("#stuck a:not([href*='view=workers'])").allTextContents().stream()
         .map(item -> item.substring(2)) // after the sign
         .toList();
   }
@@ -57,7 +55,7 @@ final class ShownProblems implements AutoCloseable {
     return processes.run(environment, "", "status", "--url", node.url().toString()).out();
   }
 
-  static List<String> problemsIn(String status) {
+  private static List<String> problemsIn(String status) {
     return status
         .lines()
         .filter(line -> line.startsWith(PROBLEM))

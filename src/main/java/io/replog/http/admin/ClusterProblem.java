@@ -49,6 +49,7 @@ record ClusterProblem(
     STREAM_TABLE_FULL("streams", "troubleshooting.md#a-request-to-a-stream-fails"),
     DISK_SPACE("storage", "troubleshooting.md#a-disk-is-full"),
     ARCHIVE_FAILS("storage", "backup.md#the-archive-is-behind"),
+    ARCHIVE_HAS_GAP("storage", "backup.md#gaps"),
     KEPT_FILES_MISSING("storage", "recovery.md#a-kept-file-is-damaged-or-lost"),
     COMPACTION_WAITS("storage", "disk-space.md#what-compaction-waits-for"),
     ERASURE_WAITS("storage", "erasure.md#what-an-erasure-waits-for"),

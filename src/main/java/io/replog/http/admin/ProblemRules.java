@@ -352,7 +352,15 @@ final class ProblemRules {
   private void archive() {
     ArchiveState archive = facts.archive();
     String error = archive == null ? null : archive.lastError();
-    if (error != null) {
+    if (archive != null && archive.gaps() != null) {
+      found.add(
+          Kind.ARCHIVE_HAS_GAP.of(
+              CRITICAL,
+              List.of(),
+              "The archive has a gap",
+              Objects.requireNonNullElse(error, "it lacks entries"),
+              "copy the missing objects back from a backup. Accept the gap only if no copy exists"));
+    } else if (error != null) {
       found.add(
           Kind.ARCHIVE_FAILS.of(
               CRITICAL,

@@ -359,7 +359,8 @@ final class ProblemRules {
               List.of(),
               "The archive has a gap",
               Objects.requireNonNullElse(error, "it lacks entries"),
-              "copy the missing objects back from a backup. Accept the gap only if no copy exists"));
+              "copy the missing objects back from a backup. Accept the gap only if no copy"
+                  + " exists"));
     } else if (error != null) {
       found.add(
           Kind.ARCHIVE_FAILS.of(

@@ -272,6 +272,23 @@ class StatusTest {
     assertThat(out.toString().lines().skip(6).toList()).isEqualTo(lines);
   }
 
+  @ParameterizedTest
+  @CsvSource({"MASTER, m0, m1 does not answer", "STANDBY, m1, m0 cannot reach m1"})
+  void aMasterBehindAFirewallIsAProblem(String role, String active, String summary) {
+    node.answers(
+            200,
+            JSON,
+            """
+            {"node":"m0","role":"%s","active":{"node":"%s"},"problems":[],"storage":{},
+             "masters":[{"node":"m1","url":"http://m1:8080","status":"HEALTHY"}]}\
+            """
+                .formatted(role, active))
+        .answersTo("/nodes/m1/cluster", 502, "application/problem+json", "{\"status\":502}");
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString())
+        .contains("Problem: " + summary + ".", "m0 gets no response from http://m1:8080");
+  }
+
   @Test
   void statusWarnsOfTwoActiveMasters() {
     node.answers(

@@ -392,7 +392,7 @@ class MonitoringDrillIT {
             return leaves.getInputStream().read();
           }
         });
-    clients.repeat(() -> second.post("/v1/claims/shipper?prefix=orders&wait=0", "").status());
+    clients.repeat(() -> shipOrders(second));
     return Map.of(
         200, clients.repeat(() -> reader.api().get(ORDERS + "?offset=now").status()),
         201, clients.repeat(() -> first.append(Append.of("a").w("majority")).status()),
@@ -402,6 +402,18 @@ class MonitoringDrillIT {
             clients.repeat(
                 () -> first.send("PUT", ORDERS, "text/csv", "a".getBytes(UTF_8)).status()),
         412, clients.repeat(() -> second.append(Append.of("a").expectedSequence(1)).status()));
+  }
+
+  /** Claims a page and finishes it. A lease that ran out would be an incident. */
+  private static int shipOrders(NodeApi node) {
+    Answer claim = node.post("/v1/claims/shipper?prefix=orders&wait=0", "");
+    if (claim.status() != 200) {
+      return claim.status();
+    }
+    byte[] next = claim.json().text("next").getBytes(UTF_8);
+    String from = claim.json().text("from");
+    return node.send("PUT", "/v1/readers/shipper/orders", "text/plain", next, "If-Match", from)
+        .status();
   }
 
   private void upgrade(TestNode node) {

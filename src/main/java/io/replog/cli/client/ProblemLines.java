@@ -23,9 +23,10 @@ final class ProblemLines {
 
   /**
    * @param views the nodes' own views, in which a node may appear twice
+   * @param asked the view of the node that the command has called
    * @param best the view of the active master, if it has answered
    */
-  static void print(List<ClusterView> views, ClusterView best, PrintWriter out) {
+  static void print(List<ClusterView> views, ClusterView asked, ClusterView best, PrintWriter out) {
     Map<String, ClusterView> byNode = new TreeMap<>(NodeNames.ORDER);
     views.forEach(view -> byNode.put(view.node(), view));
     for (ClusterView view : byNode.values()) {
@@ -48,6 +49,14 @@ final class ProblemLines {
               .filter(one -> problems.stream().noneMatch(known -> covers(known, one)))
               .toList());
     }
+    for (ClusterView.NodeView master : asked.masters()) {
+      Map<?, ?> unreached = unreached(asked, master);
+      if (!byNode.containsKey(master.node())
+          && (isLed || isActive(asked, master))
+          && problems.stream().noneMatch(known -> covers(known, unreached))) {
+        problems.add(unreached);
+      }
+    }
     problems.sort(Comparator.comparing(one -> !"CRITICAL".equals(one.get("severity"))));
     for (Map<?, ?> problem : problems) {
       println(out, "Problem: %s.".formatted(problem.get("summary")));
@@ -55,6 +64,32 @@ final class ProblemLines {
       println(out, "  Remedy: %s.".formatted(problem.get("remedy")));
       println(out, "  See %s".formatted(problem.get("runbook")));
     }
+  }
+
+  /** No node lists a master that only this command has failed to reach. */
+  private static Map<?, ?> unreached(ClusterView asked, ClusterView.NodeView master) {
+    boolean leads = isActive(asked, master);
+    return Map.of(
+        "kind",
+        "NODE_SILENT",
+        "severity",
+        leads ? "CRITICAL" : "WARNING",
+        "nodes",
+        List.of(master.node()),
+        "summary",
+        leads
+            ? asked.node() + " cannot reach " + master.node()
+            : master.node() + " does not answer",
+        "cause",
+        "%s gets no response from %s".formatted(asked.node(), master.url()),
+        "remedy",
+        "start that node. If it runs, open the firewall to its port",
+        "runbook",
+        "docs/operate/troubleshooting.md#a-node-cannot-reach-the-master");
+  }
+
+  private static boolean isActive(ClusterView view, ClusterView.NodeView master) {
+    return view.active() != null && master.node().equals(view.active().node());
   }
 
   private static List<Map<?, ?>> problemsOf(ClusterView view) {

@@ -169,7 +169,7 @@ final class StatusTable {
       StorageLines.print(views, best, wantsRemedy, out);
       printExpiringCertificates(views, out);
       NearLimits.print(views, out);
-      ProblemLines.print(views, best, out);
+      ProblemLines.print(views, view, best, out);
     }
   }
 

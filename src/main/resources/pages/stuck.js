@@ -16,6 +16,9 @@ import { SIGNS, status, update } from './widgets.js';
 
 const LONGEST_SUMMARY = 200;
 
+/** index.html lacks this element, because during an upgrade that file may come from an older node. */
+const panel = h('div', { class: 'problems', id: 'problems', hidden: true });
+
 let announced = 0;
 
 /**
@@ -70,8 +73,8 @@ function draw() {
   const listed = isKnown ? problems() : null;
   const all = isKnown ? [...ofCluster(listed), ...ofWorkers()] : cluster.denied === null ? [] : ofWorkers();
   const explained = (listed ?? []).filter((problem) => problem.view === view());
-  byId('problems').hidden = explained.length === 0;
-  update(byId('problems'), explained.map(explanation));
+  panel.hidden = explained.length === 0;
+  update(panel, explained.map(explanation));
   const found = all.filter((finding) => Array.isArray(finding)).toSorted(([one], [other]) => one.localeCompare(other));
   update(byId('stuck'),
     found.map(([tone, text, place]) => h('li', { class: tone }, link(place, {}, h('span', { 'aria-hidden': 'true' }, `${SIGNS[tone]} `), text))),
@@ -82,6 +85,7 @@ function draw() {
 }
 
 export function start() {
+  byId('main').prepend(panel);
   onCluster(draw);
   onPools(draw);
   onReport(draw);

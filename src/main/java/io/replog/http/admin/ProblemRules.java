@@ -345,7 +345,11 @@ final class ProblemRules {
                   .formatted(
                       streams.count(),
                       100 * streams.memoryBytes() / Math.max(1, streams.memoryLimitBytes())),
-              "raise replog.streams.memory and the heap of every node, or delete streams"));
+              (streams.producerBytes() > streams.memoryBytes() / 2
+                      ? "producers and keys take most of it, so set or lower"
+                            + " replog.streams.producer-age. Or "
+                      : "")
+                  + "raise replog.streams.memory and the heap of every node, or delete streams"));
     }
   }
 

@@ -42,6 +42,8 @@ class ProblemRulesTest {
   private Oldest oldest;
   private Compaction compaction;
   private ClusterDocument.ArchiveState archive;
+  private long tableBytes = 1;
+  private long producerBytes;
 
   @Test
   void aLagThatMovesIsNoProblem() {
@@ -143,6 +145,16 @@ class ProblemRulesTest {
     return problems().stream().map(one -> one.severity() + " " + one.summary()).toList();
   }
 
+  @Test
+  void aTableFullOfProducersLeadsToTheirAge() {
+    tableBytes = 95;
+    assertThat(problems().getFirst().remedy())
+        .contains("streams.memory")
+        .doesNotContain("producer");
+    producerBytes = 60;
+    assertThat(problems().getFirst().remedy()).contains("replog.streams.producer-age");
+  }
+
   private List<ClusterProblem> problems() {
     var secondaries =
         Stream.of("s0", "s1").map(this::lagging).toArray(ClusterView.Secondary[]::new);
@@ -153,7 +165,7 @@ class ProblemRulesTest {
             List.of(),
             stalls,
             new Storage(0, 0, null, null, null, oldest, List.of()),
-            new Streams(1, 1, 100, null, lowDisks),
+            new Streams(1, tableBytes, producerBytes, 100, null, lowDisks),
             compaction,
             archive,
             null,

@@ -252,6 +252,8 @@ public final class Archive {
   }
 
   /**
+   * Ties the floor to the erasures that this node knows.
+   *
    * @param expected while the floor is below this sequence, every read asks the store for it
    * @param lowest readers get no earlier entry, whatever floor the store has
    */

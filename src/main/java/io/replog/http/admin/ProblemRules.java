@@ -347,7 +347,7 @@ final class ProblemRules {
                       100 * streams.memoryBytes() / Math.max(1, streams.memoryLimitBytes())),
               (streams.producerBytes() > streams.memoryBytes() / 2
                       ? "producers and keys take most of it, so set or lower"
-                            + " replog.streams.producer-age. Or "
+                          + " replog.streams.producer-age. Or "
                       : "")
                   + "raise replog.streams.memory and the heap of every node, or delete streams"));
     }

@@ -187,7 +187,6 @@ class ProducerSweepTest {
       write("source", produce(key(i), 0, 0, "x"));
     }
     write("fork", fork("source", null, 0));
-    write("source", DELETE);
     StreamRow before = row("source");
     master.pass(SECOND.multipliedBy(2));
     master.start(true, LIMIT);
@@ -196,6 +195,34 @@ class ProducerSweepTest {
     assertThat(row("source"))
         .usingRecursiveComparison()
         .ignoringFields("producers", "anchor")
+        .isEqualTo(before);
+  }
+
+  @Test
+  void aSweepDuringAnErasureKeepsNoReaderOrKeyOfADeletedSource() {
+    master.compacts = true;
+    start(SECOND);
+    write("source", put(""));
+    write("source", new StreamRequest.StoreReader("mailer", row("source").end(), null));
+    for (int i = 0; i < 300; i++) {
+      write("source", produce(key(i), 0, 0, "x"));
+    }
+    write("fork", fork("source", null, 0));
+    write("source", DELETE);
+    StreamRow before = row("source");
+    master.pass(Duration.ofMillis(900));
+    master.holdSyncs(true); // the sweep is due before the seal is committed
+    master.node.erase(false, _ -> {});
+    master.pass(SECOND);
+    master.holdSyncs(false);
+    master.pass(Duration.ofMinutes(1));
+
+    assertThat(master.node.compaction().progress().erasure().erasedBefore()).isPositive();
+    assertThat(row("source").readers()).isEmpty();
+    assertThat(idsOf("source")).isEmpty();
+    assertThat(row("source"))
+        .usingRecursiveComparison()
+        .ignoringFields("producers", "readers", "anchor")
         .isEqualTo(before);
   }
 

@@ -7,7 +7,6 @@ import * as logs from './logs.js';
 import * as picture from './picture.js';
 import * as plots from './plots.js';
 import * as pools from './pools.js';
-import * as reports from './reports.js';
 import * as storage from './storage.js';
 import * as streams from './streams.js';
 import * as stuck from './stuck.js';
@@ -66,7 +65,6 @@ logs.onOpen((sequence) => {
 });
 streams.start();
 workers.start();
-reports.start();
 storage.start();
 stuck.start();
 faults.start(picture.draw);

@@ -1,11 +1,5 @@
 // @ts-check
 // Turns numbers, names and the bytes of streams into text.
-import { short } from './dom.js';
-
-const LONGEST_TEXT = 2000;
-
-/** @param {string} clause a text from a node */
-export const sentence = (clause) => `${short(clause, LONGEST_TEXT).replace(/\.$/, '')}.`;
 
 /** @param {number} value */
 export const number = (value) => value.toLocaleString('en');

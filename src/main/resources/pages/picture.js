@@ -5,8 +5,7 @@ import { conditions } from './conditions.js';
 import { activeFaults } from './faults.js';
 import { duration } from './format.js';
 import { linkTo } from './nodes.js';
-import { problems, toneOf } from './problems.js';
-import { reports } from './reports.js';
+import * as storage from './storage.js';
 import { authorization } from './token.js';
 
 const WORDS = {
@@ -75,7 +74,7 @@ function atRisk({ lost, answered, readOnly }) {
     readOnly ? ', appends stop' : ', appends go on with w=majority');
 }
 
-const stallOf = (id) => problems()?.find(({ kind, nodes: ids }) => STALLS.includes(kind) && ids.includes(id));
+const stallOf = (id) => cluster.lead?.problems?.find(({ kind, nodes: ids }) => STALLS.includes(kind) && ids.includes(id));
 
 function stateOf(node, [worst]) {
   if (node.deposed) return ['✕', 'replaced', 'bad'];
@@ -84,7 +83,7 @@ function stateOf(node, [worst]) {
   if (worst && node.status === 'HEALTHY') return ['◐', worst.word, worst.tone];
   if (node.state === 'CANNOT_STORE') return ['◐', STATES.CANNOT_STORE, 'warn'];
   const stall = node.status === 'HEALTHY' && stallOf(node.id);
-  if (stall) return ['◐', node.role === 'MASTER' ? 'holds appends back' : 'answers, but is behind', toneOf(stall)];
+  if (stall) return ['◐', node.role === 'MASTER' ? 'holds appends back' : 'answers, but is behind', stall.severity === 'CRITICAL' ? 'bad' : 'warn'];
   return WORDS[node.status] ?? WORDS.UNKNOWN;
 }
 
@@ -104,7 +103,7 @@ function card(node) {
   const [sign, word, tone] = stateOf(node, sickness);
   const role = node.role.toLowerCase();
   const faults = activeFaults(node.id);
-  const delayMs = (node.self ? cluster.own : reports.get(node.id))?.delayMs;
+  const delayMs = (node.self ? cluster.own : storage.reports?.get(node.id))?.delayMs; // an older node's storage.js has no reports
   const isUnknown = node.role === 'STANDBY' && node.last === undefined; // it may have been the master
   // an operator can register any URL, and the page there would ask for the token
   const isTrusted = node.role !== 'SECONDARY' || node.status === 'HEALTHY' || !authorization().Authorization;

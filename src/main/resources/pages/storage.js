@@ -1,18 +1,64 @@
 // @ts-check
 // The view Storage: each node's disk, what holds the oldest entry, compaction, the archive and erasures.
+// It also polls GET /cluster of the other nodes, because only a node itself knows its disk, its limits and its delay.
 import { byId, h, short } from './dom.js';
 import { cluster, nodes, onCluster } from './cluster.js';
-import { count, duration, number, sentence, size } from './format.js';
-import { Refused } from './nodes.js';
-import { onReport, reports } from './reports.js';
+import { count, duration, number, size } from './format.js';
+import { ask, pause, Refused, seen } from './nodes.js';
 import { link, onArrival, view } from './views.js';
 import { cell, empty, figures, meter, note, status, table, update } from './widgets.js';
 
 /** @import { Archive, ClusterDocument, Compaction, Oldest } from './documents.js' */
 
+const EVERY = 2000;
+const LONGEST_TEXT = 2000;
 const MIN_FREE_BYTES = 256 * 2 ** 20;
 /** The other reasons that hold the oldest entry also occur in normal operation. */
 export const LASTING_HOLDS = ['STREAM', 'SECONDARY'];
+
+/**
+ * Id of another node -> its GET /cluster, why it has not answered, or null without a current answer.
+ * @type {Map<string, ClusterDocument | Refused | null>}
+ */
+export const reports = new Map();
+
+const changes = new EventTarget();
+
+/** @param {() => void} listener */
+export const onReport = (listener) => changes.addEventListener('change', listener);
+
+/** cluster.js polls the masters, and a silent node would hold one of the browser's six connections. */
+const reachableSecondaries = () => nodes().filter(({ role, status, self }) => role === 'SECONDARY' && status === 'HEALTHY' && !self).map(({ id }) => id);
+
+/** The documents of the secondaries that answer. */
+export const documents = () => reachableSecondaries().map((id) => reports.get(id))
+  .filter(/** @returns {report is ClusterDocument} */ (report) => Boolean(report) && !(report instanceof Refused));
+
+export const areAllAsked = () => reachableSecondaries().every((id) => reports.get(id));
+
+/**
+ * Each node has a loop of its own, so that a slow node delays no other.
+ * @param {string} id
+ */
+async function follow(id) {
+  reports.set(id, null);
+  while (nodes().some((node) => node.id === id)) {
+    await seen();
+    const isWanted = view() === 'storage' || reachableSecondaries().includes(id);
+    try {
+      reports.set(id, isWanted ? (await ask(id, 'cluster')).body : null);
+    } catch (failure) {
+      if (failure instanceof Refused) reports.set(id, failure);
+      else reportError(failure);
+    }
+    if (isWanted) changes.dispatchEvent(new Event('change'));
+    await pause(isWanted ? EVERY : EVERY / 10);
+  }
+  reports.delete(id);
+}
+
+/** @param {string} clause */
+const sentence = (clause) => `${short(clause, LONGEST_TEXT).replace(/\.$/, '')}.`;
 
 /** @param {...string} texts */
 const paragraph = (...texts) => h('p', {}, ...texts);
@@ -199,6 +245,9 @@ function draw() {
 }
 
 export function start() {
+  onCluster(() => {
+    for (const { id } of nodes()) if (id !== cluster.own?.node && !reports.has(id)) follow(id);
+  });
   onCluster(draw);
   onReport(draw);
   onArrival(draw);

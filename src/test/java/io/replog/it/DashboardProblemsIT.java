@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -181,6 +184,33 @@ class DashboardProblemsIT {
       assertThat(shown.status())
           .contains("Remedy: enlarge the disk, or delete streams and trim the log.")
           .doesNotContain("Problem:");
+    }
+  }
+
+  /** A load balancer takes each of the page's files from any node. */
+  @Test
+  void duringAnUpgradeThePageLoadsWithFilesOfBothReleases() throws Exception {
+    TestCluster cluster = TestCluster.with(processes).secondaries(1).make();
+    TestNode older = cluster.secondary(0);
+    older.process().setJar(ReleasedJar.of("0.9.0", processes).path());
+    cluster.start().awaitWhole();
+    try (var shown = through(cluster.master())) {
+      for (String file : List.of("dashboard.js", "picture.js", "storage.js", "stuck.js")) {
+        for (boolean isOlder : List.of(true, false)) {
+          shown.page.navigate("about:blank");
+          shown.page.unrouteAll();
+          shown.page.route(
+              url -> url.contains("/pages/") && url.endsWith("/" + file) == isOlder,
+              route -> {
+                String path = URI.create(route.request().url()).getPath();
+                var there = new Route.FetchOptions().setUrl(older.url().resolve(path).toString());
+                route.fulfill(new Route.FulfillOptions().setResponse(route.fetch(there)));
+              });
+          shown.page.navigate(cluster.master().url().toString());
+          assertThat(shown.page.locator("#stuck")).containsText("Nothing is stuck");
+          assertThat(shown.page.locator("[data-node=secondary-0].ok")).isVisible();
+        }
+      }
     }
   }
 

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /**
  * Prints the lines of {@code replog status} with the nodes' delays, and with the problems that the
- * nodes list. The dashboard's problems.js joins the lists in the same way.
+ * nodes list. The dashboard's stuck.js joins the lists in the same way.
  */
 final class ProblemLines {
   private ProblemLines() {}

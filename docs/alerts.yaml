@@ -254,7 +254,7 @@ groups:
           severity: warning
         annotations:
           summary: The disk of node {{ $labels.instance }} nears its reserve
-          description: At the reserve, appends get 507. Enlarge the disk, or delete the oldest streams and trim the log.
+          description: At the reserve, appends get 507. Enlarge the disk, or remove any other files from it. Only if neither helps, delete the oldest streams and trim the log.
           runbook: docs/operate/troubleshooting.md#a-disk-is-full
       - alert: ReplogStreamTableFillsUp
         expr: max(replog_streams_memory_bytes / replog_streams_memory_limit_bytes) > 0.9

@@ -351,7 +351,7 @@ spec:
             {{- $routing | nindent 12 }}
           annotations:
             summary: The disk of node {{ "{{ $labels.pod }}" }} nears its reserve
-            description: At the reserve, appends get 507. Enlarge the disk, or delete the oldest streams and trim the log.
+            description: At the reserve, appends get 507. Enlarge the disk, or remove any other files from it. Only if neither helps, delete the oldest streams and trim the log.
             {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#a-disk-is-full") | nindent 12 }}
         - alert: ReplogStreamTableFillsUp
           expr: max(replog_streams_memory_bytes{ {{- $nodes }}} / replog_streams_memory_limit_bytes{ {{- $nodes }}}) > 0.9

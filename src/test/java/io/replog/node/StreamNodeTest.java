@@ -381,7 +381,7 @@ class StreamNodeTest {
         .matches(StreamApi.Disk::isLow);
     assertThat(refusal(write("s", append("x".repeat(8000)))))
         .asString()
-        .contains("master-0", "enlarge");
+        .containsSubsequence("master-0", "enlarge", "other files", "trim");
     assertThat(appendEntries(null, null, Collections.nCopies(250, new byte[0])))
         .isInstanceOf(AppendOutcome.Refused.class);
     assertThat(write("s", append("b"))).isInstanceOf(Appended.class);

@@ -184,7 +184,8 @@ public final class StreamHeadroom {
   private Refusal diskFull(long growthOfReserve) {
     return new Refusal.DiskFull(
         ("the disk of %s has %d bytes free, and keeps %d for deletions of streams; enlarge it, or"
-                + " delete the oldest streams and trim the log%s")
+             + " remove any other files from it. Only if neither helps, delete the oldest streams"
+             + " and trim the log%s")
             .formatted(
                 limit().node(),
                 Math.max(0, freeBytes()),

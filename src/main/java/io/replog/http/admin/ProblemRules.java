@@ -215,7 +215,7 @@ final class ProblemRules {
               silent,
               names(silent) + (silent.size() == 1 ? " does not answer" : " do not answer"),
               "%s hears nothing from %s".formatted(view.node(), String.join(", ", silent)),
-              "start each of these nodes. If it runs, repair its network"));
+              "start each node that is down. If it runs, repair its network"));
     }
   }
 

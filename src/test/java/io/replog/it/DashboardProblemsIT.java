@@ -73,7 +73,9 @@ class DashboardProblemsIT {
 
       assertThat(shown.await("1 append has waited \\d+ s for secondary-1"))
           .contains("secondary-1: it answers, but has stored nothing for")
-          .contains("Remedy: remove the node's delay");
+          .contains("Remedy: remove the node's delay")
+          .containsPattern("If [^\n]*secondary-0 were lost now[^\n]*appends would stop")
+          .containsPattern("If secondary-1 were lost now[^\n]*w=majority would go on");
       assertThat(shown.page.locator("#problems")).containsText("has stored nothing for");
       assertThat(shown.page.locator("[data-node=secondary-1].bad"))
           .containsText("Delays every entry by 600 s");

@@ -136,7 +136,9 @@ final class ClusterController {
     return unknown.isEmpty()
         ? HttpResponse.ok(
             ClusterDocument.AtRisk.of(
-                forecast.ifLost(lost), forecast.kept(), ClusterDocument.ArchiveState.of(node)))
+                forecast.ifLost(lost, node.stalls()),
+                forecast.kept(),
+                ClusterDocument.ArchiveState.of(node)))
         : Problem.invalid(
                 "parameter \"without\" names unknown nodes: %s; the nodes are %s"
                     .formatted(String.join(", ", unknown), String.join(", ", known)))

@@ -22,6 +22,7 @@ import io.replog.node.api.CompactionApi;
 import io.replog.node.api.KeptForecast;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.Node;
+import io.replog.node.api.Stalls;
 import io.replog.node.api.StorageApi;
 import io.replog.node.api.StreamApi;
 import java.io.IOException;
@@ -339,7 +340,7 @@ record ClusterDocument(
         masters.isEmpty() ? null : masters,
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
-        atRisk(view.lossForecast()),
+        atRisk(view.lossForecast(), facts.stalls()),
         facts.archive(),
         facts.streams(),
         facts.compaction(),
@@ -366,11 +367,11 @@ record ClusterDocument(
         && !discovery.machines().containsKey(master.node());
   }
 
-  private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast) {
+  private static @Nullable List<AtRisk> atRisk(@Nullable LossForecast forecast, Stalls stalls) {
     return forecast == null
         ? null
         : forecast.consideredNodes().stream()
-            .map(node -> AtRisk.of(forecast.ifLost(Set.of(node)), forecast.kept(), null))
+            .map(node -> AtRisk.of(forecast.ifLost(Set.of(node), stalls), forecast.kept(), null))
             .toList();
   }
 

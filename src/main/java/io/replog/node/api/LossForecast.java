@@ -78,12 +78,17 @@ public record LossForecast(
 
   /** Forecasts what is lost if these nodes fail together. */
   public Loss ifLost(Set<String> lost) {
+    return ifLost(lost, Stalls.NONE);
+  }
+
+  /** Forecasts the same, but counts no secondary that stores nothing as a copy of new appends. */
+  public Loss ifLost(Set<String> lost, Stalls stalls) {
     List<String> without = lost.stream().sorted().toList();
     List<Copy> remaining =
         Stream.concat(copies.stream(), Stream.ofNullable(stalledMaster))
             .filter(copy -> !lost.contains(copy.node()))
             .toList();
-    boolean readOnly = !acceptsAppends(lost, remaining);
+    boolean readOnly = !acceptsAppends(lost, remaining, stalls);
     Copy best =
         remaining.stream().max(Comparator.comparingLong(Copy::durableSequence)).orElse(null);
     long firstLost = Math.max(firstSequence, best == null ? 0 : best.durableSequence() + 1);
@@ -97,15 +102,14 @@ public record LossForecast(
             readOnly);
   }
 
-  private boolean acceptsAppends(Set<String> lost, List<Copy> remaining) {
+  private boolean acceptsAppends(Set<String> lost, List<Copy> remaining, Stalls stalls) {
+    Set<UUID> voters = storesOf(remaining.stream()); // a secondary that stores nothing still votes
     Set<UUID> stores =
-        remaining.stream()
-            .map(Copy::writableStore)
-            .filter(Objects::nonNull)
-            .collect(Collectors.toSet());
+        storesOf(
+            remaining.stream().filter(copy -> !stalls.secondariesMs().containsKey(copy.node())));
     boolean hasQuorum = !quorumAppend || membership.writeQuorum(stores::contains);
     boolean hasSuccessor =
-        hasQuorum && membership.successorQuorum(stores::contains) && !lost.containsAll(standbys);
+        hasQuorum && membership.successorQuorum(voters::contains) && !lost.containsAll(standbys);
     if (lost.contains(master)) {
       return hasSuccessor;
     }
@@ -113,5 +117,9 @@ public record LossForecast(
         stalledMaster == null
             || membership.majoritySequence(0, store -> stores.contains(store) ? 1 : 0) > 0;
     return hasQuorum && readWrite && (canCommit || hasSuccessor);
+  }
+
+  private static Set<UUID> storesOf(Stream<Copy> copies) {
+    return copies.map(Copy::writableStore).filter(Objects::nonNull).collect(Collectors.toSet());
   }
 }

@@ -242,7 +242,7 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
 
   @Override
   public final Usage storage() {
-    return localLog.space().usage(history.keptBytes());
+    return localLog.space().usage(history.keptBytesOnDisk());
   }
 
   @Override

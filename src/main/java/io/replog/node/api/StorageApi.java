@@ -12,7 +12,7 @@ public interface StorageApi {
    * What fills the disk of one node.
    *
    * @param logBytes the size of the log's segments
-   * @param keptBytes the size of the kept files that belong on this disk
+   * @param keptBytes the size of the kept files that this disk has
    * @param otherBytes the size of all other files on the file system; 0 if it does not tell
    * @param freeBytes null if the file system does not tell
    * @param oldest null unless this node is the active master and has applied its retention

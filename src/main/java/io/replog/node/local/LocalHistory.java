@@ -51,6 +51,17 @@ public final class LocalHistory {
     return catalog == null ? 0 : catalog.localFiles().stream().mapToLong(Catalog.File::bytes).sum();
   }
 
+  /** Like {@link #keptBytes}, without the files that this node lacks. From any thread. */
+  public long keptBytesOnDisk() {
+    Catalog catalog = kept.published();
+    return catalog == null
+        ? 0
+        : catalog.localFiles().stream()
+            .filter(file -> kept.directory().has(file.name()))
+            .mapToLong(Catalog.File::bytes)
+            .sum();
+  }
+
   public CatalogEntries catalogEntries() {
     return catalogEntries;
   }

@@ -19,6 +19,9 @@ public final class MasterReadiness {
   /** A restarted master has this long to lead before it passes the probe for reads alone. */
   private static final Duration TIME_TO_LEAD = Duration.ofSeconds(10);
 
+  /** A standby is current if it has the entries that the secondaries had at most this long ago. */
+  private static final Duration MAX_LAG = Duration.ofSeconds(2);
+
   private final BooleanSupplier hasKeptFiles;
   private volatile State state = State.WITHOUT_MASTER;
 
@@ -27,8 +30,10 @@ public final class MasterReadiness {
   private long startedAtNanos;
   private boolean hasLog;
 
-  /** The end of the secondaries' logs when this standby first knew them. */
+  /** The end of the secondaries' logs at {@link #lookedAtNanos}. */
   private long sequenceToCopy = Long.MAX_VALUE;
+
+  private long lookedAtNanos;
 
   private enum State {
     /** Nobody leads, or the cluster's first configuration is not committed yet. */
@@ -67,6 +72,7 @@ public final class MasterReadiness {
    * @param isSickStandby whether this node's disk is stalled or full, and the active master's not
    */
   public void update(ClusterView view, boolean mayHandOver, boolean isSickStandby) {
+    noteEndOfSecondaries(view);
     if (view.active() == null) {
       state = State.WITHOUT_MASTER;
     } else if (view.role() == NodeRole.MASTER) {
@@ -93,9 +99,9 @@ public final class MasterReadiness {
   }
 
   /**
-   * Returns whether the readiness probe succeeds. Behind a Service, a standby must first copy the
-   * log, so that a rolling upgrade waits for the copy. A node that has the log then passes also
-   * while nobody leads, so that clients can still read and ask why.
+   * Returns whether the readiness probe succeeds. Behind a Service, a standby must first be
+   * current, so that a rolling upgrade waits for its copy. It then passes also while nobody leads,
+   * so that clients can still read and ask why. So does a node that has restarted with a log.
    *
    * @param cluster gives the node's view with its present last sequence
    */
@@ -106,21 +112,32 @@ public final class MasterReadiness {
     }
     ClusterView view = cluster.get();
     if (isReady) {
-      sequenceToCopy = Math.min(sequenceToCopy, endOfSecondaries(view));
       hasLog |= view.role() == NodeRole.MASTER || view.lastSequence() >= sequenceToCopy;
     }
-    hasLog |=
+    boolean servesWithoutMaster =
         service.hasStartedWithLog()
+            && state != State.FORWARDING
             && service.nanoClock().getAsLong() - startedAtNanos >= TIME_TO_LEAD.toNanos();
     boolean hasBetterPeer =
         view.readOnlyReason() == ReadOnlyReason.LOG_DAMAGED
             && view.masters().stream().anyMatch(other -> other.status() == NodeStatus.HEALTHY);
     boolean isCutOff =
         !isReady && view.nodes().stream().noneMatch(node -> node.status() == NodeStatus.HEALTHY);
-    return hasLog
+    return (hasLog || servesWithoutMaster)
         && !hasBetterPeer
         && !(isCutOff && service.doOthersServe().getAsBoolean())
         && state != State.SICK_STANDBY;
+  }
+
+  private synchronized void noteEndOfSecondaries(ClusterView view) {
+    if (service == null || hasLog) {
+      return;
+    }
+    long now = service.nanoClock().getAsLong();
+    if (sequenceToCopy == Long.MAX_VALUE || now - lookedAtNanos >= MAX_LAG.toNanos()) {
+      sequenceToCopy = endOfSecondaries(view);
+      lookedAtNanos = now;
+    }
   }
 
   private static long endOfSecondaries(ClusterView view) {

@@ -54,9 +54,32 @@ class MasterReadinessTest {
     placeBehindService(false);
     now = Duration.ofHours(1);
     assertThat(show(standby(0, 0))).isEqualTo(NEITHER);
+    now = now.plusSeconds(2);
     assertThat(show(Views.led(standby(10, 100)))).isEqualTo(ONLY_GAUGE);
     assertThat(show(Views.led(standby(100, 150)))).isEqualTo(BOTH);
     assertThat(show(standby(100, 150))).isEqualTo(ONLY_PROBE);
+  }
+
+  @Test
+  void aStandbyBesideABusyLogPassesOnlyOnceItIsCurrent() {
+    placeBehindService(false);
+    assertThat(show(Views.led(standby(10, 100)))).isEqualTo(ONLY_GAUGE);
+    now = now.plusMinutes(1);
+    assertThat(show(Views.led(standby(100, 900)))).isEqualTo(ONLY_GAUGE);
+    now = now.plusSeconds(1);
+    assertThat(show(Views.led(standby(900, 910)))).isEqualTo(BOTH);
+  }
+
+  @Test
+  void aRestartDoesNotSpareAStandbyItsCopyWhileAnotherMasterLeads() {
+    placeBehindService(true);
+    now = now.plusMinutes(1);
+    assertThat(show(standby(10, 100))).isEqualTo(ONLY_PROBE);
+    assertThat(show(Views.led(standby(10, 100)))).isEqualTo(ONLY_GAUGE);
+    hasKeptFiles = false;
+    assertThat(show(Views.led(standby(100, 100)))).isEqualTo(NEITHER);
+    hasKeptFiles = true;
+    assertThat(show(Views.led(standby(100, 100)))).isEqualTo(BOTH);
   }
 
   @Test

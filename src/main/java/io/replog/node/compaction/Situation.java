@@ -16,6 +16,7 @@ import java.util.OptionalDouble;
  * @param segments the sealed segments that end at or after the boundary
  * @param logBytes the size of those and of the active segment
  * @param spareFrom newer entries are left alone, because they often die soon
+ * @param longLogSegments a longer log is compacted even if it is live
  * @param limit the boundary may not pass it, whatever the anchors do
  * @param firstAnchor the boundary may not pass it yet
  * @param firstHeld only streams that are trimmed with the log have earlier appends
@@ -31,6 +32,7 @@ record Situation(
     List<SealedSegment> segments,
     long logBytes,
     long spareFrom,
+    int longLogSegments,
     long limit,
     long firstAnchor,
     long firstHeld,

@@ -18,6 +18,11 @@ final class StepPlanner {
   /** A longer log is compacted even if it is live, so that an empty master has little to copy. */
   static final int LONG_LOG_SEGMENTS = 16;
 
+  /**
+   * The limit where the masters' disks end with their pods, so that every new pod copies the log.
+   */
+  static final int LONG_LOG_SEGMENTS_OF_PODS = 4;
+
   private static final int MAX_SEGMENTS_PER_STEP = 8;
 
   /** A step must take more from the log than its own entries add, or steps would never cease. */
@@ -160,7 +165,7 @@ final class StepPlanner {
   }
 
   private long longLogEnd() {
-    int excess = now.segments().size() + 1 - LONG_LOG_SEGMENTS;
+    int excess = now.segments().size() + 1 - now.longLogSegments();
     return excess <= 0 || now.minDeadShare().isEmpty()
         ? now.boundary()
         : prefixEnd(Math.min(now.spareFrom(), now.segments().get(excess - 1).last() + 1));

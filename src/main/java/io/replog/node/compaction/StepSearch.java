@@ -232,6 +232,9 @@ final class StepSearch {
             .toList(),
         localLog.space().segmentBytesAfter(boundary - 1),
         log.startKeeping(spared),
+        context.desired().isDiskEphemeral()
+            ? StepPlanner.LONG_LOG_SEGMENTS_OF_PODS
+            : StepPlanner.LONG_LOG_SEGMENTS,
         inputs.limit(),
         inputs.firstAnchor(),
         inputs.firstHeld(),

@@ -51,6 +51,11 @@ public final class DesiredMembers {
     return source == null ? "no source" : source.name();
   }
 
+  /** Returns whether this node's disk ends when the source stops the node. */
+  public boolean isDiskEphemeral() {
+    return isDiskEphemeral;
+  }
+
   /** Returns whether there is a source. */
   public boolean isConfigured() {
     return source != null;

@@ -1,5 +1,6 @@
 package io.replog.node;
 
+import io.replog.core.Membership;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.Node;
 import io.replog.node.local.StreamApplier;
@@ -81,6 +82,16 @@ public final class NodeProbe {
   public static Long reportedCatalogEntry(Node master, String secondary, UUID store) {
     KeptStatus status = contextOf(master).kept().statusOf(secondary, store);
     return status == null ? null : status.sequence();
+  }
+
+  /** Returns whether a master's kept files and erasures let it be ready. */
+  public static boolean isReadyWithItsFiles(Node master) {
+    return contextOf(master).kept().isReady();
+  }
+
+  /** Returns the newest configurations that a master knows or has heard of. */
+  public static Membership newestMembership(Node master) {
+    return contextOf(master).newestMembership();
   }
 
   private static MasterContext contextOf(Node master) {

@@ -1,6 +1,7 @@
 package io.replog.sim;
 
 import io.replog.core.Configuration;
+import io.replog.core.Hash;
 import io.replog.core.Membership;
 import io.replog.core.stream.CatalogEntry;
 import java.util.ArrayList;
@@ -13,23 +14,28 @@ import java.util.function.Predicate;
 
 /** Checks which stores have the kept files, and which of them a master may count. */
 final class FileHolders {
-  /** A secondary's store, and whether it has the files of the catalog in force. */
-  record Holder(String node, UUID store, boolean hasFiles) {}
+  /**
+   * A secondary's store, and whether it has the files of the catalog in force.
+   *
+   * @param lacksOnlyLostFiles whether the master can find none of the others for it
+   */
+  record Holder(String node, UUID store, boolean hasFiles, boolean lacksOnlyLostFiles) {}
 
   /**
    * A catalog that has come into force.
    *
    * @param last the end of the master's log then. Later entries count only with the files
-   * @param nodes the secondaries that have had its files, or those of a later catalog
+   * @param complete the secondaries that have had its files, or those of a later catalog
+   * @param nodes these, and those that have lacked only lost files
    */
-  private record Step(CatalogEntry keep, long last, Set<String> nodes) {}
+  private record Step(CatalogEntry keep, long last, Set<String> complete, Set<String> nodes) {}
 
   private final List<Step> steps = new ArrayList<>();
   private Configuration committed = Membership.FOUNDING.committed();
 
   void onKept(CatalogEntry keep, long last) {
     if (steps.isEmpty() || !steps.getLast().keep().catalog().equals(keep.catalog())) {
-      steps.add(new Step(keep, last, new HashSet<>()));
+      steps.add(new Step(keep, last, new HashSet<>(), new HashSet<>()));
     }
   }
 
@@ -43,12 +49,13 @@ final class FileHolders {
   /**
    * Checks that the files are on enough seats for a majority with the master. A seat whose disk was
    * lost may have had them.
-   *
-   * @param isMasterComplete if not, the master may find no files for a secondary, and count it
    */
-  void check(Collection<Holder> holders, boolean isMasterComplete) {
+  void check(Collection<Holder> holders) {
     for (Holder holder : holders) {
-      if (holder.hasFiles() || !isMasterComplete) {
+      if (holder.hasFiles()) {
+        steps.forEach(step -> step.complete().add(holder.node()));
+      }
+      if (holder.hasFiles() || holder.lacksOnlyLostFiles()) {
         steps.forEach(step -> step.nodes().add(holder.node()));
       }
     }
@@ -62,6 +69,12 @@ final class FileHolders {
       throw new Violation(
           "C2", "no majority of %s has the files of %s".formatted(committed, steps.getLast()));
     }
+  }
+
+  /** Returns whether a secondary has had the files of a catalog, or those of a later one. */
+  boolean hasHad(String node, Hash catalog) {
+    return steps.stream()
+        .anyMatch(step -> catalog.equals(step.keep().catalog()) && step.complete().contains(node));
   }
 
   /** Returns whether a master may count a node's copy of an entry. */

@@ -45,6 +45,8 @@ enum Hazard {
 
   /** Compaction is on, and with faults sometimes off again. */
   COMPACTION,
+  /** Masters get empty disks, and fetch only the kept files that something waits for. */
+  ROLLOUTS,
   /** Secondaries stay away for so long that retention and compaction go on without them. */
   ABSENCES,
 

@@ -1,9 +1,11 @@
 package io.replog.sim;
 
+import io.replog.core.Configuration;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Entry;
 import io.replog.core.FrameChecker;
 import io.replog.core.Hash;
+import io.replog.core.HashChain;
 import io.replog.core.LogStart;
 import io.replog.core.Membership;
 import io.replog.core.stream.CatalogEntry;
@@ -16,6 +18,7 @@ import io.replog.storage.kept.KeptFile;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -41,7 +44,14 @@ final class KeptInvariants {
       Membership membership,
       CatalogEntry saved,
       long changes,
-      long first) {}
+      long first,
+      boolean isReady) {}
+
+  /** A master that was paused, or got a late message, may trust a report for this long. */
+  private static final long REPORT_NANOS = 15_000_000_000L;
+
+  /** A standby trusts a report for a minute more. */
+  private static final long STANDBYS_REPORT_NANOS = REPORT_NANOS + 60_000_000_000L;
 
   private final CommittedLog log;
   private final EntryAges ages;
@@ -55,7 +65,16 @@ final class KeptInvariants {
   private final FileHolders holders = new FileHolders();
   private final GivenUpFiles givenUp = new GivenUpFiles(intactCopies::get);
   private final Set<Hash> listedFiles = new LinkedHashSet<>();
+  private final Map<SimNode, List<Hash>> missing = new HashMap<>();
+  private final Map<String, Long> withoutFiles = new TreeMap<>();
+
+  /** The stream of each append and part. */
+  private final Map<Long, String> streamAt = new HashMap<>();
+
+  private final Set<String> forks = new HashSet<>();
   private final boolean leavesBehind;
+  private long offeredNanos;
+  private boolean hasLedWithoutFiles;
   private long checked;
   private long frameEnd;
   private CatalogEntry keep;
@@ -95,6 +114,11 @@ final class KeptInvariants {
 
   long steps() {
     return steps;
+  }
+
+  /** Returns how often masters have done each thing while they lacked files. */
+  Map<String, Long> withoutFiles() {
+    return withoutFiles;
   }
 
   /** Returns the committed catalog, or null. */
@@ -153,9 +177,11 @@ final class KeptInvariants {
             node.state().membership(),
             NodeProbe.savedCatalogEntry(node.node()),
             node.node().kept().directory().changes(),
-            node.node().log().firstSequence());
+            node.node().log().firstSequence(),
+            node.master() && NodeProbe.isReadyWithItsFiles(node.node()));
     Seen before = seen.put(node, now);
     long stepsBefore = steps;
+    Catalog catalogBefore = catalog;
     if (!now.equals(before)) {
       copyFiles(node.disk());
     }
@@ -166,43 +192,65 @@ final class KeptInvariants {
       holders.onKept(keep, node.mirror().last());
     }
     if (now.equals(before) && steps == stepsBefore) {
+      if (node == leader && !missing.getOrDefault(node, List.of()).isEmpty()) {
+        holders.check(secondaries()); // the master may no longer hear a secondary
+      }
       return;
+    }
+    seen.keySet().forEach(other -> missing.put(other, missingAt(other)));
+    if (keep != null && keep.epoch() == now.epoch() && !catalog.equals(catalogBefore)) {
+      checkKeep(node, catalogBefore);
+    }
+    if (now.isReady() && now.epoch() == 0 && (before == null || !before.isReady())) {
+      checkReadyStandby(node, nowNanos);
     }
     if (keep != null) {
       givenUp.check(node, keep.lost());
     }
     boolean replaysEntry = now.saved() == null && node.disk().hasBadSector("kept/current");
     if (before != null && before.disk() == now.disk() && !node.wasHarmed() && !replaysEntry) {
-      checkChange(node, before, now);
+      checkChange(node, before, now, nowNanos);
     }
     if (now.epoch() >= Math.max(1, newestEpoch)) {
       newestEpoch = now.epoch();
       seats = now.membership();
       leader = node;
       holders.onMembership(seats);
+      hasLedWithoutFiles |= !missing.get(node).isEmpty();
     }
-    List<FileHolders.Holder> all = new ArrayList<>();
     seen.forEach(
         (other, state) -> {
-          if (!other.master() && other.disk() == state.disk()) {
-            all.add(new FileHolders.Holder(other.id(), state.store(), missingAt(other) == null));
-            if (!leavesBehind && QuorumOracle.seated(seats, state.store())) {
-              requireFiles(other, "has a seat");
-            }
+          if (other.disk() == state.disk()
+              && !leavesBehind
+              && QuorumOracle.seated(seats, state.store())) {
+            requireFiles(other, "has a seat");
           }
         });
-    holders.check(all, leader != null && !leader.wasHarmed() && missingAt(leader) == null);
+    holders.check(secondaries());
+  }
+
+  /** Checks a master after the faults and the steps have ended, while it may still lack files. */
+  void checkTail(SimNode master, long windowEntries) {
+    if (!master.up()) {
+      return;
+    }
+    long bound =
+        18 * 2048 + 4 * master.node().streams().stats().memoryBytes() + windowBytes(windowEntries);
+    if (master.node().storage().logBytes() > bound) {
+      throw new Violation(
+          "C13", "%s has a long log: %s".formatted(master.id(), master.node().compaction()));
+    }
+    if (!master.wasHarmed()) {
+      master.read(() -> LogReading.checkHistory(master, messages));
+    }
+    countIfWithoutFiles(master, "last reads");
   }
 
   /** Checks a disk after the faults and the steps have ended. */
   void checkBound(SimNode node, long windowEntries) {
     long liveBytes = 0;
-    long windowBytes = 0;
     for (Entry entry : liveEntries()) {
       liveBytes += entry.payload().length + 100;
-    }
-    for (long at = Math.max(1, log.last() - windowEntries); at <= log.last(); at++) {
-      windowBytes += log.at(at).payload().length + 200;
     }
     // so small files and segments have headers and indexes that real ones can neglect
     long files = catalog == null ? 0 : catalog.localFiles().size();
@@ -210,7 +258,7 @@ final class KeptInvariants {
         liveBytes * 3 / 2
             + 6 * 2048
             + 4 * node.node().streams().stats().memoryBytes()
-            + windowBytes
+            + windowBytes(windowEntries)
             + 600 * files;
     long used = usedBytes(node);
     if (used > bound || files > 3 + liveBytes / 128) {
@@ -236,7 +284,100 @@ final class KeptInvariants {
         .sum();
   }
 
-  private void checkChange(SimNode node, Seen before, Seen now) {
+  private long windowBytes(long windowEntries) {
+    long bytes = 0;
+    for (long at = Math.max(1, log.last() - windowEntries); at <= log.last(); at++) {
+      bytes += log.at(at).payload().length + 200;
+    }
+    return bytes;
+  }
+
+  private List<FileHolders.Holder> secondaries() {
+    return seen.keySet().stream()
+        .filter(node -> !node.master() && node.disk() == seen.get(node).disk())
+        .map(
+            node ->
+                new FileHolders.Holder(
+                    node.id(),
+                    seen.get(node).store(),
+                    missing.get(node).isEmpty(),
+                    missing.get(node).stream().allMatch(this::isLostForMaster)))
+        .toList();
+  }
+
+  /** Returns whether the master lacks a file, and may find it on no secondary that it hears. */
+  private boolean isLostForMaster(Hash name) {
+    if (leader == null || leader.wasHarmed()) {
+      return true;
+    }
+    return leader.up()
+        && missing.get(leader).contains(name)
+        && (leader.wasDeniedFiles()
+            || seen.keySet().stream()
+                .filter(node -> !node.master() && !node.wasHarmed())
+                .filter(node -> !missing.get(node).contains(name))
+                .allMatch(
+                    node ->
+                        NodeProbe.reportedCatalogEntry(
+                                leader.node(), node.id(), seen.get(node).store())
+                            == null));
+  }
+
+  private void checkKeep(SimNode master, Catalog before) {
+    if (keep.rebuiltAt() != keep.sequence()) {
+      FileMajorities.require(
+          master,
+          seen.keySet(),
+          QuorumOracle.inForce(master.state().membership()),
+          node -> missing.get(node).isEmpty(),
+          offeredNanos,
+          "keeps " + keep.sequence());
+    }
+    boolean isRewrite =
+        before != null
+            && before.boundary().equals(catalog.boundary())
+            && !before.files().containsAll(catalog.files());
+    countIfWithoutFiles(master, isRewrite ? "rewrite" : "keep");
+  }
+
+  private void checkReadyStandby(SimNode standby, long nowNanos) {
+    Catalog served = standby.node().kept().published();
+    if (served == null || standby.wasHarmed()) {
+      return;
+    }
+    Hash name = HashChain.ofContent(served.encode());
+    if (!missingAt(standby, name, served).isEmpty()) {
+      FileMajorities.require(
+          standby,
+          seen.keySet(),
+          QuorumOracle.inForce(NodeProbe.newestMembership(standby.node())),
+          node -> holders.hasHad(node.id(), name) || missingAt(node, name, served).isEmpty(),
+          nowNanos - STANDBYS_REPORT_NANOS,
+          "becomes ready");
+      countIfWithoutFiles(standby, "ready");
+    }
+  }
+
+  private void checkRemoval(SimNode master, Configuration was, Configuration is, long nowNanos) {
+    if (is.seats().size() < was.seats().size()) {
+      FileMajorities.require(
+          master,
+          seen.keySet(),
+          List.of(is),
+          node -> missing.get(node).isEmpty(),
+          nowNanos - REPORT_NANOS,
+          "removes a seat");
+      countIfWithoutFiles(master, "removal");
+    }
+  }
+
+  private void countIfWithoutFiles(SimNode master, String what) {
+    if (!missingAt(master).isEmpty()) {
+      withoutFiles.merge(what + " without files", 1L, Long::sum);
+    }
+  }
+
+  private void checkChange(SimNode node, Seen before, Seen now, long nowNanos) {
     if (before.saved() != null && before.saved().isNewerThan(now.saved())) {
       throw new Violation(
           "C3", node.id() + " returns from " + before.saved() + " to " + now.saved());
@@ -250,36 +391,32 @@ final class KeptInvariants {
     if (catalog != null && now.first() > catalog.boundary().sequence()) {
       throw new Violation("C1", node.id() + " has trimmed beyond the boundary, to " + now.first());
     }
-    if (now.epoch() > 0
-        && now.epoch() == before.epoch()
-        && now.epoch() >= newestEpoch
-        && now.membership().newest().seats().size() < before.membership().newest().seats().size()) {
-      requireFiles(node, "removes a seat");
+    if (now.epoch() > 0 && now.epoch() == before.epoch() && now.epoch() >= newestEpoch) {
+      checkRemoval(node, before.membership().newest(), now.membership().newest(), nowNanos);
+      checkRemoval(node, before.membership().committed(), now.membership().committed(), nowNanos);
     }
   }
 
   private void requireFiles(SimNode node, String because) {
-    Hash name = missingAt(node);
-    if (name != null) {
-      throw new Violation("C2", node.id() + " " + because + " without " + name + " of " + keep);
+    List<Hash> names = missingAt(node);
+    if (!names.isEmpty()) {
+      throw new Violation("C2", node.id() + " " + because + " without " + names + " of " + keep);
     }
   }
 
-  /** Returns a file of the committed catalog that a disk without faults lacks, or null. */
-  private Hash missingAt(SimNode node) {
-    if (catalog != null && !node.wasHarmed()) {
-      for (Hash name :
-          Stream.concat(
-                  Stream.of(keep.catalog()), catalog.localFiles().stream().map(Catalog.File::name))
-              .toList()) {
-        if (!keep.lost().contains(name)
-            && !Arrays.equals(
-                node.disk().onMedium(KeptDirectory.path(name)), intactCopies.get(name))) {
-          return name;
-        }
-      }
-    }
-    return null;
+  /** Returns the files of the committed catalog that a disk without faults lacks. */
+  private List<Hash> missingAt(SimNode node) {
+    return catalog == null ? List.of() : missingAt(node, keep.catalog(), catalog);
+  }
+
+  private List<Hash> missingAt(SimNode node, Hash name, Catalog listing) {
+    return Stream.concat(Stream.of(name), listing.localFiles().stream().map(Catalog.File::name))
+        .filter(file -> !node.wasHarmed() && !keep.lost().contains(file))
+        .filter(
+            file ->
+                !Arrays.equals(
+                    node.disk().onMedium(KeptDirectory.path(file)), intactCopies.get(file)))
+        .toList();
   }
 
   /** A file is intact when it first appears. */
@@ -308,18 +445,24 @@ final class KeptInvariants {
                   .appends()
                   .subList(0, Integer.parseInt(text.fields().get("n")))
               : List.of();
+      if (text.has("fork")) {
+        forks.add(text.name());
+      }
       live.put(text.name(), new Read(new ArrayList<>(inherited), text.has("retention")));
     } else if (text.is("part")) {
       parts.add(entry);
     } else if (text.is("append")) {
       parts.add(entry);
       live.get(text.name()).appends().add(List.copyOf(parts));
+      parts.forEach(part -> streamAt.put(part.sequence(), text.name()));
       parts.clear();
     } else if (text.is("delete") || text.has("gone")) {
       Set<Entry> before = liveEntries();
       live.remove(text.name());
       before.removeAll(liveEntries());
       before.forEach(dead -> diedAt.put(dead.sequence(), frameEnd));
+    } else if (text.is("offer")) {
+      offeredNanos = nowNanos;
     } else if (text.is("keep") && text.has("catalog")) {
       List<Hash> lostBefore = keep == null ? List.of() : keep.lost();
       keep = CatalogEntry.decode(entry.payload());
@@ -352,8 +495,14 @@ final class KeptInvariants {
       KeptFile open = KeptFile.of(file.name(), intactCopies.get(file.name()));
       open.streamEntries().forEach(entry -> found.put(entry.sequence(), entry.payload()));
       for (KeptEntry entry : mayGiveUp ? List.<KeptEntry>of() : open.streamEntries()) {
-        if (diedAt.getOrDefault(entry.sequence(), Long.MAX_VALUE) <= file.builtAt()) {
+        if (diedAt.getOrDefault(entry.sequence(), Long.MAX_VALUE) <= file.builtAt()
+            && !mayBeUndecided(entry.sequence())) {
           throw new Violation("C4", "a step has copied the dead entry " + entry.sequence());
+        }
+      }
+      for (KeptEntry entry : open.streamEntries()) {
+        if (diedAt.getOrDefault(entry.sequence(), Long.MAX_VALUE) < keep.erasure().compacted()) {
+          throw new Violation("E1", "an erasure has left the dead entry " + entry.sequence());
         }
       }
       open.forEachRun(
@@ -380,6 +529,11 @@ final class KeptInvariants {
                 .formatted(keep.sequence(), entry.sequence(), entry.message()));
       }
     }
+  }
+
+  /** Only the links of a fork tell its appends from those of an earlier stream with its name. */
+  private boolean mayBeUndecided(long sequence) {
+    return hasLedWithoutFiles && forks.contains(streamAt.get(sequence));
   }
 
   private Set<Entry> liveEntries() {

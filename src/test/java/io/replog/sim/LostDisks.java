@@ -112,7 +112,9 @@ final class LostDisks extends RecurringFault {
 
   /** Scrubs the node's kept files, which the simulator's nodes do not do themselves. */
   static boolean lacksKeptFiles(SimNode node) {
-    if (!node.up() || !node.state().usesKeptFiles() || (node.master() && node.activeEpoch() == 0)) {
+    if (!node.up()
+        || !node.state().usesKeptFiles()
+        || (node.master() && (node.activeEpoch() == 0 || node.holdsBackfill()))) {
       return false;
     }
     Catalog catalog = node.node().kept().published();

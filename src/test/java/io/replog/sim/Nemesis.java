@@ -97,6 +97,11 @@ final class Nemesis {
           new Absences(
               clock, cluster, trace, dice.split(), this::start, profile.has(Hazard.MEMBERS)));
     }
+    if (profile.has(Hazard.ROLLOUTS)) {
+      chosen.add(
+          new Rollouts(
+              clock, cluster, trace, dice.split(), this::start, profile.has(Hazard.MEMBERS)));
+    }
     if (profile.has(Hazard.OLD_DAMAGE)) {
       chosen.add(new OldDamage(clock, cluster, trace, dice.split(), this::start));
     }

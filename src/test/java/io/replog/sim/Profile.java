@@ -87,6 +87,24 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
           .flatMap(plain -> Stream.of(plain.withStreams(), plain.withCompaction()))
           .toList();
 
+  /** The masters stay without most kept files, while steps, removals and erasures go on. */
+  static final List<Profile> ROLLOUTS =
+      Stream.of(
+              new Profile(
+                  "rollouts",
+                  3,
+                  4,
+                  Set.of(Hazard.ROLLOUTS, MEMBERS, LOST_DISKS),
+                  Duration.ofSeconds(30)),
+              new Profile(
+                  "rollouts+faults",
+                  3,
+                  4,
+                  Set.of(Hazard.ROLLOUTS, FAULTS, ABSENCES, TRIMS, STOPS),
+                  Duration.ofSeconds(30)))
+          .map(Profile::withCompaction)
+          .toList();
+
   /** Only in these profiles do starts skip segments, and nodes repair them ({@link OldDamage}). */
   static final List<Profile> WITH_OLD_DAMAGE =
       Stream.of(
@@ -150,6 +168,7 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
             ALL,
             WITH_COMPACTION,
             WITH_ABSENCES,
+            ROLLOUTS,
             WITH_OLD_DAMAGE,
             LIVENESS,
             STANDBYS,

@@ -1,7 +1,11 @@
 package io.replog.sim;
 
+import io.replog.node.api.MasterApi.TrimResult;
+import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.KeptLog;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Requests trims from each master that considers itself active. */
 final class RandomTrims extends RecurringFault {
@@ -19,9 +23,25 @@ final class RandomTrims extends RecurringFault {
     if (node.up() && !node.paused()) {
       long most = node.committed() + 1;
       long before = random().nextBoolean() ? most : 1 + random().nextLong(most + 1);
+      KeptLog kept = node.node().kept();
       node.node()
           .trim(
-              before, answer -> trace.note(node.id() + " trims before " + before + ": " + answer));
+              before,
+              answer -> {
+                trace.note(node.id() + " trims before " + before + ": " + answer);
+                if (answer instanceof TrimResult.Done done && !done.unfinished()) {
+                  checkFiles(kept.published(), Math.min(before, done.firstSequence()));
+                }
+              });
+    }
+  }
+
+  /** Checks that a finished trim has left no kept file with given-up messages. */
+  private static void checkFiles(@Nullable Catalog catalog, long first) {
+    for (Catalog.File file : catalog == null ? List.<Catalog.File>of() : catalog.localFiles()) {
+      if (file.last() < first && file.messages() > 0) {
+        throw new Violation("C12", "the trim before " + first + " has left " + file);
+      }
     }
   }
 }

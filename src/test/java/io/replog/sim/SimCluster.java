@@ -178,6 +178,7 @@ final class SimCluster {
                   return List.of();
                 }
                 if (message instanceof KeptChunk chunk && withoutFiles.contains(to)) {
+                  node(to).onFileDenied();
                   return List.of(
                       new KeptChunk(chunk.name(), chunk.position(), 0, ByteBuffer.allocate(0)));
                 }

@@ -81,6 +81,8 @@ final class SimNode {
   private Set<PeerFeature> features = PeerFeature.ALL;
   private @Nullable Boolean compacts;
   private boolean disablesStreams;
+  private boolean holdsBackfill;
+  private @Nullable SimDisk deniedFiles;
   private LogOptions logOptions = SMALL;
   private long skewMillis;
   private SimDisk disk;
@@ -164,6 +166,24 @@ final class SimNode {
   /** Sets the switch of compaction for the next start. */
   void setCompacts(boolean isOn) {
     compacts = isOn;
+  }
+
+  /** Sets whether this master fetches only the kept files that something waits for. */
+  void holdBackfill(boolean isHeld) {
+    holdsBackfill = isHeld;
+  }
+
+  boolean holdsBackfill() {
+    return holdsBackfill;
+  }
+
+  /** Records that the network has told this node that a peer lacks a file which the peer has. */
+  void onFileDenied() {
+    deniedFiles = disk;
+  }
+
+  boolean wasDeniedFiles() {
+    return deniedFiles == disk;
   }
 
   /** Sets {@code replog.streams.enabled=false} for the next start. */

@@ -120,6 +120,7 @@ final class Simulation {
     if (profile.has(Hazard.COMPACTION)) {
       cluster.nodes().forEach(node -> node.setCompacts(profile.isCalm() || shapes.nextInt(8) > 0));
     }
+    cluster.masters().forEach(node -> node.holdBackfill(profile.has(Hazard.ROLLOUTS)));
     if (!profile.has(Hazard.CLOCKS) && !profile.has(Hazard.TRIMS)) {
       invariants.kept().keepAllMessages();
     }
@@ -306,8 +307,12 @@ final class Simulation {
     }
     outage();
     settle();
+    if (profile.has(Hazard.ROLLOUTS)) {
+      checkMastersWithoutFiles();
+    }
     if (profile.has(Hazard.COMPACTION)) {
       awaitLastStep();
+      checkDisks();
     }
     if (profile.has(Hazard.ABSENCES)) {
       streams.counts().put("trim without a seat", invariants.trimsWithoutSeat());
@@ -315,7 +320,20 @@ final class Simulation {
     Linearizability.check(history, invariants.log());
   }
 
-  /** Checks that steps cease, and that every disk then has all files and little else. */
+  /** Checks the masters while they still lack kept files, and then lets them fetch the rest. */
+  private void checkMastersWithoutFiles() {
+    Rollouts.awaitErasure(clock, cluster);
+    awaitLastStep();
+    settle();
+    for (SimNode master : cluster.masters()) {
+      invariants.kept().checkTail(master, cluster.shape().deduplicationEntries());
+      streams.requirePages(master);
+    }
+    streams.counts().putAll(invariants.kept().withoutFiles());
+    cluster.masters().forEach(node -> node.holdBackfill(false));
+  }
+
+  /** Checks that steps cease. */
   private void awaitLastStep() {
     long end = clock.nowNanos() + 2 * AFTERMATH.toNanos();
     for (long last = 0; last < invariants.log().last(); ) {
@@ -325,6 +343,10 @@ final class Simulation {
       last = invariants.log().last();
       until(clock.nowNanos() + 11_000_000_000L);
     }
+  }
+
+  /** Checks that every disk has all files and little else. */
+  private void checkDisks() {
     cluster.nodes().stream()
         .filter(SimNode::up)
         .forEach(

@@ -33,6 +33,7 @@ final class SimulatorMain {
           case "all" -> Profile.ALL;
           case "compaction" -> Profile.WITH_COMPACTION;
           case "absences" -> Profile.WITH_ABSENCES;
+          case "rollouts" -> Profile.ROLLOUTS;
           case "damage" -> Profile.WITH_OLD_DAMAGE;
           case "liveness" -> Profile.LIVENESS;
           case "time" -> Profile.TIME;

@@ -10,6 +10,7 @@ import io.replog.node.read.Doubt;
 import io.replog.node.read.View;
 import io.replog.sim.StreamWrite.Numbered;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -102,6 +103,19 @@ final class StreamClients {
           long newest = history.lastChange();
           lookUp(node, name, node.committed(), newest, readAll);
         }
+      }
+    }
+  }
+
+  /** Reads every stream on a node, and fails unless the node serves it. Call when all are equal. */
+  void requirePages(SimNode node) {
+    for (String name : RandomStreamWrites.NAMES) {
+      List<Lookup> found = new ArrayList<>();
+      if (node.up()) {
+        node.node().streams().lookUp(name, node.committed(), found::add);
+      }
+      if (clock.until(Duration.ofSeconds(10), () -> !found.isEmpty())) {
+        node.read(() -> checks.requirePage(node, found.getFirst()));
       }
     }
   }

@@ -74,6 +74,32 @@ final class StreamInvariants {
    * @return the offset after the page, or null if the node rightly refuses the read
    */
   @Nullable String checkPage(SimNode node, Lookup lookup, String offset, int maxAppends) {
+    try {
+      return checkAvailablePage(node, lookup, offset, maxAppends);
+    } catch (KeptFileException unavailable) {
+      if (lookup.row().tail().first() >= node.node().log().firstSequence()) {
+        throw new Violation(
+            "S6",
+            "%s has %s in its segments: %s"
+                .formatted(node.id(), lookup.row().name(), unavailable.getMessage()));
+      }
+      return null; // KeptInvariants checks who may lack a file
+    }
+  }
+
+  /** Checks that a node serves a stream from its beginning, whichever kept files it has. */
+  void requirePage(SimNode node, Lookup lookup) {
+    try {
+      if (lookup.row() != null && !lookup.row().gone()) {
+        var _ = checkAvailablePage(node, lookup, StreamModel.BEGINNING, 1000);
+      }
+    } catch (KeptFileException unavailable) {
+      throw new Violation("C13", node.id() + " cannot read " + lookup.row().name(), unavailable);
+    }
+  }
+
+  private @Nullable String checkAvailablePage(
+      SimNode node, Lookup lookup, String offset, int maxAppends) {
     StreamRow row = lookup.row();
     Plain stream = history.at(lookup.appliedSequence()).streams().get(row.name());
     int from = stream.indexOf(offset);
@@ -85,7 +111,7 @@ final class StreamInvariants {
               Offset.parse(offset),
               maxAppends,
               Links.PAGE_BYTES,
-              node.node().wholeLog().lookup(Reach.LONG_OLD));
+              node.node().wholeLog().lookup(Reach.LONG_ARCHIVE));
       List<String> found = page.appends().stream().map(b -> new String(b, ISO_8859_1)).toList();
       if (from < 0) {
         throw new Violation("S4", read + ", which belongs to other data: " + found);
@@ -102,11 +128,6 @@ final class StreamInvariants {
         throw new Violation("S1", read + ": " + found + " up to " + page.next() + " in " + stream);
       }
       return page.next().toString();
-    } catch (KeptFileException unavailable) {
-      if (row.tail().first() >= node.node().log().firstSequence()) {
-        throw new Violation("S6", read + ", which its segments have: " + unavailable.getMessage());
-      }
-      return null; // KeptInvariants checks who may lack a file
     } catch (UnreadableStreamException e) {
       boolean right =
           switch (e.reason()) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>the segments;
- *   <li>the kept files, on this disk or else in the archive;
+ *   <li>the kept files, on this disk, or else on a secondary or in the archive;
  *   <li>the archive's packs, which have the entries from before compaction.
  * </ol>
  *

@@ -148,9 +148,9 @@ public final class EntryReader {
     return sparse(true);
   }
 
-  /** Returns the archive's threads, if any, while the reader is in the history, otherwise null. */
+  /** Returns the {@link WholeLog#remoteReaders} while the reader is in the history, else null. */
   public @Nullable Executor executor() {
-    return isInHistory && whole != null ? whole.archiveReaders() : null;
+    return isInHistory && whole != null ? whole.remoteReaders() : null;
   }
 
   /** Returns whether the next read belongs on the threads for {@linkplain Reach old data}. */

@@ -85,11 +85,10 @@ public final class KeptFiles {
     return fileIn(kept.catalog(), name).isPresent();
   }
 
-  /** Returns a listed file; null if this node has no archive. */
-  public @Nullable Content inArchive(Hash name) {
-    KeptLog.Remote archive = kept.remote();
+  /** Returns a listed file that this disk lacks; null if this node has no other source. */
+  public @Nullable Content elsewhere(Hash name) {
     Catalog.File file = fileIn(kept.catalog(), name).orElse(null);
-    return archive == null || file == null ? null : archive.source(file)::read;
+    return file == null || !kept.mayBeElsewhere(file) ? null : kept.copies(file)::readFromAny;
   }
 
   /** Downloads a listed file, and returns whether the archive has it without damage. */

@@ -101,7 +101,7 @@ public final class LastMessages implements Search {
     logFirst = log.firstSequence();
     long first = logFirst;
     if (rangeEnd <= first && first > 1) {
-      Reach needed = whole.archiveReaders() == null ? Reach.LONG_OLD : Reach.LONG_ARCHIVE;
+      Reach needed = whole.remoteReaders() == null ? Reach.LONG_OLD : Reach.LONG_ARCHIVE;
       if (reach != needed) {
         return needed;
       }

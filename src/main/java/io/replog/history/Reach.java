@@ -18,7 +18,7 @@ public enum Reach {
   /** All of this node's disk. */
   LONG_OLD,
 
-  /** Short frames, also in the archive. */
+  /** Short frames, also in the archive, and in kept files that only the secondaries have. */
   ARCHIVE,
 
   /** Everything. */

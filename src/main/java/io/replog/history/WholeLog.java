@@ -101,6 +101,15 @@ public final class WholeLog {
     return now == null ? null : now.readers();
   }
 
+  /**
+   * Returns the threads that may wait for the archive or for a secondary; null if this node has no
+   * archive and lacks no kept file.
+   */
+  public @Nullable Executor remoteReaders() {
+    Executor ofArchive = archiveReaders();
+    return ofArchive == null ? kept.secondaryReaders() : ofArchive;
+  }
+
   /** Returns the result for an entry before the first one that this node serves. */
   public <T> Result<T> missing(long sequence, long first) {
     return start.unlessArchived(new Result.GivenUp<>(sequence, first));

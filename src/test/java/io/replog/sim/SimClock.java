@@ -140,6 +140,11 @@ final class SimClock {
     return true;
   }
 
+  /** Returns whether this event runs {@link #during} another one. */
+  boolean isNested() {
+    return inside > 0;
+  }
+
   /** Runs all events of this time. */
   void run(Duration time) {
     until(time, () -> false);

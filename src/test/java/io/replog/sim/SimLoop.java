@@ -3,6 +3,7 @@ package io.replog.sim;
 import io.replog.node.local.NodeLoop;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -163,6 +164,24 @@ final class SimLoop implements NodeLoop {
           random.nextLong(random.nextInt(20) == 0 ? 300_000_000 : 3_000_000), "background", task);
     } else {
       execute(task);
+    }
+  }
+
+  /**
+   * Runs other events meanwhile. A read within another event gives up at once instead, because that
+   * event could not go on.
+   */
+  @Override
+  public void await(CountDownLatch latch, Duration limit) {
+    if (busy() || clock.isNested()) {
+      return;
+    }
+    long end = clock.nowNanos() + limit.toNanos();
+    while (latch.getCount() > 0 && !ended && clock.nowNanos() < end) {
+      clock.during(LONGEST_WAKE_NANOS);
+    }
+    if (ended) {
+      throw new ProcessEnded();
     }
   }
 

@@ -10,6 +10,7 @@ import io.micronaut.http.annotation.Produces;
 import io.replog.core.Hash;
 import io.replog.history.KeptFiles;
 import io.replog.history.ReadExecutor;
+import io.replog.http.problem.KeptFileHandler;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.ListResponses;
@@ -51,7 +52,7 @@ final class KeptController {
     QueryParameters.of(request, List.of());
     requireCatalog();
     return ClientConnection.of(request)
-        .supply(archiveReaders(), () -> ListResponses.uncached(HttpResponse.ok(describe())));
+        .supply(remoteReaders(), () -> ListResponses.uncached(HttpResponse.ok(describe())));
   }
 
   @Get("/{name}")
@@ -65,16 +66,20 @@ final class KeptController {
     Hash hash = Hash.parse(name);
     ClientConnection client = ClientConnection.of(request);
     KeptFiles.Content local = files.onDisk(hash);
-    Executor threads = local != null ? readers : archiveReaders();
+    Executor threads = local != null ? readers : remoteReaders();
     return client.supply(
         threads,
         () -> {
-          Chunks chunks = new Chunks(local != null ? local : fromArchive(hash));
+          Chunks chunks = new Chunks(local != null ? local : fromElsewhere(hash));
           return ListResponses.uncached(HttpResponse.ok())
               .body(
                   new StreamBody(
                       new ChunkPublisher(
-                          chunks.first(), chunks, client, threads::execute, threads::execute)));
+                          first(chunks, hash),
+                          chunks,
+                          client,
+                          threads::execute,
+                          threads::execute)));
         });
   }
 
@@ -94,15 +99,33 @@ final class KeptController {
         Math.max(node.watermarks().committedSequence(), listing.keep()));
   }
 
-  private KeptFiles.Content fromArchive(Hash name) {
+  private KeptFiles.Content fromElsewhere(Hash name) {
     requireCatalog();
-    KeptFiles.Content content = files.inArchive(name);
+    KeptFiles.Content content = files.elsewhere(name);
     if (content != null) {
       return content;
     } else if (files.isListed(name)) {
       throw unavailable("this node lacks an intact copy of " + KeptFiles.path(name));
     }
-    throw new ProblemException(
+    throw notListed(name);
+  }
+
+  /** Reads before the response begins, so that a failure becomes its status. */
+  private byte @Nullable [] first(Chunks chunks, Hash name) {
+    try {
+      return chunks.next();
+    } catch (IOException e) {
+      if (!(e.getCause() instanceof KeptFileException ofAllCopies)) {
+        throw unavailable("cannot read the kept file: " + e.getMessage());
+      }
+      throw files.isListed(name)
+          ? new ProblemException(KeptFileHandler.problem(ofAllCopies))
+          : notListed(name);
+    }
+  }
+
+  private static ProblemException notListed(Hash name) {
+    return new ProblemException(
         Problem.notFound("this node has no kept file " + name + "; a step may have replaced it"));
   }
 
@@ -116,8 +139,8 @@ final class KeptController {
     }
   }
 
-  private Executor archiveReaders() {
-    return requireNonNullElse(node.wholeLog().archiveReaders(), readers);
+  private Executor remoteReaders() {
+    return requireNonNullElse(node.wholeLog().remoteReaders(), readers);
   }
 
   private static ProblemException noCatalog() {
@@ -135,15 +158,6 @@ final class KeptController {
 
     Chunks(KeptFiles.Content source) {
       this.source = source;
-    }
-
-    /** Reads before the response begins, so that a failure becomes its status. */
-    byte @Nullable [] first() {
-      try {
-        return next();
-      } catch (IOException e) {
-        throw unavailable("cannot read the kept file: " + e.getMessage());
-      }
     }
 
     @Override

@@ -18,7 +18,7 @@ public final class KeptFileHandler implements ExceptionHandler<KeptFileException
   }
 
   public static Problem problem(KeptFileException failure) {
-    return new Problem(Problem.Kind.LOG_DAMAGED, String.valueOf(failure.getMessage()))
-        .with("file", failure.file());
+    Problem.Kind kind = failure.isYetToCome() ? Problem.Kind.BEHIND : Problem.Kind.LOG_DAMAGED;
+    return new Problem(kind, String.valueOf(failure.getMessage())).with("file", failure.file());
   }
 }

@@ -1,6 +1,7 @@
 package io.replog.http.read;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.replog.core.Hash;
@@ -264,7 +265,7 @@ public final class ReadableLog {
 
   private EntryLookup lookup(Reach reach) {
     long began = System.nanoTime();
-    return reach.mayReadOld() && !reach.mayUseArchive()
+    return reach.mayReadOld() && (!reach.mayUseArchive() || whole.archiveReaders() == null)
         ? whole.lookup(reach).until(() -> System.nanoTime() - began > OLD_PAGE_NANOS)
         : whole.lookup(reach);
   }
@@ -275,7 +276,8 @@ public final class ReadableLog {
       case LONG -> longReaders;
       case OLD -> readers.forOldData();
       case LONG_OLD -> longReaders.forOldData();
-      case ARCHIVE, LONG_ARCHIVE -> requireNonNull(whole.archiveReaders());
+      case ARCHIVE, LONG_ARCHIVE ->
+          requireNonNullElse(whole.remoteReaders(), longReaders.forOldData());
     };
   }
 
@@ -323,9 +325,9 @@ public final class ReadableLog {
     return Optional.of(problems.require(history.hashAt(sequence, wanted)));
   }
 
-  /** Runs work that may read the archive, and completes on the client's event loop. */
+  /** Runs work that may read from another machine, and completes on the client's event loop. */
   private <T> CompletableFuture<T> beforeLocalLog(ClientConnection client, Supplier<T> work) {
-    Executor threads = whole.archiveReaders();
+    Executor threads = whole.remoteReaders();
     Executor local = whole.isCompacted() ? longReaders.forOldData() : readers;
     return client
         .supply(threads == null ? local : threads, work)

@@ -48,6 +48,11 @@ final class KeptInventory {
   private @Nullable Hash servedName;
   private @Nullable Catalog served;
 
+  /** The newest saved entry whose catalog in force is the served one. */
+  private long servedSequence;
+
+  private boolean hasServedFiles;
+
   /** The node has deleted the replaced files of this entry, and must not fetch them again. */
   private @Nullable CatalogEntry replaced;
 
@@ -74,6 +79,23 @@ final class KeptInventory {
   /** Returns the names of the missing files that the catalog in force needs. */
   List<Hash> missingInForce() {
     return missing.values().stream().filter(MissingFile::isInForce).map(MissingFile::name).toList();
+  }
+
+  int missingCount() {
+    return missingInForce().size();
+  }
+
+  @Nullable Hash servedName() {
+    return servedName;
+  }
+
+  long servedSequence() {
+    return servedSequence;
+  }
+
+  /** Returns whether the catalog that readers get lists a file. */
+  boolean serves(Catalog.File file) {
+    return served != null && file.equals(served.fileOf(file.first()));
   }
 
   @Nullable Catalog catalog(Hash name) {
@@ -196,20 +218,30 @@ final class KeptInventory {
       missing.clear();
       complete.clear();
       entry.catalogs().forEach(name -> findMissing(entry, name));
+      hasServedFiles = served != null && hasFiles(served, entry);
     }
     Hash name = entry.catalog();
     Catalog inForce = name == null ? null : catalogs.get(name);
-    // no step waits for a standby, so it serves the files that it has until it has the next ones
+    // No step waits for a standby, so it serves the files that it has until it has the next ones.
+    // It needs all of them, because the secondaries delete those that the next catalog replaces.
     boolean mayWait =
         served != null
+            && hasServedFiles
             && served.boundary().sequence() >= localLog.log().firstSequence()
             && !needsRoom;
     if (inForce != null && !Objects.equals(name, servedName) && (isComplete(name) || !mayWait)) {
       servedName = name;
       served = inForce;
+      hasServedFiles = isComplete(name);
       needsSweep = true;
       history.kept().publish(inForce, true);
     }
+    servedSequence = Objects.equals(name, servedName) ? entry.sequence() : servedSequence;
+  }
+
+  private boolean hasFiles(Catalog catalog, CatalogEntry entry) {
+    return catalog.localFiles().stream()
+        .allMatch(file -> directory.has(file.name()) || entry.lost().contains(file.name()));
   }
 
   private void findMissing(CatalogEntry entry, Hash name) {

@@ -56,6 +56,9 @@ public final class KeptReplica {
   private final Consumer<KeptStatus> broadcast;
   private final Map<String, KeptPeer> peers = new TreeMap<>();
   private final KeptInventory inventory;
+  private final FileSources sources;
+  private final ChunkSearch search;
+  private final SecondaryReads reads;
   private final KeptFetcher fetcher;
   private final ReplacedFiles replaced;
   private final CompleteStores stores;
@@ -99,6 +102,12 @@ public final class KeptReplica {
     this.isReady = !expectsCatalog;
     history.kept().publish(null, expectsCatalog);
     this.inventory = new KeptInventory(localLog, history, loop, this::onChange);
+    this.sources = new FileSources(config, loop, entries, peers.values());
+    this.search = new ChunkSearch(config, loop, sources);
+    this.reads = new SecondaryReads(config, loop, search, sources, inventory);
+    if (role != NodeRole.SECONDARY) {
+      history.kept().setSecondaries(reads);
+    }
     this.fetcher =
         new KeptFetcher(
             config,
@@ -226,6 +235,7 @@ public final class KeptReplica {
       case KeptChunk chunk when chunk.name().equals(KeptCensus.NAME) -> census.onChunk(node, chunk);
       case KeptRequest request -> link.accept(chunk(request));
       case KeptChunk chunk -> {
+        search.onChunk(node, chunk);
         replaced.onChunk(node, chunk);
         fetcher.onChunk(node, chunk);
         fetcher.advance();
@@ -248,6 +258,11 @@ public final class KeptReplica {
         && (served == null
             || served.boundary().sequence() < localLog.log().firstSequence()
             || !isComplete(catalogInForce()));
+  }
+
+  /** Returns whether a peer has all files, so that those which this node lacks are yet to come. */
+  public boolean canFetchFiles() {
+    return sources.hasCompletePeer();
   }
 
   /** Returns null if compaction has never been on. From any thread. */
@@ -419,6 +434,7 @@ public final class KeptReplica {
     }
     Catalog served = history.kept().published();
     history.kept().publish(served, expectsCatalog);
+    reads.update(secondaries(), served, entries.saved());
     long first = localLog.log().firstSequence();
     hasBeenComplete |=
         served == null
@@ -437,6 +453,13 @@ public final class KeptReplica {
     } else {
       shown = null;
     }
+  }
+
+  /**
+   * Returns the nodes with a seat, and those that this node hears. A new standby knows no seats.
+   */
+  private List<String> secondaries() {
+    return Stream.concat(copies.seats().stream(), peers.keySet().stream()).distinct().toList();
   }
 
   private boolean hasMissedErasure() {

@@ -2,6 +2,7 @@ package io.replog.node.local;
 
 import io.replog.storage.disk.StorageException;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
 
 /**
@@ -51,6 +52,16 @@ public final class DiskGuard implements NodeLoop {
   @Override
   public void executeInBackground(Runnable task) {
     loop.executeInBackground(task);
+  }
+
+  @Override
+  public void executeRemoteRead(Runnable task) {
+    loop.executeRemoteRead(task);
+  }
+
+  @Override
+  public void await(CountDownLatch latch, Duration limit) {
+    loop.await(latch, limit);
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.replog.node.local;
 
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The single thread on which a node reads and changes its state. There are two implementations:
@@ -42,6 +44,23 @@ public interface NodeLoop {
   /** Runs a rare task that may block for long, and that does not touch the node's state. */
   default void executeInBackground(Runnable task) {
     execute(task);
+  }
+
+  /** Runs a read that may {@link #await} a secondary. May be called from any thread. */
+  default void executeRemoteRead(Runnable task) {
+    executeInBackground(task);
+  }
+
+  /**
+   * Blocks until the node's thread has opened a latch, or the time is up. Never call it on the
+   * node's thread.
+   */
+  default void await(CountDownLatch latch, Duration limit) {
+    try {
+      var _ = latch.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Runs a task on the node's thread after a delay. Call it on the node's thread only. */

@@ -5,8 +5,10 @@ import java.util.ArrayDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -47,6 +49,9 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
    */
   private static final int MAX_GENERATIONS = 64;
 
+  /** Each connection queues at most one read, so the limit of connections bounds the queue. */
+  private static final int REMOTE_READERS = 4;
+
   /** A delayed task that is added to the mailbox when it is due. */
   private static final class ScheduledTask implements Timer, Runnable {
     private final Runnable task;
@@ -76,6 +81,14 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
   private final ConcurrentLinkedQueue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<Runnable> lowPriority = new ConcurrentLinkedQueue<>();
   private final ArrayDeque<Runnable> endOfTurn = new ArrayDeque<>();
+  private final ThreadPoolExecutor remoteReaders =
+      new ThreadPoolExecutor(
+          REMOTE_READERS,
+          REMOTE_READERS,
+          1,
+          TimeUnit.MINUTES,
+          new LinkedBlockingQueue<>(),
+          Thread.ofPlatform().name("remote-reader-", 0).daemon(true).factory());
   private final ScheduledExecutorService thread;
   private final LongSupplier nanoClock;
   private final AwakeClock awakeClock;
@@ -107,6 +120,7 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
     this.nanoClock = nanoClock;
     this.awakeClock = new AwakeClock(nanoClock);
     this.fatal = fatal;
+    remoteReaders.allowCoreThreadTimeOut(true);
   }
 
   /** Starts to run tasks, beginning with those that were submitted earlier. Call it once. */
@@ -145,6 +159,11 @@ public final class NodeThread implements NodeLoop, AutoCloseable {
   @Override
   public void executeInBackground(Runnable task) {
     Thread.ofPlatform().name("node-background").daemon(true).start(task);
+  }
+
+  @Override
+  public void executeRemoteRead(Runnable task) {
+    remoteReaders.execute(task);
   }
 
   private void scheduleTurn() {

@@ -104,6 +104,8 @@ final class Certification {
     }
   }
 
+  private static final Duration FILE_RETRY = Duration.ofMillis(50);
+
   private final MasterContext context;
   private final Mastership mastership;
   private final Replicators replicators;
@@ -122,6 +124,7 @@ final class Certification {
           return size() > MAX_CERTIFICATES;
         }
       };
+  private NodeLoop.@Nullable Timer fileTimer;
   private int waitingRequests;
   private long number;
 
@@ -305,7 +308,19 @@ final class Certification {
         start(signHead(signer, sequence, kept.entry().hash()), kept.entry().epoch());
       }
     } catch (KeptFileException e) {
-      refuse(sequence, new ReceiptResult.Unreadable(e));
+      if (!context.kept().canFetchFiles()) {
+        refuse(sequence, new ReceiptResult.Unreadable(e));
+      } else if (fileTimer == null) {
+        fileTimer = context.loop().schedule(FILE_RETRY, this::retryWithFile);
+      }
+    }
+  }
+
+  /** The failed read has moved its kept file to the front of the files to fetch. */
+  private void retryWithFile() {
+    fileTimer = null;
+    if (!requests.isEmpty()) {
+      scheduleEvaluation.run();
     }
   }
 

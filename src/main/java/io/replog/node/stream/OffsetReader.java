@@ -35,9 +35,9 @@ record OffsetReader(
 
   /** Calls back exactly once, on any thread. */
   void start(Reach reach, Consumer<Result> onResult) {
-    Executor archive = log.archiveReaders();
+    Executor remote = log.remoteReaders();
     Executor threads =
-        archive != null && reach.mayUseArchive() ? archive : readers.forData(reach.mayReadOld());
+        remote != null && reach.mayUseArchive() ? remote : readers.forData(reach.mayReadOld());
     try {
       threads.execute(() -> read(reach, onResult));
     } catch (RejectedExecutionException busy) {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,11 @@ public final class KeptFile {
   public interface Source {
     /** Returns fewer bytes only if the file ends. */
     byte[] read(long position, int length) throws IOException;
+
+    /** The last read has failed. Returns whether another copy serves the next reads. */
+    default boolean switchCopy(KeptFileException failure) {
+      return false;
+    }
   }
 
   /** Consecutive messages. Readers share the array of the frames, and must not change it. */
@@ -65,7 +71,10 @@ public final class KeptFile {
     this.name = name;
     this.source = source;
     this.cache = cache;
-    this.slots = cache.get(name) instanceof Index index ? index.slots() : readIndex(bytes);
+    this.slots =
+        cache.get(name) instanceof Index index
+            ? index.slots()
+            : fromAnyCopy(() -> readIndex(bytes));
   }
 
   /** Reads a file that is in memory. */
@@ -269,11 +278,23 @@ public final class KeptFile {
   }
 
   private Block load(Block.Slot slot) {
-    byte[] bytes = read(slot.position(), slot.length(), slot.hash());
+    byte[] bytes = fromAnyCopy(() -> read(slot.position(), slot.length(), slot.hash()));
     try {
       return new Block(bytes);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
       throw damaged("the block at byte " + slot.position() + " is malformed", e);
+    }
+  }
+
+  private <T> T fromAnyCopy(Supplier<T> read) {
+    while (true) {
+      try {
+        return read.get();
+      } catch (KeptFileException failure) {
+        if (!source.switchCopy(failure)) {
+          throw failure;
+        }
+      }
     }
   }
 

@@ -19,11 +19,18 @@ public final class KeptFileException extends StorageException {
     super(KeptDirectory.NAME, message, null);
   }
 
+  /** Returns whether the file is only yet to come, and a secondary may have an intact copy. */
+  public boolean isYetToCome() {
+    return getCause() instanceof KeptLog.NoAnswerException;
+  }
+
   static KeptFileException unreadable(Hash name, IOException cause) {
     return new KeptFileException(
         name,
         switch (cause) {
           case NoSuchFileException _ -> "is missing";
+          case KeptLog.NoAnswerException _ ->
+              "is not on this node yet, and no secondary has sent it";
           case UnreadableException sector -> "is damaged: " + sector.problem();
           default -> "cannot be read: " + cause.getMessage();
         },

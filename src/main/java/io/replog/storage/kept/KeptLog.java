@@ -1,10 +1,10 @@
 package io.replog.storage.kept;
 
-import static java.util.Objects.requireNonNull;
-
 import io.replog.core.Hash;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -25,11 +25,36 @@ public final class KeptLog {
     byte[] catalog(Hash name) throws IOException;
   }
 
-  /** Ends a read that has to begin again on threads that may wait for the archive. */
+  /** The kept files on the secondaries, for a master that lacks some. */
+  public interface Secondaries {
+    /** Returns whether the file belongs on the secondaries' disks. Does not block. */
+    boolean shouldHave(Catalog.File file);
+
+    /**
+     * Returns the bytes of a file, unchecked. Its reads block. They throw {@link
+     * NoSuchFileException} if every secondary lacks the file, and otherwise {@link
+     * NoAnswerException}.
+     */
+    KeptFile.Source source(Catalog.File file);
+
+    /** Returns the threads that may wait for the secondaries; null while no file is missing. */
+    @Nullable Executor readers();
+  }
+
+  /** No secondary has sent a part of a file in time. One of them may have it. */
+  public static final class NoAnswerException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    public NoAnswerException() {
+      super("no secondary has sent it");
+    }
+  }
+
+  /** Ends a read that has to begin again on threads that may wait for another machine. */
   public static final class NeedsArchive extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    private NeedsArchive() {
+    NeedsArchive() {
       super(null, null, false, false);
     }
   }
@@ -44,6 +69,7 @@ public final class KeptLog {
   private final KeptCache cache = new KeptCache(CACHE_BYTES);
   private volatile View view = new View(null, false);
   private volatile @Nullable Remote remote;
+  private volatile @Nullable Secondaries secondaries;
   private volatile @Nullable Hash lastMissed;
 
   /**
@@ -64,6 +90,17 @@ public final class KeptLog {
 
   public void setRemote(@Nullable Remote archive) {
     remote = archive;
+  }
+
+  /** Lets a master's reads use the secondaries' files. */
+  public void setSecondaries(Secondaries others) {
+    secondaries = others;
+  }
+
+  /** See {@link Secondaries#readers}. */
+  public @Nullable Executor secondaryReaders() {
+    Secondaries others = secondaries;
+    return others == null ? null : others.readers();
   }
 
   /**
@@ -124,27 +161,24 @@ public final class KeptLog {
   }
 
   /**
-   * Reads from the local copy of a file, or else from the archive. Reports damage for repair.
+   * Reads each block of a file from the first of its {@link FileCopies} that has it intact.
    *
-   * @throws NeedsArchive unless the local copy suffices or the read may use the archive
+   * @throws NeedsArchive unless the local copy suffices or the read may use other machines
    */
   public <T extends @Nullable Object> T read(
       Catalog.File file, boolean mayUseArchive, Function<KeptFile, T> read) {
-    Remote archive = remote;
-    if (archive == null || directory.has(file.name())) {
-      try {
-        return readLocal(file, read);
-      } catch (KeptFileException e) {
-        if (archive == null) {
-          throw e;
-        }
-      }
-    }
-    if (!mayUseArchive) {
-      throw new NeedsArchive();
-    }
-    return read.apply(
-        new KeptFile(file.name(), file.bytes(), requireNonNull(archive).source(file), cache));
+    return read.apply(new KeptFile(file.name(), file.bytes(), copies(file, mayUseArchive), cache));
+  }
+
+  /** Returns whether a read may find a file on a secondary or in the archive. */
+  public boolean mayBeElsewhere(Catalog.File file) {
+    Secondaries others = secondaries;
+    return remote != null || (others != null && others.shouldHave(file));
+  }
+
+  /** Returns the unchecked bytes of a file from wherever they are. Its reads may block. */
+  public FileCopies copies(Catalog.File file) {
+    return copies(file, true);
   }
 
   /** Reads from the local copy of a file, and reports damage for repair. */
@@ -154,8 +188,7 @@ public final class KeptLog {
           new KeptFile(file.name(), file.bytes(), directory.source(file.name()), cache));
     } catch (KeptFileException e) {
       if (e.file().equals(KeptDirectory.path(file.name()))) {
-        directory.markDamaged(file.name(), e);
-        lastMissed = file.name();
+        onLocalFailure(file, e);
       }
       throw e;
     }
@@ -196,5 +229,14 @@ public final class KeptLog {
   /** Returns a lookup for the entries of one read of a stream. */
   public KeptLookup lookup(boolean mayUseArchive) {
     return new KeptLookup(this, mayUseArchive);
+  }
+
+  void onLocalFailure(Catalog.File file, KeptFileException failure) {
+    directory.markDamaged(file.name(), failure);
+    lastMissed = file.name();
+  }
+
+  private FileCopies copies(Catalog.File file, boolean mayUseOtherMachines) {
+    return new FileCopies(this, file, secondaries, remote, mayUseOtherMachines);
   }
 }

@@ -3,6 +3,7 @@ package io.replog.node;
 import io.replog.core.Membership;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.Node;
+import io.replog.node.kept.Backfill;
 import io.replog.node.local.StreamApplier;
 import io.replog.node.master.ActiveMaster;
 import io.replog.node.master.RequestQueue;
@@ -87,6 +88,17 @@ public final class NodeProbe {
   /** Returns whether a master's kept files and erasures let it be ready. */
   public static boolean isReadyWithItsFiles(Node master) {
     return contextOf(master).kept().isReady();
+  }
+
+  /** Makes a master's rest between two kept files endless, or ends it. */
+  public static void holdBackfill(Node master, boolean isHeld) {
+    try {
+      Field restUntil = Backfill.class.getDeclaredField("restUntilNanos");
+      restUntil.setAccessible(true);
+      restUntil.set(contextOf(master).kept().backfill(), isHeld ? Long.MAX_VALUE / 2 : 0);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError(e.getMessage(), e);
+    }
   }
 
   /** Returns the newest configurations that a master knows or has heard of. */

@@ -171,6 +171,9 @@ final class SimNode {
   /** Sets whether this master fetches only the kept files that something waits for. */
   void holdBackfill(boolean isHeld) {
     holdsBackfill = isHeld;
+    if (up()) {
+      NodeProbe.holdBackfill(node(), isHeld);
+    }
   }
 
   boolean holdsBackfill() {
@@ -380,6 +383,9 @@ final class SimNode {
                 dice,
                 Faults.NONE,
                 keys);
+    if (holdsBackfill) {
+      NodeProbe.holdBackfill(node, true);
+    }
     if (repairs != null) {
       repairs.startScrubber(mine);
     }

@@ -4,7 +4,9 @@ import io.replog.core.Hash;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.replication.PeerMessage.KeptChunk;
+import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.KeptRequest;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,7 +123,7 @@ final class ChunkSearch {
     var search =
         new Search(
             new KeptRequest(name, position, false),
-            sources.inOrderFor(name).stream()
+            sources.inOrderFor(name, 0).stream()
                 .filter(peer -> !without.contains(peer.node()))
                 .toList(),
             patience,
@@ -134,10 +137,26 @@ final class ChunkSearch {
     List.copyOf(searches).forEach(search -> search.onChunk(node, chunk));
   }
 
-  /** Asks a secondary to check its copy of a file, which has arrived damaged. */
-  void suspect(String node, Hash name) {
-    sources.inOrderFor(name).stream()
-        .filter(peer -> peer.node().equals(node))
+  /**
+   * Answers a secondary with another secondary's chunk. The secondary needs its chunks in order, so
+   * the search asks one source at a time.
+   */
+  void relay(String asker, KeptRequest request, Consumer<KeptMessage> link) {
+    find(
+        request.name(),
+        request.position(),
+        Set.of(asker),
+        config.replication().requestTimeout(),
+        (_, chunk) -> link.accept(chunk),
+        _ ->
+            link.accept(
+                new KeptChunk(request.name(), request.position(), 0, ByteBuffer.allocate(0))));
+  }
+
+  /** Asks some secondaries to check their copies of a file, which has arrived damaged. */
+  void suspect(Predicate<String> nodes, Hash name) {
+    sources.inOrderFor(name, 0).stream()
+        .filter(peer -> nodes.test(peer.node()))
         .forEach(peer -> peer.link().accept(new KeptRequest(name, 0, true)));
   }
 }

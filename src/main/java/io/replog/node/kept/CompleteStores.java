@@ -7,7 +7,6 @@ import io.replog.node.local.LocalLog;
 import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.storage.kept.Catalog;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -138,11 +137,12 @@ public final class CompleteStores {
    */
   private boolean lacksOnlyLostFiles(KeptStatus status) {
     CatalogEntry entry = entries.saved();
-    List<Hash> missing = inventory.missingInForce();
     return entry != null
         && entries.isSaved()
         && status.sequence() == entry.sequence()
-        && status.missingFiles() == missing.size()
-        && missing.stream().allMatch(name -> fetcher.isLackedBy(peers.keySet(), name));
+        && status.missingFiles() == inventory.missingCount()
+        && inventory.missing().values().stream()
+            .filter(MissingFile::isInForce)
+            .allMatch(file -> fetcher.isLackedBy(peers.keySet(), file.name()));
   }
 }

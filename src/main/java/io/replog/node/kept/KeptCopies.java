@@ -137,7 +137,7 @@ public final class KeptCopies {
   private Map<String, Long> missingFiles() {
     Map<String, Long> missing = new TreeMap<>();
     peers.forEach((node, peer) -> missing.put(node, peer.status().missingFiles()));
-    missing.put(localLog.state().node(), (long) inventory.missingInForce().size());
+    missing.put(localLog.state().node(), (long) inventory.missingCount());
     missing.values().removeIf(count -> count == 0);
     return missing;
   }

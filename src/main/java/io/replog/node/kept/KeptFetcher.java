@@ -17,17 +17,13 @@ import io.replog.storage.kept.KeptLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +41,10 @@ final class KeptFetcher {
    * @param sources the peers that are left; the first has been asked
    */
   private record Transfer(
-      MissingFile wanted, KeptDirectory.Draft draft, ArrayDeque<KeptPeer> sources) {}
+      MissingFile wanted,
+      KeptDirectory.Draft draft,
+      ArrayDeque<KeptPeer> sources,
+      long beganNanos) {}
 
   private final NodeConfig config;
   private final NodeLoop loop;
@@ -53,8 +52,10 @@ final class KeptFetcher {
   private final LocalHistory history;
   private final KeptDirectory directory;
   private final Map<Hash, MissingFile> missing;
-  private final Collection<KeptPeer> peers;
-  private final Function<Hash, @Nullable String> describeSilence;
+  private final KeptInventory inventory;
+  private final FileSources sources;
+  private final Backfill backfill;
+  private final Function<Hash, @Nullable String> whyNotLost;
   private final Runnable onChange;
   private final BackgroundJob job;
   private final ChunkRequests requests;
@@ -69,6 +70,9 @@ final class KeptFetcher {
   private final Map<Hash, Long> lastResortNanos = new HashMap<>();
   private @Nullable Transfer transfer;
 
+  /** The file of the last transfer. */
+  private @Nullable Hash current;
+
   private int rounds;
   private boolean needsRoom;
   private boolean isPostponed;
@@ -77,27 +81,28 @@ final class KeptFetcher {
   private @Nullable Supplier<String> problem;
 
   /**
-   * Both collections are live views.
-   *
-   * @param describeSilence names the silent seats that may have a file, or returns null
+   * @param whyNotLost says who may still have a file that no peer has sent, or returns null
    */
   KeptFetcher(
       NodeConfig config,
       NodeLoop loop,
       LocalLog localLog,
       LocalHistory history,
-      Map<Hash, MissingFile> missing,
-      Collection<KeptPeer> peers,
-      Function<Hash, @Nullable String> describeSilence,
+      KeptInventory inventory,
+      FileSources sources,
+      Backfill backfill,
+      Function<Hash, @Nullable String> whyNotLost,
       Runnable onChange) {
     this.config = config;
     this.loop = loop;
     this.localLog = localLog;
     this.history = history;
     this.directory = history.kept().directory();
-    this.missing = missing;
-    this.peers = peers;
-    this.describeSilence = describeSilence;
+    this.missing = inventory.missing();
+    this.inventory = inventory;
+    this.sources = sources;
+    this.backfill = backfill;
+    this.whyNotLost = whyNotLost;
     this.onChange = onChange;
     this.job = new BackgroundJob(loop);
     this.requests = new ChunkRequests(config, loop);
@@ -126,12 +131,11 @@ final class KeptFetcher {
   void tick() {
     lackingAt.keySet().retainAll(missing.keySet());
     lastResortNanos.values().removeIf(at -> loop.nanoTime() - at >= LAST_RESORT_PAUSE.toNanos());
-    if (transfer != null) {
-      if (timeout.isOver()) {
-        askNextSource(transfer);
-      }
-    } else if (!job.isRunning() && !tried.isEmpty()) {
-      tried.clear();
+    Transfer now = transfer;
+    if (now != null && timeout.isOver()) {
+      askNextSource(now);
+    } else if (tried.removeIf(
+        name -> isIdle() || (!name.equals(current) && backfill.isUrgent(name)))) {
       rounds++;
     }
   }
@@ -146,12 +150,7 @@ final class KeptFetcher {
       problem = null;
       needsRoom = false;
     } else if (isIdle() && !isPostponed) {
-      Stream.concat(
-              Stream.ofNullable(missing.get(history.kept().lastMissed())),
-              missing.values().stream())
-          .filter(file -> !tried.contains(file.name()))
-          .findFirst()
-          .ifPresent(this::begin);
+      Optional.ofNullable(backfill.next(tried)).ifPresent(this::begin);
     }
   }
 
@@ -196,9 +195,13 @@ final class KeptFetcher {
 
   private void begin(MissingFile wanted) {
     tried.add(wanted.name());
-    List<KeptPeer> sources = new ArrayList<>(peers);
-    Collections.rotate(sources, rounds);
-    transfer = new Transfer(wanted, directory.draft(), new ArrayDeque<>(sources));
+    current = wanted.name();
+    transfer =
+        new Transfer(
+            wanted,
+            directory.draft(),
+            new ArrayDeque<>(sources.inOrderFor(wanted.name(), rounds)),
+            loop.nanoTime());
     request(transfer);
   }
 
@@ -244,6 +247,8 @@ final class KeptFetcher {
         _ -> {
           problem = null;
           tried.remove(name);
+          inventory.onFetched(name);
+          backfill.onFetched(name, Duration.ofNanos(loop.nanoTime() - done.beganNanos()));
           onChange.run();
         },
         why -> {
@@ -285,9 +290,9 @@ final class KeptFetcher {
   }
 
   private String describeLoss(MissingFile wanted) {
-    String silence = describeSilence.apply(wanted.name());
-    if (silence != null) {
-      return silence;
+    String hope = whyNotLost.apply(wanted.name());
+    if (hope != null) {
+      return hope;
     }
     String remedy;
     if (!wanted.isCatalog()) {

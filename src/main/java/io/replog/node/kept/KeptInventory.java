@@ -41,10 +41,18 @@ final class KeptInventory {
   private final CatalogEntries entries;
   private final KeptDirectory directory;
   private final BackgroundJob job;
+  private final boolean isOfMaster;
   private final Runnable onChange;
   private final Map<Hash, Catalog> catalogs = new HashMap<>();
   private final Map<Hash, MissingFile> missing = new LinkedHashMap<>();
   private final Set<Hash> complete = new HashSet<>();
+  private int missingCount;
+  private long missingBytes;
+
+  /** The number of missing files of the offered catalog. */
+  private int missingOfNext;
+
+  private List<Hash> missingAtHeartbeat = List.of();
   private @Nullable Hash servedName;
   private @Nullable Catalog served;
 
@@ -61,7 +69,13 @@ final class KeptInventory {
   private boolean isPausing;
   private @Nullable String problem;
 
-  KeptInventory(LocalLog localLog, LocalHistory history, NodeLoop loop, Runnable onChange) {
+  KeptInventory(
+      LocalLog localLog,
+      LocalHistory history,
+      NodeLoop loop,
+      boolean isOfMaster,
+      Runnable onChange) {
+    this.isOfMaster = isOfMaster;
     this.localLog = localLog;
     this.history = history;
     this.entries = history.catalogEntries();
@@ -71,7 +85,7 @@ final class KeptInventory {
     refresh(false);
   }
 
-  /** Returns the missing files, the catalog in force first. */
+  /** Returns the missing files, the catalog in force first. A master has the newest first. */
   Map<Hash, MissingFile> missing() {
     return missing;
   }
@@ -81,8 +95,49 @@ final class KeptInventory {
     return missing.values().stream().filter(MissingFile::isInForce).map(MissingFile::name).toList();
   }
 
+  /**
+   * Like {@link #missingInForce}, but a file that has arrived may stay until the next heartbeat.
+   */
+  List<Hash> missingAtHeartbeat() {
+    return missingAtHeartbeat;
+  }
+
+  /** Returns the length of {@link #missingInForce}. */
   int missingCount() {
-    return missingInForce().size();
+    return missingCount;
+  }
+
+  /** Returns the size of the missing kept files of the catalog in force. */
+  long missingBytes() {
+    return missingBytes;
+  }
+
+  boolean isOfMaster() {
+    return isOfMaster;
+  }
+
+  /** Takes a fetched kept file off the list, which spares a scan of the whole catalog. */
+  void onFetched(Hash name) {
+    MissingFile arrived = missing.get(name);
+    Catalog.File file = arrived == null ? null : arrived.file();
+    // the last files of a catalog make it complete, which only the scan decides
+    if (arrived == null
+        || file == null
+        || !arrived.isInForce()
+        || missingCount == 1
+        || directory.changes() != seenChanges + 1
+        || !directory.has(name)) {
+      return;
+    }
+    CatalogEntry entry = entries.saved();
+    Catalog next = entry == null ? null : catalogs.get(entry.next());
+    if (next != null && file.equals(next.fileOf(file.first())) && --missingOfNext <= 0) {
+      return;
+    }
+    seenChanges++;
+    missing.remove(name);
+    missingCount--;
+    missingBytes -= file.bytes();
   }
 
   @Nullable Hash servedName() {
@@ -177,6 +232,9 @@ final class KeptInventory {
   /** Called at every heartbeat. */
   void tick() {
     isPausing = false;
+    if (missingAtHeartbeat.size() != missingCount) {
+      missingAtHeartbeat = missingInForce();
+    }
   }
 
   /**
@@ -219,6 +277,13 @@ final class KeptInventory {
       complete.clear();
       entry.catalogs().forEach(name -> findMissing(entry, name));
       hasServedFiles = served != null && hasFiles(served, entry);
+      missingAtHeartbeat = missingInForce();
+      missingCount = missingAtHeartbeat.size();
+      missingBytes =
+          missing.values().stream()
+              .filter(MissingFile::isInForce)
+              .mapToLong(MissingFile::bytes)
+              .sum();
     }
     Hash name = entry.catalog();
     Catalog inForce = name == null ? null : catalogs.get(name);
@@ -258,7 +323,8 @@ final class KeptInventory {
     if (catalog == null || !directory.has(name)) {
       lacking.add(new MissingFile(name, null, isInForce));
     }
-    for (Catalog.File file : catalog == null ? List.<Catalog.File>of() : catalog.localFiles()) {
+    List<Catalog.File> files = catalog == null ? List.of() : catalog.localFiles();
+    for (Catalog.File file : isOfMaster ? files.reversed() : files) {
       if (!directory.has(file.name()) && !entry.lost().contains(file.name())) {
         lacking.add(new MissingFile(file.name(), file, isInForce));
       }
@@ -266,6 +332,7 @@ final class KeptInventory {
     if (!entry.equals(replaced)) {
       lacking.forEach(file -> missing.putIfAbsent(file.name(), file));
     }
+    missingOfNext = isInForce ? 0 : lacking.size();
     if (lacking.isEmpty()) {
       complete.add(name);
     }

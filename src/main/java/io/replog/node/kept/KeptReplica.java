@@ -1,6 +1,7 @@
 package io.replog.node.kept;
 
 import io.replog.core.Hash;
+import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
 import io.replog.core.stream.CatalogEntry;
@@ -34,6 +35,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +61,7 @@ public final class KeptReplica {
   private final FileSources sources;
   private final ChunkSearch search;
   private final SecondaryReads reads;
+  private final Backfill backfill;
   private final KeptFetcher fetcher;
   private final ReplacedFiles replaced;
   private final CompleteStores stores;
@@ -84,12 +87,16 @@ public final class KeptReplica {
   private volatile CompactionApi.@Nullable Status shown;
   private CompactionApi.@Nullable Progress progress;
 
+  /**
+   * @param membership returns the newest configurations that this node has heard of
+   */
   public KeptReplica(
       NodeConfig config,
       NodeLoop loop,
       LocalLog localLog,
       LocalHistory history,
       NodeRole role,
+      Supplier<Membership> membership,
       Consumer<KeptStatus> broadcast) {
     this.config = config;
     this.loop = loop;
@@ -101,22 +108,33 @@ public final class KeptReplica {
     this.expectsCatalog = isFenced();
     this.isReady = !expectsCatalog;
     history.kept().publish(null, expectsCatalog);
-    this.inventory = new KeptInventory(localLog, history, loop, this::onChange);
+    this.inventory = new KeptInventory(localLog, history, loop, isMaster(), this::onChange);
     this.sources = new FileSources(config, loop, entries, peers.values());
     this.search = new ChunkSearch(config, loop, sources);
     this.reads = new SecondaryReads(config, loop, search, sources, inventory);
-    if (role != NodeRole.SECONDARY) {
+    if (isMaster()) {
       history.kept().setSecondaries(reads);
     }
+    this.backfill =
+        new Backfill(
+            config,
+            loop,
+            localLog,
+            history,
+            inventory,
+            sources,
+            () -> isMaster() && sources.areEnough(membership.get()),
+            this::advance);
     this.fetcher =
         new KeptFetcher(
             config,
             loop,
             localLog,
             history,
-            inventory.missing(),
-            peers.values(),
-            this::describeSilence,
+            inventory,
+            sources,
+            backfill,
+            this::whyNotLost,
             this::onChange);
     this.replaced =
         new ReplacedFiles(
@@ -148,6 +166,7 @@ public final class KeptReplica {
       replaced.tick(fetcher.needsRoom());
     } else {
       copies.tick();
+      backfill.tick();
     }
     sent = null;
     advance();
@@ -229,6 +248,13 @@ public final class KeptReplica {
           }
         }
       }
+      case KeptRequest request when isYetToCome(request.name()) -> {
+        if (request.isSuspect()) {
+          search.suspect(other -> !other.equals(node), request.name());
+        } else {
+          search.relay(node, request, link);
+        }
+      }
       case KeptRequest request when request.isSuspect() -> checkOwnCopy(request.name());
       case KeptRequest request when request.name().equals(KeptCensus.NAME) ->
           census.onRequest(node, request, link);
@@ -260,9 +286,12 @@ public final class KeptReplica {
             || !isComplete(catalogInForce()));
   }
 
-  /** Returns whether a peer has all files, so that those which this node lacks are yet to come. */
+  /**
+   * Returns whether another node has all files, so that those which this node lacks are yet to
+   * come.
+   */
   public boolean canFetchFiles() {
-    return sources.hasCompletePeer();
+    return sources.hasCompletePeer() || (!isMaster() && sources.hasFetchingPeer());
   }
 
   /** Returns null if compaction has never been on. From any thread. */
@@ -335,6 +364,10 @@ public final class KeptReplica {
     return inventory.toUpload().stream().allMatch(history.kept().directory()::has);
   }
 
+  public Backfill backfill() {
+    return backfill;
+  }
+
   public KeptCensus census() {
     return census;
   }
@@ -368,8 +401,24 @@ public final class KeptReplica {
     return !isFenced() || (localLog.streams().advance() && isComplete(catalogInForce()));
   }
 
-  private @Nullable String describeSilence(Hash name) {
+  private @Nullable String whyNotLost(Hash name) {
+    if (canFetchFiles()) {
+      return "another node has %s, but it has not arrived; check the network between the nodes"
+          .formatted(KeptDirectory.path(name));
+    }
     return leader == null ? null : copies.describeSilence(name);
+  }
+
+  /** Returns whether this master lacks a file that a secondary has. */
+  private boolean isYetToCome(Hash name) {
+    return isMaster()
+        && inventory.missing().containsKey(name)
+        && !history.kept().directory().has(name)
+        && sources.hasCompletePeer();
+  }
+
+  private boolean isMaster() {
+    return role != NodeRole.SECONDARY;
   }
 
   private boolean isFenced() {
@@ -447,7 +496,7 @@ public final class KeptReplica {
       shown =
           new CompactionApi.Status(
               served == null ? first : served.boundary().sequence(),
-              inventory.missingInForce(),
+              inventory.missingAtHeartbeat(),
               entry == null ? List.of() : entry.lost(),
               progress);
     } else {
@@ -485,7 +534,9 @@ public final class KeptReplica {
                 && localLog.state().membership().votes(localLog.state().store()));
     // secondaries hear only masters, so a master without all files passes a loss on
     KeptStatus loss =
-        role != NodeRole.SECONDARY && lacksFiles() ? LastCopy.reportOfLoss(peerStatuses()) : null;
+        isMaster() && lacksFiles() && !sources.hasCompletePeer()
+            ? LastCopy.reportOfLoss(peerStatuses())
+            : null;
     return new KeptStatus(
         cluster,
         localLog.state().store(),
@@ -497,20 +548,22 @@ public final class KeptReplica {
         entry == null ? 0 : entry.sequence(),
         entry != null && isComplete(entry.catalog()) ? entry.catalog() : null,
         entry != null && isComplete(entry.next()) ? entry.next() : null,
-        loss == null ? inventory.missingInForce().size() : loss.missingFiles(),
+        loss == null ? inventory.missingCount() : loss.missingFiles(),
         loss == null ? problemForPeers(entry) : loss.problem(),
         erasure().erased(),
         eraser.report(),
         masters.reports());
   }
 
-  /** A file may be lost before the search for it has failed, and {@link LastCopy} must know. */
+  /**
+   * A secondary takes a master's missing files with any problem for a loss ({@link LastCopy}). So a
+   * master reports none during a backfill, but does before the search for a lost file has failed.
+   */
   private @Nullable String problemForPeers(@Nullable CatalogEntry entry) {
-    String problem = problem();
-    boolean mayBeLost =
-        entry != null
-            && !isComplete(entry.catalog())
-            && !LastCopy.hasCompletePeer(peerStatuses(), entry.sequence());
+    boolean lacksFiles = entry != null && !isComplete(entry.catalog());
+    boolean hasSource = canFetchFiles();
+    String problem = isMaster() && lacksFiles && hasSource ? null : problem();
+    boolean mayBeLost = lacksFiles && !hasSource;
     return problem == null && mayBeLost ? "no reachable node has all kept files" : problem;
   }
 

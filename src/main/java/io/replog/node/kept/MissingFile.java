@@ -15,6 +15,11 @@ record MissingFile(Hash name, Catalog.@Nullable File file, boolean isInForce) {
     return file == null;
   }
 
+  /** Returns 0 for a catalog, whose length only its first chunk tells. */
+  long bytes() {
+    return file == null ? 0 : file.bytes();
+  }
+
   boolean mayHave(long bytes) {
     return file == null ? bytes > 0 && bytes <= Catalog.MAX_BYTES : bytes == file.bytes();
   }

@@ -166,7 +166,7 @@ final class SecondaryReads implements KeptLog.Secondaries {
       synchronized (cache) {
         cache.removeIf(chunk -> chunk.name().equals(file.name()));
       }
-      loop.execute(() -> search.suspect(node, file.name()));
+      loop.execute(() -> search.suspect(node::equals, file.name()));
       return distrusted.add(node);
     }
 

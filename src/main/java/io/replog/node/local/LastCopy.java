@@ -35,7 +35,7 @@ public final class LastCopy {
   }
 
   /** Returns whether a peer has all files of an offer or keep, or of a later one. */
-  public static boolean hasCompletePeer(List<KeptStatus> peers, long sequence) {
+  private static boolean hasCompletePeer(List<KeptStatus> peers, long sequence) {
     return peers.stream().anyMatch(peer -> peer.catalog() != null && peer.sequence() >= sequence);
   }
 

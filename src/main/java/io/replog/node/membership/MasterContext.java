@@ -98,6 +98,7 @@ public final class MasterContext {
             localLog,
             history,
             NodeRole.MASTER,
+            this::newestMembership,
             status -> secondaries().all().forEach(session -> session.send(status)));
   }
 

@@ -144,6 +144,7 @@ public final class SecondaryRole {
             localLog,
             history,
             NodeRole.SECONDARY,
+            () -> localLog.state().membership(),
             status -> peers.all().forEach(peer -> send(peer, status)));
     localLog.onDurable(this::onDurableAdvanced);
     var _ = localLog.subscribe(() -> feeds.values().forEach(LogFeed::onLogChanged));

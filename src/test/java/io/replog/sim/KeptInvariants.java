@@ -197,7 +197,9 @@ final class KeptInvariants {
       }
       return;
     }
-    seen.keySet().forEach(other -> missing.put(other, missingAt(other)));
+    for (SimNode other : steps > stepsBefore ? seen.keySet() : Set.of(node)) {
+      missing.put(other, missingAt(other));
+    }
     if (keep != null && keep.epoch() == now.epoch() && !catalog.equals(catalogBefore)) {
       checkKeep(node, catalogBefore);
     }
@@ -222,6 +224,7 @@ final class KeptInvariants {
         (other, state) -> {
           if (other.disk() == state.disk()
               && !leavesBehind
+              && !missing.get(other).isEmpty()
               && QuorumOracle.seated(seats, state.store())) {
             requireFiles(other, "has a seat");
           }
@@ -235,7 +238,7 @@ final class KeptInvariants {
       return;
     }
     long bound =
-        18 * 2048 + 4 * master.node().streams().stats().memoryBytes() + windowBytes(windowEntries);
+        7 * 2048 + 4 * master.node().streams().stats().memoryBytes() + windowBytes(windowEntries);
     if (master.node().storage().logBytes() > bound) {
       throw new Violation(
           "C13", "%s has a long log: %s".formatted(master.id(), master.node().compaction()));

@@ -44,6 +44,7 @@ final class Nemesis {
             : profile.has(Hazard.CLOCKS)
                     || profile.has(Hazard.ABSENCES)
                     || profile.has(Hazard.VACANCIES)
+                    || profile.has(Hazard.ROLLOUTS)
                 ? 3
                 : 1;
     this.betweenNanos = factor * (200_000_000L + random.nextLong(2_500_000_000L));
@@ -77,7 +78,8 @@ final class Nemesis {
     if (profile.has(Hazard.INJECTED_FAULTS)) {
       chosen.add(new InjectedFaults(clock, cluster, trace, dice.split()));
     }
-    if (profile.has(Hazard.COMPACTION) && !profile.isCalm()) {
+    // these faults let few steps end, and a rollout needs many kept files
+    if (profile.has(Hazard.COMPACTION) && !profile.isCalm() && !profile.has(Hazard.ROLLOUTS)) {
       chosen.add(new CompactionFaults(clock, cluster, trace, dice.split()));
       if (profile.has(Hazard.MEMBERS) && profile.has(Hazard.STOPS) && !profile.has(Hazard.FAULTS)) {
         chosen.add(new MastersWithoutFiles(clock, cluster, dice.split(), this::start));
@@ -98,9 +100,8 @@ final class Nemesis {
               clock, cluster, trace, dice.split(), this::start, profile.has(Hazard.MEMBERS)));
     }
     if (profile.has(Hazard.ROLLOUTS)) {
-      chosen.add(
-          new Rollouts(
-              clock, cluster, trace, dice.split(), this::start, profile.has(Hazard.MEMBERS)));
+      boolean changesMembers = !profile.has(Hazard.FAULTS) && !profile.has(Hazard.ABSENCES);
+      chosen.add(new Rollouts(clock, cluster, trace, dice.split(), this::start, changesMembers));
     }
     if (profile.has(Hazard.OLD_DAMAGE)) {
       chosen.add(new OldDamage(clock, cluster, trace, dice.split(), this::start));

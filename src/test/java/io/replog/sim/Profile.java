@@ -90,18 +90,9 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
   /** The masters stay without most kept files, while steps, removals and erasures go on. */
   static final List<Profile> ROLLOUTS =
       Stream.of(
-              new Profile(
-                  "rollouts",
-                  3,
-                  4,
-                  Set.of(Hazard.ROLLOUTS, MEMBERS, LOST_DISKS),
-                  Duration.ofSeconds(30)),
-              new Profile(
-                  "rollouts+faults",
-                  3,
-                  4,
-                  Set.of(Hazard.ROLLOUTS, FAULTS, ABSENCES, TRIMS, STOPS),
-                  Duration.ofSeconds(30)))
+              rollouts("rollouts"),
+              rollouts("rollouts+absences", ABSENCES, TRIMS),
+              rollouts("rollouts+faults", FAULTS, STOPS))
           .map(Profile::withCompaction)
           .toList();
 
@@ -190,6 +181,10 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
     Set<Hazard> hazards = EnumSet.of(Hazard.LASTING_FAULTS, FAULTS, MEMBERS, STOPS, TRIMS);
     hazards.addAll(List.of(lasting));
     return new Profile(name, 3, 4, hazards, Duration.ofSeconds(10));
+  }
+
+  private static Profile rollouts(String name, Hazard... others) {
+    return new Profile(name, 3, 4, EnumSet.of(Hazard.ROLLOUTS, others), Duration.ofSeconds(25));
   }
 
   /** Returns this profile with clients of named streams. */

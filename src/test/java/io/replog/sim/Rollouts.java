@@ -6,17 +6,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Replaces masters as a Deployment does: each new one has an empty disk. While the active master
- * lacks kept files, it is also asked for erasures, and to remove secondaries down to the last one.
+ * lacks kept files, it is also asked for erasures, and secondaries leave or lose their disks.
  */
 final class Rollouts extends RecurringFault {
   private final Trace trace;
   private final ObjLongConsumer<SimNode> starter;
   private final boolean changesMembers;
-  private boolean hasBeenIntact;
 
   /**
    * @param starter starts a node after some nanoseconds
@@ -64,64 +62,90 @@ final class Rollouts extends RecurringFault {
 
   @Override
   void act() {
-    SimNode active = activeMasterIfDisksMayGo();
-    if (active == null) {
+    SimNode active =
+        cluster().masters().stream().filter(node -> node.activeEpoch() > 0).findAny().orElse(null);
+    if (active == null || !hasKeptFiles(active)) {
       return;
     }
     List<SimNode> standbys = cluster().masters().stream().filter(node -> node != active).toList();
     if (!lacksFiles(active)) {
-      if (hasKeptFiles(active) && random().nextInt(3) == 0) {
-        standbys.stream()
-            .filter(node -> node.up() && !lacksFiles(node))
-            .forEach(node -> replace(node, 100_000_000L));
-        replace(active, 1_500_000_000L);
+      standbys.stream().filter(node -> node.up() && !lacksFiles(node)).forEach(this::replace);
+      if (random().nextInt(3) == 0) {
+        endPod(active);
       }
       return;
     }
-    switch (random().nextInt(16)) {
-      case 0 -> replace(active, 1_500_000_000L);
-      case 1, 2 -> replace(standbys.get(random().nextInt(standbys.size())), 100_000_000L);
+    switch (random().nextInt(20)) {
+      case 0 -> endPod(active);
+      case 1, 2 -> replace(any(standbys));
       case 3 -> {
         trace.note(active.id() + " is asked for an erasure");
         active.node().erase(true, _ -> {});
       }
-      case 4 -> removeSecondary();
+      case 4, 5, 6, 7 -> changeMembers();
+      case 8 -> withholdFiles(any(cluster().secondaries()));
       default -> {} // steps go on
     }
   }
 
-  /** Secondaries that keep their seats and disks outlast the loss of any master at any time. */
-  private @Nullable SimNode activeMasterIfDisksMayGo() {
-    SimNode ofIntact = LostDisks.activeMasterOfIntactCluster(cluster());
-    hasBeenIntact |= ofIntact != null;
-    return changesMembers || !hasBeenIntact
-        ? ofIntact
-        : cluster().masters().stream()
-            .filter(node -> node.activeEpoch() > 0)
-            .findAny()
-            .orElse(null);
-  }
-
-  private void replace(SimNode master, long mostNanos) {
-    master.stop();
-    master.powerFailure();
-    master.loseDisk();
-    trace.note(master.id() + " is replaced");
-    starter.accept(master, 10_000_000L + random().nextLong(mostNanos));
-  }
-
-  private void removeSecondary() {
-    List<SimNode> members = cluster().expectedMembers();
-    if (changesMembers && members.size() > 1) {
-      SimNode leaving = members.get(random().nextInt(members.size()));
-      trace.note(leaving.id() + " is to leave");
-      cluster().removeMember(leaving);
+  @Override
+  void stop() {
+    super.stop();
+    cluster().withoutFiles().clear();
+    if (changesMembers) {
+      cluster().secondaries().forEach(cluster()::addMember);
     }
+  }
+
+  /** The active master keeps its disk unless the cluster can do without it. */
+  private void endPod(SimNode active) {
+    if (LostDisks.activeMasterOfIntactCluster(cluster()) == active) {
+      replace(active);
+    } else {
+      active.stop();
+      starter.accept(active, 2_000_000_000L);
+    }
+  }
+
+  private void replace(SimNode node) {
+    node.stop();
+    node.powerFailure();
+    node.loseDisk();
+    node.joins();
+    trace.note(node.id() + " is replaced");
+    starter.accept(node, 10_000_000L + random().nextLong(300_000_000L));
+  }
+
+  private void changeMembers() {
+    List<SimNode> members = cluster().expectedMembers();
+    if (!changesMembers
+        || members.size() < 2
+        || LostDisks.activeMasterOfIntactCluster(cluster()) == null) {
+      return;
+    }
+    SimNode victim = any(members);
+    if (random().nextInt(3) == 0) {
+      replace(victim);
+    } else {
+      trace.note(victim.id() + " is to leave");
+      cluster().removeMember(victim);
+      later(1_000_000_000L + random().nextLong(4_000_000_000L), () -> cluster().addMember(victim));
+    }
+  }
+
+  private void withholdFiles(SimNode secondary) {
+    trace.note(secondary.id() + " gets no kept files for a while");
+    cluster().withoutFiles().add(secondary.id());
+    later(random().nextLong(3_000_000_000L), () -> cluster().withoutFiles().remove(secondary.id()));
+  }
+
+  private SimNode any(List<SimNode> nodes) {
+    return nodes.get(random().nextInt(nodes.size()));
   }
 
   private static boolean hasKeptFiles(SimNode node) {
     Catalog catalog = node.node().kept().published();
-    return catalog != null && catalog.localFiles().size() > 1;
+    return catalog != null && catalog.localFiles().size() > 3;
   }
 
   private static boolean lacksFiles(SimNode node) {

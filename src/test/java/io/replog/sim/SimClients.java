@@ -32,6 +32,7 @@ final class SimClients {
   private final boolean repeats;
   private final boolean seldomReads;
   private boolean posing;
+  private int longAppends;
   private boolean stopped;
   private int begun;
   private int busy;
@@ -72,6 +73,11 @@ final class SimClients {
   /** Gives some messages the text of a stream entry, which must not change any stream. */
   void poseAsStreams() {
     posing = true;
+  }
+
+  /** Makes the first messages so long that they fill dozens of kept files. */
+  void sendLongMessages() {
+    longAppends = 50;
   }
 
   /** Starts no more operations and no more retries. */
@@ -144,7 +150,7 @@ final class SimClients {
     List<String> messages = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       String pose = posing && id % 5 == 0 ? "\u001estream delete a " : "";
-      messages.add(pose + "m" + id + "." + i + "x".repeat(random.nextInt(10) == 0 ? 300 : 5));
+      messages.add(pose + "m" + id + "." + i + "x".repeat(random.nextInt(10) == 0 || id < longAppends ? 300 : 5));
     }
     String key = random.nextInt(3) > 0 ? "k" + id : null;
     Operation.Append append =

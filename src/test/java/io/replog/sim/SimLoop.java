@@ -61,6 +61,7 @@ final class SimLoop implements NodeLoop {
   private long sleptNanos;
   private boolean ending;
   private boolean delaysBackground;
+  private long usualBackgroundNanos = 3_000_000;
   private boolean ended;
 
   /**
@@ -157,11 +158,16 @@ final class SimLoop implements NodeLoop {
     delaysBackground = true;
   }
 
+  /** Makes each later task of the background as slow as if the kept files were large. */
+  void slowDownBackground() {
+    usualBackgroundNanos = 60_000_000;
+  }
+
   @Override
   public void executeInBackground(Runnable task) {
     if (delaysBackground || diskWaits.jobNanos() > 0) {
-      onOtherThread(
-          random.nextLong(random.nextInt(20) == 0 ? 300_000_000 : 3_000_000), "background", task);
+      long mostNanos = random.nextInt(20) == 0 ? 300_000_000 : usualBackgroundNanos;
+      onOtherThread(random.nextLong(mostNanos), "background", task);
     } else {
       execute(task);
     }

@@ -385,6 +385,7 @@ final class SimNode {
                 keys);
     if (holdsBackfill) {
       NodeProbe.holdBackfill(node, true);
+      mine.slowDownBackground();
     }
     if (repairs != null) {
       repairs.startScrubber(mine);

@@ -2,6 +2,7 @@ package io.replog.sim;
 
 import io.replog.core.Membership;
 import io.replog.node.NodeProbe;
+import io.replog.node.membership.ClusterEnvironment;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +80,8 @@ final class Simulation {
         shapes.nextBoolean() && !profile.has(Hazard.MEMBERS) && !profile.has(Hazard.VACANCIES);
     int most = profile.secondaries();
     int fewest =
-        Stream.of(Hazard.ABSENCES, Hazard.OLD_DAMAGE, Hazard.VACANCIES).anyMatch(profile::has)
+        Stream.of(Hazard.ABSENCES, Hazard.OLD_DAMAGE, Hazard.VACANCIES, Hazard.ROLLOUTS)
+                .anyMatch(profile::has)
             ? 2
             : 1;
     int secondaries =
@@ -112,13 +114,18 @@ final class Simulation {
       shape = LivenessPhase.reshape(shape, profile, shapes);
     }
     this.invariants = new Watcher(shape);
-    this.cluster = new SimCluster(shape, clock, trace, random.split(), invariants, portBug);
+    ClusterEnvironment outside =
+        new ClusterEnvironment(
+            ClusterEnvironment.NONE.records(), null, profile.has(Hazard.ROLLOUTS));
+    this.cluster =
+        new SimCluster(shape, clock, trace, random.split(), invariants, portBug, _ -> outside);
     invariants.watch(cluster);
     if ((profile.has(Hazard.LOST_DISKS) || profile.has(Hazard.CHURN)) && seed % 3 == 0) {
       cluster.earlierMasters().add(cluster.masters().get(Math.floorMod(seed / 3, masters)));
     }
     if (profile.has(Hazard.COMPACTION)) {
-      cluster.nodes().forEach(node -> node.setCompacts(profile.isCalm() || shapes.nextInt(8) > 0));
+      boolean isAlwaysOn = profile.isCalm() || profile.has(Hazard.ROLLOUTS);
+      cluster.nodes().forEach(node -> node.setCompacts(isAlwaysOn || shapes.nextInt(8) > 0));
     }
     cluster.masters().forEach(node -> node.holdBackfill(profile.has(Hazard.ROLLOUTS)));
     if (!profile.has(Hazard.CLOCKS) && !profile.has(Hazard.TRIMS)) {
@@ -272,6 +279,9 @@ final class Simulation {
 
   private void runToEnd() {
     cluster.start();
+    if (profile.has(Hazard.ROLLOUTS)) {
+      clients.sendLongMessages();
+    }
     clients.start(clientCount);
     if (profile.has(Hazard.STREAMS)) {
       clients.poseAsStreams();

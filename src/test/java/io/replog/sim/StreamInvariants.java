@@ -183,8 +183,12 @@ final class StreamInvariants {
 
   private void compare(SimNode node, String name, @Nullable StreamRow row, long sequence) {
     Plain stream = history.at(sequence).streams().get(name);
+    // an erasure drops the producers and readers of a deleted stream that forks still read
+    boolean isErased = row != null && row.gone() && row.equals(row.forReads());
     String expected =
-        stream == null ? "nothing" : describe(stream, history.countedForks(name, sequence));
+        stream == null
+            ? "nothing"
+            : describe(stream, history.countedForks(name, sequence), isErased);
     String found = row == null ? "nothing" : describe(row);
     if (!found.equals(expected)) {
       throw new Violation(
@@ -192,7 +196,7 @@ final class StreamInvariants {
     }
   }
 
-  private static String describe(Plain stream, long forks) {
+  private static String describe(Plain stream, long forks, boolean isErased) {
     long bytes = stream.bodies().stream().mapToLong(String::length).sum();
     return describe(
         stream.end(),
@@ -202,9 +206,9 @@ final class StreamInvariants {
         stream.closed(),
         stream.gone(),
         forks,
-        stream.seq(),
-        stream.producers(),
-        stream.reader(),
+        isErased ? null : stream.seq(),
+        isErased ? Map.of() : stream.producers(),
+        isErased ? null : stream.reader(),
         stream.created().trimmedWithLog());
   }
 

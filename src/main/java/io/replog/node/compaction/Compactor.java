@@ -80,6 +80,7 @@ public final class Compactor {
   private boolean isFenceWanted;
   private boolean isAppending;
   private boolean hasEnded;
+  private boolean hasFilledArchive;
   private long appendedNanos;
   private long steps;
   private @Nullable Obstacle heldBy;
@@ -132,6 +133,7 @@ public final class Compactor {
       return;
     }
     heldBy = proceed();
+    hurryBackfill();
     if (heldBy != null && rebuildFailure != null && own.problem() != null) {
       heldBy = new Obstacle.RebuildFailed(heldBy, rebuildFailure);
     }
@@ -327,7 +329,7 @@ public final class Compactor {
         && entry.next() == null
         && !entry.equals(lastKept)
         && isInLog(entry)
-        && own.isComplete(entry.catalog())) {
+        && own.hasCatalog(entry.catalog())) {
       lastKept = entry;
       archive.onKept(entry);
       retention.tick();
@@ -363,6 +365,22 @@ public final class Compactor {
     return beginStep(entry);
   }
 
+  /** Tells the backfill what cannot go on before this master has all files. */
+  private void hurryBackfill() {
+    CatalogEntry entry = saved();
+    if (entry == null || own.missingCount() == 0) {
+      return;
+    }
+    hasFilledArchive = hasFilledArchive || !archive.isUploading() || archive.hasKeptFiles(entry);
+    if (erasures.sealToReach() > 0) {
+      own.backfill().hurry("an erasure");
+    } else if (!hasFilledArchive) {
+      own.backfill().hurry("the archive");
+    } else if (search.isTight()) {
+      own.backfill().hurry("a nearly full disk");
+    }
+  }
+
   private @Nullable Obstacle fence() {
     if (!context.state().usesKeptFiles()) {
       if (!context.config().streams().enabled() && !isFenceWanted) {
@@ -387,7 +405,7 @@ public final class Compactor {
     List<Hash> lost = keep == null ? List.of() : keep.lost();
     Obstacle why = holders.lacking(inForce, keep == null ? 0 : keep.sequence());
     if (why != null) {
-      if (own.isComplete(inForce) && context.loop().nanoTime() - freeNanos >= PATIENCE.toNanos()) {
+      if (own.hasCatalog(inForce) && context.loop().nanoTime() - freeNanos >= PATIENCE.toNanos()) {
         search.run(
             inForce == null ? null : own.catalog(inForce), lost, erasures.sealToReach(), null);
       }
@@ -421,7 +439,7 @@ public final class Compactor {
     Hash next = offer.next();
     if (next == null
         || offer.epoch() != mastership.epoch()
-        || !own.isComplete(next)
+        || !own.hasOfferedFiles()
         || !own.canUploadOffer()
         || isOlderThan(OFFER_TIMEOUT)) {
       append(offer.catalog(), null, offer.lost(), _ -> {});

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The steps of an erasure after the boundary has reached its seal. They judge every entry of every
  * kept file, also of those that only the archive has, and then extend the catalog over the packs
- * before its start. A new master reads the files again.
+ * before its start. A new master reads the files again, once it has them all.
  *
  * <p>On the node's thread only, except for the task of a round.
  */
@@ -127,6 +127,10 @@ final class ErasureSteps {
     }
     if (catalog == null || boundary < toReach) {
       return "the master still compacts " + (toReach - boundary) + " entries of the log";
+    }
+    int missing = context.kept().missingCount();
+    if (missing > 0) {
+      return "the master still fetches " + missing + " kept files";
     }
     return filesLeft == 0
         ? "the master looks for archived entries before " + catalog.start()

@@ -7,6 +7,7 @@ import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.Seat;
 import io.replog.node.kept.CompleteStores.Standing;
+import io.replog.node.kept.Coverage;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.DiskSpace;
 import io.replog.node.membership.MasterContext;
@@ -33,9 +34,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that must have every kept file: the master, a majority, and every seat and learner that
- * is not left behind. The fence and an erasure wait for those that are left behind too. Each check
- * returns what holds compaction, or null. On the node's thread only.
+ * The nodes that must have every kept file: a majority, and every seat and learner that is not left
+ * behind. The master need not be one of them if the secondaries are a majority without it ({@link
+ * Coverage}). The fence and an erasure wait for those that are left behind too. Each check returns
+ * what holds compaction, or null. On the node's thread only.
  */
 final class Holders {
   /** The disk with the least room. */
@@ -119,16 +121,17 @@ final class Holders {
    */
   @Nullable Obstacle lacking(@Nullable Hash catalog, long obeyed) {
 
-    if (!own.isComplete(catalog)) {
-      return new Obstacle.LacksFiles(context.config().id(), own.problem());
-    }
-    return objectionToKeep(
+    Check hasFiles =
         (node, status) ->
             status.isFenced()
                     && status.sequence() == obeyed
                     && (catalog == null || status.has(catalog))
                 ? null
-                : new Obstacle.LacksFiles(node, status.problem()));
+                : new Obstacle.LacksFiles(node, status.problem());
+    if (!own.isComplete(catalog) && !(own.hasCatalog(catalog) && isCovered(hasFiles))) {
+      return new Obstacle.LacksFiles(context.config().id(), own.problem());
+    }
+    return objectionToKeep(hasFiles);
   }
 
   /**
@@ -280,11 +283,7 @@ final class Holders {
       return ofAwaited;
     }
     Obstacle ofLeftBehind = firstObjection(check);
-    List<UUID> agreeing =
-        replicators.stream()
-            .filter(replicator -> objectionOf(replicator, check) == null)
-            .map(SecondaryReplicator::store)
-            .toList();
+    List<UUID> agreeing = agreeing(check);
     if (!context.state().membership().writeQuorum(agreeing::contains)) {
       return requireNonNullElse(ofLeftBehind, Obstacle.Plain.NO_MAJORITY);
     }
@@ -292,6 +291,17 @@ final class Holders {
     return ofLeftBehind == null || old == null
         ? null
         : new Obstacle.NeedsEverySeat(old, ofLeftBehind);
+  }
+
+  private boolean isCovered(Check hasFiles) {
+    return Coverage.holds(context.state().membership().inForce(), agreeing(hasFiles)::contains);
+  }
+
+  private List<UUID> agreeing(Check check) {
+    return replicators.stream()
+        .filter(replicator -> objectionOf(replicator, check) == null)
+        .map(SecondaryReplicator::store)
+        .toList();
   }
 
   /**

@@ -8,10 +8,12 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.log.SealedSegment;
 import java.util.List;
 import java.util.OptionalDouble;
+import java.util.Set;
 
 /**
  * All that one step depends on. The node's thread takes it, and a background thread uses it.
  *
+ * @param missing the local files that this master has yet to fetch
  * @param applied the last sequence in the table
  * @param segments the sealed segments that end at or after the boundary
  * @param logBytes the size of those and of the active segment
@@ -27,6 +29,7 @@ import java.util.OptionalDouble;
 record Situation(
     Catalog catalog,
     List<Hash> lost,
+    Set<Hash> missing,
     StreamTable.Snapshot table,
     long applied,
     List<SealedSegment> segments,
@@ -41,6 +44,11 @@ record Situation(
     long roomBytes,
     long seal,
     ElapsedTime.Gaps gaps) {
+
+  /** Returns whether a step may read a local file. It leaves every other file as it is. */
+  boolean mayRead(Catalog.File file) {
+    return !lost.contains(file.name()) && !missing.contains(file.name());
+  }
 
   long boundary() {
     return catalog.boundary().sequence();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link WholeLog} as {@link Liveness} needs it for one round: only a hole is dead, and an
- * entry that is given up or lost may be live. Off the node's thread.
+ * entry that is given up, lost or yet to come may be live. Off the node's thread.
  */
 final class StepLookup implements Links.Lookup<RuntimeException> {
   private final Situation now;
@@ -53,7 +53,6 @@ final class StepLookup implements Links.Lookup<RuntimeException> {
   }
 
   private boolean mayRead(Catalog.File file) {
-    return !now.lost().contains(file.name())
-        && (reach.mayUseArchive() || file.last() >= now.catalog().localFrom());
+    return now.mayRead(file) && (reach.mayUseArchive() || file.last() >= now.catalog().localFrom());
   }
 }

@@ -31,9 +31,10 @@ final class StepPlanner {
   /**
    * @param step null if none is possible and worthwhile
    * @param wantedBoundary where the boundary should be, if nothing held it
-   * @param isRetaining whether retention or a trim needs this step, or waits for anchors
+   * @param isRetaining whether retention or a trim needs this step, or waits for anchors or files
+   * @param awaited the missing files that have given-up messages
    */
-  record Plan(@Nullable Step step, long wantedBoundary, boolean isRetaining) {}
+  record Plan(@Nullable Step step, long wantedBoundary, boolean isRetaining, List<Hash> awaited) {}
 
   private record Prefix(long end, double deadShare) {}
 
@@ -61,15 +62,18 @@ final class StepPlanner {
     step = step == null ? release() : step;
     step = step == null ? fromLog(retained) : step;
     step = step == null ? withoutGivenUpMessages() : step;
+    List<Hash> awaited = missingWithGivenUpMessages();
     boolean isRetaining =
-        step != null || prefixEnd(Math.min(retained, now.limit())) > now.boundary();
+        step != null
+            || !awaited.isEmpty()
+            || prefixEnd(Math.min(retained, now.limit())) > now.boundary();
     step = step == null ? towardsSeal() : step;
     if (step == null && now.minDeadShare().isPresent()) {
       step = mostDead();
       step = step == null ? fromLog(longLogEnd()) : step;
       step = step == null ? merge() : step;
     }
-    return new Plan(step, Math.max(wanted, now.seal()), isRetaining);
+    return new Plan(step, Math.max(wanted, now.seal()), isRetaining, awaited);
   }
 
   private @Nullable Step release() {
@@ -109,10 +113,7 @@ final class StepPlanner {
   /** Operators expect a trim to delete its messages, however small their share of a file is. */
   private @Nullable Step withoutGivenUpMessages() {
     return catalog.localFiles().stream()
-        .filter(
-            file ->
-                file.last() < catalog.messagesFrom().sequence()
-                    && !now.lost().contains(file.name()))
+        .filter(file -> file.last() < catalog.messagesFrom().sequence() && now.mayRead(file))
         .filter(
             file ->
                 file.messages() > 0
@@ -122,13 +123,20 @@ final class StepPlanner {
         .orElse(null);
   }
 
+  private List<Hash> missingWithGivenUpMessages() {
+    return catalog.localFilesWithMessagesBefore(catalog.messagesFrom().sequence()).stream()
+        .map(Catalog.File::name)
+        .filter(now.missing()::contains)
+        .toList();
+  }
+
   private @Nullable Step mostDead() {
     Prefix prefix = bestPrefix(Math.min(now.spareFrom(), now.limit()));
     Step best = fromLog(prefix.end());
     double share = best == null ? 0 : prefix.deadShare();
     for (Catalog.File file : catalog.localFiles()) {
       double dead = (double) survey.deadBytes(file) / file.bytes();
-      if (dead > share && isWorthwhile(dead) && !now.lost().contains(file.name())) {
+      if (dead > share && isWorthwhile(dead) && now.mayRead(file)) {
         best = new Step.Rewrite(List.of(file));
         share = dead;
       }
@@ -183,7 +191,7 @@ final class StepPlanner {
               .summaryStatistics();
       if (sizes.getSum() <= full / 2
           && sizes.getMax() <= Math.max(2 * sizes.getMin(), full / 8)
-          && pair.stream().map(Catalog.File::name).noneMatch(now.lost()::contains)) {
+          && pair.stream().allMatch(now::mayRead)) {
         return new Step.Rewrite(pair);
       }
     }

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,7 +42,8 @@ final class StepSearch {
       long firstHeld,
       StepTrimmer.Goals goals,
       boolean isTight,
-      long seal) {}
+      long seal,
+      int missingFiles) {}
 
   private final MasterContext context;
   private final LocalLog localLog;
@@ -150,7 +152,11 @@ final class StepSearch {
     }
     boolean isIdle = isPausing || (inputs.equals(exhausted) && !retention.steps().hasTrims());
     // the two kinds take turns, so that a long erasure lets no disk fill up
-    wasErasing = onBuilt != null && erasure.isDue(seal, catalog) && (isIdle || !wasErasing);
+    wasErasing =
+        onBuilt != null
+            && erasure.isDue(seal, catalog)
+            && inputs.missingFiles() == 0
+            && (isIdle || !wasErasing);
     if (wasErasing) {
       erasure.run(
           job,
@@ -208,7 +214,8 @@ final class StepSearch {
         applier.hold().beginnings().keepFrom(),
         retention.steps().goals(),
         isTight,
-        seal);
+        seal,
+        context.kept().missingCount());
   }
 
   /** Returns whether the log still has a segment that kept files have replaced. */
@@ -225,6 +232,7 @@ final class StepSearch {
     return new Situation(
         catalog,
         lost,
+        Set.copyOf(context.kept().missingFiles()),
         localLog.streams().snapshot(),
         inputs.applied(),
         log.view().sealedSegmentsBefore(inputs.applied() + 1).stream()
@@ -251,6 +259,7 @@ final class StepSearch {
     exhausted = round.isFinal() ? inputs : null;
     wantedBoundary = round.plan().wantedBoundary();
     moveAnchors();
+    context.kept().backfill().want(round.plan().awaited());
     boolean isHeld = round.next() == null && wantedBoundary > now.boundary();
     boolean holdsFiles = retention.oldestKey() < Math.min(now.boundary(), now.goals().boundary());
     isWindowInTheWay =
@@ -258,6 +267,8 @@ final class StepSearch {
             || (inputs.isTight() && holdsFiles && round.next() == null);
     if (round.lacksRoom()) {
       heldBy = holders.needsRoom(disk);
+    } else if (round.next() == null && !round.plan().awaited().isEmpty()) {
+      heldBy = new Obstacle.LacksFiles(context.config().id(), context.kept().problem());
     } else {
       heldBy = isHeld ? whyHeld(now) : null;
     }

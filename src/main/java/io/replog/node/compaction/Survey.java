@@ -51,6 +51,7 @@ final class Survey {
   private final List<Stretch> stretches = new ArrayList<>();
   private long messagesFrom;
   private boolean isComplete;
+  private boolean hasLackedFiles;
 
   Survey(SegmentedLog log, KeptLog kept) {
     this.log = log;
@@ -72,13 +73,17 @@ final class Survey {
     stretches.clear();
     now.segments().forEach(segment -> stretches.add(judge(segment, now.boundary(), liveness)));
 
+    if (hasLackedFiles && now.missing().isEmpty()) {
+      judged.clear(); // a fork's appends have counted as live if its links led to a missing file
+    }
+    hasLackedFiles = !now.missing().isEmpty();
     judged.keySet().retainAll(new HashSet<>(now.catalog().localFiles()));
     List<Catalog.File> outdated =
         now.catalog().localFiles().stream()
             .filter(
                 file ->
                     file.streamBytes() > 0
-                        && !now.lost().contains(file.name())
+                        && now.mayRead(file)
                         && judged(file).applied() < now.applied())
             .sorted(Comparator.comparingLong(file -> judged(file).applied()))
             .toList();

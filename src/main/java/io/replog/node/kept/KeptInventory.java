@@ -112,6 +112,11 @@ final class KeptInventory {
     return missingBytes;
   }
 
+  /** Returns whether a file or a catalog is missing that only the open offer names. */
+  boolean lacksOfferedFile() {
+    return missing.size() > missingCount;
+  }
+
   boolean isOfMaster() {
     return isOfMaster;
   }

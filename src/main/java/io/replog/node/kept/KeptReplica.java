@@ -1,5 +1,6 @@
 package io.replog.node.kept;
 
+import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.Membership;
 import io.replog.core.NodeRole;
@@ -350,6 +351,27 @@ public final class KeptReplica {
     return inventory.isComplete(catalog);
   }
 
+  /** Returns whether this node has a catalog of the saved entry, with or without its files. */
+  public boolean hasCatalog(@Nullable Hash name) {
+    return name == null
+        || (inventory.catalog(name) != null && !inventory.missing().containsKey(name));
+  }
+
+  /** Returns whether this master has the open offer's catalog, and the files that it adds. */
+  public boolean hasOfferedFiles() {
+    CatalogEntry entry = entries.saved();
+    return entry != null && entry.next() != null && !inventory.lacksOfferedFile();
+  }
+
+  /** Returns the files of the catalog in force that this node lacks. */
+  public List<Hash> missingFiles() {
+    return inventory.missingInForce();
+  }
+
+  public int missingCount() {
+    return inventory.missingCount();
+  }
+
   public KeptCopies copies() {
     return copies;
   }
@@ -395,10 +417,20 @@ public final class KeptReplica {
   }
 
   /**
-   * Returns whether this master has all files. Until then, a seat may have the last copy of one.
+   * Returns whether a majority still has every file after the removal of a seat, given a write
+   * quorum with all files: this master has them too, or the remaining seats cover the catalog.
+   * Otherwise the backfill hurries.
+   *
+   * @param hasAllFiles whether a store streams, and has just reported all files
    */
-  public boolean mayRemoveSeat() {
-    return !isFenced() || (localLog.streams().advance() && isComplete(catalogInForce()));
+  public boolean mayRemoveSeat(String node, Configuration remaining, Predicate<UUID> hasAllFiles) {
+    if (!isFenced()
+        || (localLog.streams().advance()
+            && (isComplete(catalogInForce()) || Coverage.holds(List.of(remaining), hasAllFiles)))) {
+      return true;
+    }
+    backfill.hurry("the removal of " + node);
+    return false;
   }
 
   private @Nullable String whyNotLost(Hash name) {

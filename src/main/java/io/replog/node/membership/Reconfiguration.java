@@ -119,7 +119,7 @@ public final class Reconfiguration {
     }
     boolean acknowledged =
         membership().inForce().stream().allMatch(c -> 1 + holders(c, proposed) >= c.majority());
-    if (acknowledged && !context.localLog().isFsyncOverdue()) {
+    if (acknowledged && keepsFiles(proposed) && !context.localLog().isFsyncOverdue()) {
       context.localLog().saveState(state -> state.withMembership(new Membership(proposed, null)));
       LOG.info(
           "configuration committed epoch={} version={} seats={}",
@@ -130,6 +130,15 @@ public final class Reconfiguration {
       sendConfiguration();
       forgetRemovedNodes();
     }
+  }
+
+  /** Another master may have proposed a removal, or a seat may have lost a file since. */
+  private boolean keepsFiles(Configuration proposed) {
+    List<Seat> before = membership().committed().seats();
+    return proposed.seats().size() >= before.size()
+        || before.stream()
+            .filter(seat -> !proposed.seats().contains(seat))
+            .allMatch(seat -> seatPlanner.keepsFilesWithout(seat, proposed.seats()));
   }
 
   private long holders(Configuration configuration, Configuration proposed) {

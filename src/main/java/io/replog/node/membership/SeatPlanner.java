@@ -96,7 +96,7 @@ final class SeatPlanner {
             .filter(seat -> hasQuorumWithout(seats, seat))
             .filter(_ -> seats.size() > 1 || mayRemoveLastSeat())
             .min(Comparator.comparing(this::votes).thenComparing(Seat::node));
-    if (toRemove.isPresent() && context.kept().mayRemoveSeat()) {
+    if (toRemove.isPresent() && keepsFilesWithout(toRemove.get(), without(seats, toRemove.get()))) {
       return without(seats, toRemove.get());
     }
     for (Seat seat : seats) {
@@ -107,6 +107,17 @@ final class SeatPlanner {
       }
     }
     return fillOneSeat(seats, leaving);
+  }
+
+  /** Returns whether a majority has every kept file once only the remaining seats are left. */
+  boolean keepsFilesWithout(Seat gone, List<Seat> remaining) {
+    return context
+        .kept()
+        .mayRemoveSeat(
+            gone.node(),
+            new Configuration(0, 0, remaining),
+            store ->
+                replicators.meets(store, one -> one.isStreaming() && replicators.hasAllFiles(one)));
   }
 
   private boolean mayRemoveLastSeat() {

@@ -130,7 +130,7 @@ public final class Absences {
     KeptStatus status = own.statusOf(node, store);
     patience.onFiles(
         beat,
-        hasAllFiles() && !own.stores().hasAllFiles(node, store),
+        canSendAllFiles() && !own.stores().hasAllFiles(node, store),
         status == null ? null : status.catalog(),
         status == null ? null : status.missingFiles());
     if (patience.isLeftBehind() && !wasLeftBehind) {
@@ -140,9 +140,11 @@ public final class Absences {
     }
   }
 
-  /** No secondary can fetch what the master lacks. */
-  private boolean hasAllFiles() {
-    return context.state().usesKeptFiles() && context.kept().isComplete(catalogInForce());
+  /** A secondary can fetch only what the master has, or passes on from another secondary. */
+  private boolean canSendAllFiles() {
+    KeptReplica own = context.kept();
+    return context.state().usesKeptFiles()
+        && (own.isComplete(catalogInForce()) || own.canFetchFiles());
   }
 
   private boolean isAnyDiskLow() {

@@ -1,6 +1,7 @@
 package io.replog.node.retention;
 
 import io.replog.archive.Archive;
+import io.replog.core.stream.CatalogEntry;
 import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
@@ -115,6 +116,16 @@ public final class StepTrimmer {
     confirmedNanos = context.loop().nanoTime();
   }
 
+  /** Returns whether a step has yet to rewrite a file, perhaps once the master has fetched it. */
+  private boolean hasMessagesBefore(long sequence) {
+    Catalog catalog = context.history().kept().published();
+    CatalogEntry entry = context.history().catalogEntries().saved();
+    return catalog != null
+        && entry != null
+        && catalog.localFilesWithMessagesBefore(sequence).stream()
+            .anyMatch(file -> !entry.lost().contains(file.name()));
+  }
+
   /** Also has the archive give up its packs, as far as the steps have come. */
   private void answer(Trim trim, @Nullable Obstacle ofSteps) {
     Catalog catalog = context.history().kept().published();
@@ -122,7 +133,8 @@ public final class StepTrimmer {
     long first = catalog == null ? inLog : catalog.messagesFrom().sequence();
     Limit limit = trim.plan().limit();
     TrimResponse response = trim.response();
-    if (ofSteps != null && first < limit.keepFrom()) {
+    if (ofSteps != null
+        && (first < limit.keepFrom() || hasMessagesBefore(Math.min(first, trim.plan().wanted())))) {
       response.markUnfinished(ofSteps);
     }
     Obstacle heldBy = limit.heldBy() == null ? ofSteps : limit.heldBy();

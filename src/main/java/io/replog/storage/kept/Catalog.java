@@ -152,6 +152,14 @@ public record Catalog(
     return filesFrom(localFrom);
   }
 
+  /** Returns the local files that end before a sequence, and have messages. */
+  public List<File> localFilesWithMessagesBefore(long sequence) {
+    return localFiles().stream()
+        .takeWhile(file -> file.last() < sequence)
+        .filter(file -> file.messages() > 0)
+        .toList();
+  }
+
   private static List<File> readFiles(ByteBuffer in) {
     List<File> files = new ArrayList<>();
     while (in.hasRemaining()) {

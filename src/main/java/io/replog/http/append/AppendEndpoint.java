@@ -236,6 +236,6 @@ public final class AppendEndpoint {
   /** A missing file would break off a response that has begun. */
   private boolean hasKeptFiles() {
     CompactionApi.Status status = node.compaction();
-    return status == null || (status.missing().isEmpty() && status.lost().isEmpty());
+    return status == null || status.canReadAllFiles();
   }
 }

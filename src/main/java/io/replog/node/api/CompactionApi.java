@@ -32,8 +32,27 @@ public interface CompactionApi {
    * @param missing the files that this node still has to fetch or repair
    * @param lost the files that the operator has given up
    * @param progress null unless this node is the active master
+   * @param backfill null unless this node is a master whose missing files a secondary may have
    */
-  record Status(long boundary, List<Hash> missing, List<Hash> lost, @Nullable Progress progress) {}
+  record Status(
+      long boundary,
+      List<Hash> missing,
+      List<Hash> lost,
+      @Nullable Progress progress,
+      @Nullable Backfill backfill) {
+    /** Returns whether a read can get every kept file now. */
+    public boolean canReadAllFiles() {
+      return lost.isEmpty() && (missing.isEmpty() || (backfill != null && backfill.hasSource()));
+    }
+  }
+
+  /**
+   * What a master still fetches from the secondaries.
+   *
+   * @param hasSource whether a secondary that answers has all files
+   * @param awaitedBy what cannot go on before the master has them, such as "an erasure"; or null
+   */
+  record Backfill(long bytes, boolean hasSource, @Nullable String awaitedBy) {}
 
   /**
    * What only the active master knows. Samples give the bytes, for its own disk.

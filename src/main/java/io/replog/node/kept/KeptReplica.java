@@ -1,5 +1,6 @@
 package io.replog.node.kept;
 
+import io.replog.core.Seat;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.Membership;
@@ -56,6 +57,7 @@ public final class KeptReplica {
   private final LocalHistory history;
   private final CatalogEntries entries;
   private final NodeRole role;
+  private final Supplier<Membership> membership;
   private final Consumer<KeptStatus> broadcast;
   private final Map<String, KeptPeer> peers = new TreeMap<>();
   private final KeptInventory inventory;
@@ -105,6 +107,7 @@ public final class KeptReplica {
     this.history = history;
     this.entries = history.catalogEntries();
     this.role = role;
+    this.membership = membership;
     this.broadcast = broadcast;
     this.expectsCatalog = isFenced();
     this.isReady = !expectsCatalog;
@@ -530,17 +533,29 @@ public final class KeptReplica {
               served == null ? first : served.boundary().sequence(),
               inventory.missingAtHeartbeat(),
               entry == null ? List.of() : entry.lost(),
-              progress);
+              progress,
+              shownBackfill());
     } else {
       shown = null;
     }
   }
 
-  /**
-   * Returns the nodes with a seat, and those that this node hears. A new standby knows no seats.
-   */
+  /** Files that every secondary lacks too are lost, and not yet to come. */
+  private CompactionApi.@Nullable Backfill shownBackfill() {
+    if (!isMaster() || inventory.missingCount() == 0) {
+      return null;
+    }
+    boolean hasSource = sources.hasCompletePeer();
+    return hasSource || !peers.keySet().containsAll(secondaries())
+        ? new CompactionApi.Backfill(inventory.missingBytes(), hasSource, backfill.awaitedBy())
+        : null;
+  }
+
+  /** Returns the nodes that hold a seat, and those that this node hears. */
   private List<String> secondaries() {
-    return Stream.concat(copies.seats().stream(), peers.keySet().stream()).distinct().toList();
+    Stream<String> seated =
+        membership.get().newest().seats().stream().filter(seat -> seat.store() != null).map(Seat::node);
+    return Stream.concat(seated, peers.keySet().stream()).distinct().toList();
   }
 
   private boolean hasMissedErasure() {

@@ -149,6 +149,14 @@ spec:
               value: "true"
             - name: REPLOG_KUBERNETES_EPHEMERAL_DISK
               value: {{ empty $claim | quote }}
+            {{- if not (or $claim (.Values.master.ephemeralVolume).enabled) }}
+            # the free space of an emptyDir is the machine's, and ignores the pod's limit
+            - name: REPLOG_KUBERNETES_EPHEMERAL_STORAGE
+              valueFrom:
+                resourceFieldRef:
+                  resource: limits.ephemeral-storage
+                  divisor: "1"
+            {{- end }}
             - name: REPLOG_KUBERNETES_STATEFUL_SET
               value: {{ include "replog.secondary" . }}
             - name: REPLOG_KUBERNETES_SERVICE

@@ -414,8 +414,15 @@ public record NodeSettings(
           @Doc(
               "This master's disk ends with its pod. Zero replicas of the StatefulSet are then a"
                   + " pause, in which the secondaries keep their votes, unless they lose their"
-                  + " claims. The Helm chart sets it.")
+                  + " claims. Compaction keeps the log shorter, because each new pod copies it."
+                  + " The Helm chart sets it.")
           boolean ephemeralDisk,
+      @Setting(name = "kubernetes.ephemeral-storage", min = "0", max = "1048576TiB")
+          @Doc(
+              "The limit for `ephemeral-storage` of a master whose disk is an emptyDir, in bytes. A"
+                  + " standby is not ready before it has all kept files unless they fit. Default:"
+                  + " no limit. The Helm chart sets it.")
+          @Nullable Long ephemeralStorage,
       @Nullable String clientService) {
     Home home() {
       return new Home(statefulSet, service, namespace);

@@ -75,7 +75,14 @@ final class KubernetesLifecycle implements ProcessLifecycle {
   public ClusterEnvironment clusterEnvironment() {
     return cluster == null
         ? ClusterEnvironment.NONE
-        : new ClusterEnvironment(cluster.records(), cluster.members(), kubernetes.ephemeralDisk());
+        : new ClusterEnvironment(
+            cluster.records(), cluster.members(), kubernetes.ephemeralDisk(), diskLimitBytes());
+  }
+
+  /** The downward API gives 0 for a pod without a limit on a machine that names no capacity. */
+  private long diskLimitBytes() {
+    Long limit = kubernetes.ephemeralStorage();
+    return limit == null || limit == 0 ? Long.MAX_VALUE : limit;
   }
 
   @Override

@@ -52,6 +52,7 @@ class KubernetesSettingsTest {
                 Duration.ofSeconds(45),
                 Duration.ZERO,
                 false,
+                null,
                 null));
   }
 

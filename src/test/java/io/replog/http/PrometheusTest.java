@@ -236,7 +236,8 @@ class PrometheusTest {
                 7,
                 1,
                 "s-0 lacks 12 bytes",
-                CompactionApi.ErasureProgress.NONE), null);
+                CompactionApi.ErasureProgress.NONE),
+            null);
     assertThat(api.get("/cluster").body())
         .contains(
             "\"compaction\":{\"state\":\"on\",\"boundary\":9,\"liveBytes\":5,\"deadBytes\":7,\"heldBy\":\"s-0");

@@ -90,7 +90,7 @@ class KubernetesReporterTest {
         Settings.of(NodeKind.MASTER, Map.of(Property.ADVERTISE, "http://127.0.0.1:8080")).node();
     var names =
         new NodeSettings.Kubernetes(
-            api.url(), "test", "sec", "sec", "record", "http", LONG, LONG, false, "clients");
+            api.url(), "test", "sec", "sec", "record", "http", LONG, LONG, false, null, "clients");
     return Records.with(
         Records.with(plain, "kubernetes", names),
         "detection",

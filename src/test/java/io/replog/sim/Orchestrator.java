@@ -46,7 +46,8 @@ final class Orchestrator {
   }
 
   ClusterEnvironment environment(String master, boolean isDiskEphemeral) {
-    return new ClusterEnvironment(new Records(), new Source(master), isDiskEphemeral);
+    return new ClusterEnvironment(
+        new Records(), new Source(master), isDiskEphemeral, Long.MAX_VALUE);
   }
 
   /** Begins to tell the masters among these nodes about the secondaries. */

@@ -150,7 +150,13 @@ final class SimClients {
     List<String> messages = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       String pose = posing && id % 5 == 0 ? "\u001estream delete a " : "";
-      messages.add(pose + "m" + id + "." + i + "x".repeat(random.nextInt(10) == 0 || id < longAppends ? 300 : 5));
+      messages.add(
+          pose
+              + "m"
+              + id
+              + "."
+              + i
+              + "x".repeat(random.nextInt(10) == 0 || id < longAppends ? 300 : 5));
     }
     String key = random.nextInt(3) > 0 ? "k" + id : null;
     Operation.Append append =

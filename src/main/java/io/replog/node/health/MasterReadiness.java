@@ -53,7 +53,7 @@ public final class MasterReadiness {
       boolean hasStartedWithLog, LongSupplier nanoClock, BooleanSupplier doOthersServe) {}
 
   /**
-   * @param hasKeptFiles whether the node has had all kept files, and has missed no erasure
+   * @param hasKeptFiles whether the node has had enough kept files, and has missed no erasure
    */
   public MasterReadiness(BooleanSupplier hasKeptFiles) {
     this.hasKeptFiles = hasKeptFiles;

@@ -1,11 +1,11 @@
 package io.replog.node.kept;
 
-import io.replog.core.Seat;
 import io.replog.core.Configuration;
 import io.replog.core.Hash;
 import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeState;
+import io.replog.core.Seat;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.Erasure;
 import io.replog.node.api.CompactionApi;
@@ -65,6 +65,7 @@ public final class KeptReplica {
   private final ChunkSearch search;
   private final SecondaryReads reads;
   private final Backfill backfill;
+  private final EarlyReadiness earlyReadiness;
   private final KeptFetcher fetcher;
   private final ReplacedFiles replaced;
   private final CompleteStores stores;
@@ -85,13 +86,14 @@ public final class KeptReplica {
   /** A log may have restarted after a boundary, and not have reached the keep that tells of it. */
   private boolean expectsCatalog;
 
-  private boolean hasBeenComplete;
+  private boolean hasHadEnoughFiles;
   private volatile boolean isReady;
   private volatile CompactionApi.@Nullable Status shown;
   private CompactionApi.@Nullable Progress progress;
 
   /**
    * @param membership returns the newest configurations that this node has heard of
+   * @param diskLimitBytes what a master may store, whatever its file system has free
    */
   public KeptReplica(
       NodeConfig config,
@@ -100,6 +102,7 @@ public final class KeptReplica {
       LocalHistory history,
       NodeRole role,
       Supplier<Membership> membership,
+      long diskLimitBytes,
       Consumer<KeptStatus> broadcast) {
     this.config = config;
     this.loop = loop;
@@ -129,6 +132,8 @@ public final class KeptReplica {
             sources,
             () -> isMaster() && sources.areEnough(membership.get()),
             this::advance);
+    this.earlyReadiness =
+        new EarlyReadiness(loop, localLog, history, inventory, backfill, diskLimitBytes);
     this.fetcher =
         new KeptFetcher(
             config,
@@ -171,6 +176,7 @@ public final class KeptReplica {
     } else {
       copies.tick();
       backfill.tick();
+      checkEarlyReadiness();
     }
     sent = null;
     advance();
@@ -197,7 +203,7 @@ public final class KeptReplica {
 
   /** The log has restarted, so this node is ready again only with the files before it. */
   public void onLogRestarted() {
-    hasBeenComplete = false;
+    hasHadEnoughFiles = false;
     publish();
   }
 
@@ -245,7 +251,11 @@ public final class KeptReplica {
             copies.onStatus(node, status);
           }
           masters.learn(status.masters());
-          KeptPeer before = peers.put(node, new KeptPeer(node, status, loop.nanoTime(), link));
+          KeptPeer peer = new KeptPeer(node, status, loop.nanoTime(), link);
+          KeptPeer before = peers.put(node, peer);
+          if (isMaster()) {
+            earlyReadiness.onStatus(peer);
+          }
           if (before == null || !before.status().equals(status)) {
             fetcher.tick();
             onChange();
@@ -274,8 +284,8 @@ public final class KeptReplica {
   }
 
   /**
-   * Returns whether this node has had all files since its start, and has missed no erasure. From
-   * any thread.
+   * Returns whether this node has missed no erasure, and has had enough files since its start: all,
+   * or those that {@link EarlyReadiness} asks of a master. From any thread.
    */
   public boolean isReady() {
     return isReady;
@@ -520,11 +530,11 @@ public final class KeptReplica {
     history.kept().publish(served, expectsCatalog);
     reads.update(secondaries(), served, entries.saved());
     long first = localLog.log().firstSequence();
-    hasBeenComplete |=
+    hasHadEnoughFiles |=
         served == null
             ? entries.applied() != null && !expectsCatalog
             : isComplete(inForce) && served.boundary().sequence() >= first;
-    isReady = (hasBeenComplete || !expectsCatalog) && !hasMissedErasure();
+    isReady = (hasHadEnoughFiles || !expectsCatalog) && !hasMissedErasure();
     if (isFenced() || progress != null) {
 
       CatalogEntry entry = entries.saved();
@@ -554,8 +564,20 @@ public final class KeptReplica {
   /** Returns the nodes that hold a seat, and those that this node hears. */
   private List<String> secondaries() {
     Stream<String> seated =
-        membership.get().newest().seats().stream().filter(seat -> seat.store() != null).map(Seat::node);
+        membership.get().newest().seats().stream()
+            .filter(seat -> seat.store() != null)
+            .map(Seat::node);
     return Stream.concat(seated, peers.keySet().stream()).distinct().toList();
+  }
+
+  private void checkEarlyReadiness() {
+    if (!hasHadEnoughFiles && earlyReadiness.isReached(membership.get())) {
+      hasHadEnoughFiles = true;
+      LOG.info(
+          "serving before the backfill ends node={} files={}",
+          config.id(),
+          inventory.missingCount());
+    }
   }
 
   private boolean hasMissedErasure() {

@@ -13,10 +13,14 @@ import org.jspecify.annotations.Nullable;
  * @param source tells which secondaries the cluster should have; null if they are a declared list
  *     or register themselves
  * @param isDiskEphemeral whether this node's disk ends when the source stops the node
+ * @param diskLimitBytes the source evicts a node that stores more
  */
 public record ClusterEnvironment(
-    ClusterRecords records, @Nullable MemberSource source, boolean isDiskEphemeral) {
+    ClusterRecords records,
+    @Nullable MemberSource source,
+    boolean isDiskEphemeral,
+    long diskLimitBytes) {
   /** No external services: the node's own settings are enough. */
   public static final ClusterEnvironment NONE =
-      new ClusterEnvironment(new LocalClusterRecords(), null, false);
+      new ClusterEnvironment(new LocalClusterRecords(), null, false, Long.MAX_VALUE);
 }

@@ -99,6 +99,7 @@ public final class MasterContext {
             history,
             NodeRole.MASTER,
             this::newestMembership,
+            environment.diskLimitBytes(),
             status -> secondaries().all().forEach(session -> session.send(status)));
   }
 

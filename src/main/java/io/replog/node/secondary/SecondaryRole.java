@@ -145,6 +145,7 @@ public final class SecondaryRole {
             history,
             NodeRole.SECONDARY,
             () -> localLog.state().membership(),
+            Long.MAX_VALUE,
             status -> peers.all().forEach(peer -> send(peer, status)));
     localLog.onDurable(this::onDurableAdvanced);
     var _ = localLog.subscribe(() -> feeds.values().forEach(LogFeed::onLogChanged));

@@ -30,6 +30,7 @@ class ClusterObjectsTest {
               Duration.ZERO,
               Duration.ZERO,
               false,
+              null,
               "clients"));
 
   @Test

@@ -49,6 +49,7 @@ class KubeconfigIT {
             Duration.ZERO,
             Duration.ZERO,
             false,
+            null,
             null);
     System.out.println(new KubernetesApi(settings, Duration.ofSeconds(10)).statefulSet("sec"));
   }

@@ -33,6 +33,7 @@ class KubernetesRecordsTest extends ClusterRecordsContract {
           Duration.ZERO,
           Duration.ZERO,
           false,
+          null,
           null);
   private final KubernetesRecords records = records(Duration.ofMinutes(1));
 

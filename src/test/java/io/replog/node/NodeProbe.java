@@ -101,6 +101,19 @@ public final class NodeProbe {
     }
   }
 
+  /** Keeps a master from fetching any file, even one that something waits for. */
+  public static void stopFetching(Node master, boolean isStopped) {
+    contextOf(master).kept().postponeFetching(isStopped);
+  }
+
+  /**
+   * Returns what keeps a secondary from following the catalog, as it has told a master; or null.
+   */
+  public static String reportedProblem(Node master, String secondary, UUID store) {
+    KeptStatus status = contextOf(master).kept().statusOf(secondary, store);
+    return status == null ? null : status.problem();
+  }
+
   /** Returns the newest configurations that a master knows or has heard of. */
   public static Membership newestMembership(Node master) {
     return contextOf(master).newestMembership();

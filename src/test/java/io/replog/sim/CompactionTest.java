@@ -528,6 +528,7 @@ class CompactionTest {
     run.converge();
     long end = master.committed();
     run.await("the steps", () -> master.node().log().firstSequence() > end - 20);
+    run.pass(Duration.ofSeconds(1)); // the secondaries trim, and report their free space
     churn(5);
     assertThat(read(secondary)).isEqualTo(old);
   }

@@ -44,6 +44,8 @@ import java.util.function.Predicate;
 final class ForgettingRun implements SimNode.Watcher {
   static final String NAME = "forgetting";
   static final String WITH_ABSENCES = "forgetting+absences";
+  static final String WITH_ROLLOUTS = "forgetting+rollouts";
+
   private static final long SECOND = 1_000_000_000L;
 
   private final SplittableRandom random;
@@ -90,6 +92,13 @@ final class ForgettingRun implements SimNode.Watcher {
   /** Returns a run in which compaction goes on without a secondary during erasures. */
   static ForgettingRun withAbsences(long seed) {
     return new ForgettingRun(seed, Duration.ofSeconds(2));
+  }
+
+  /** Returns a run whose erasures begin on masters that lack the kept files. */
+  static ForgettingRun withRollouts(long seed) {
+    ForgettingRun run = new ForgettingRun(seed);
+    run.cluster.masters().forEach(node -> node.holdBackfill(true));
+    return run;
   }
 
   /** Returns the violation, or null. */
@@ -203,7 +212,25 @@ final class ForgettingRun implements SimNode.Watcher {
     cluster.start();
   }
 
+  private void replaceMasters() {
+    clock.run(Duration.ofSeconds(5)); // a new era has filled its seats
+    for (SimNode master : cluster.masters()) {
+      master.powerFailure();
+      master.loseDisk();
+      master.joins();
+      master.start();
+      clock.run(Duration.ofSeconds(4));
+    }
+    load(3);
+    if (!leader().node().compaction().missing().isEmpty()) {
+      met.add("master without files");
+    }
+  }
+
   private void faults() {
+    if (cluster.masters().getFirst().holdsBackfill()) {
+      replaceMasters();
+    }
     if (cluster.shape().leavesBehind()) {
       leaveSecondaryBehind();
     }

@@ -504,7 +504,8 @@ final class KeptInvariants {
         }
       }
       for (KeptEntry entry : open.streamEntries()) {
-        if (diedAt.getOrDefault(entry.sequence(), Long.MAX_VALUE) < keep.erasure().compacted()) {
+        if (diedAt.getOrDefault(entry.sequence(), Long.MAX_VALUE) < keep.erasure().compacted()
+            && !keep.lost().contains(file.name())) {
           throw new Violation("E1", "an erasure has left the dead entry " + entry.sequence());
         }
       }

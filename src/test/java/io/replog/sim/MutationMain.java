@@ -186,6 +186,8 @@ final class MutationMain {
           case SweepRun.NAME -> List.of(seed -> new SweepRun(seed).run());
           case ForgettingRun.WITH_ABSENCES ->
               List.of(seed -> ForgettingRun.withAbsences(seed).run());
+          case ForgettingRun.WITH_ROLLOUTS ->
+              List.of(seed -> ForgettingRun.withRollouts(seed).run());
           case FloodRun.REFUSED -> List.of(seed -> new FloodRun(seed).refused());
           case FloodRun.SKIPPED -> List.of(seed -> new FloodRun(seed).skipped());
           case FloodRun.OLDEST -> List.of(seed -> new FloodRun(seed).oldest());

@@ -7,6 +7,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.Frame;
 import io.replog.core.WriteConcern;
 import io.replog.node.NodeProbe;
+import io.replog.node.membership.ClusterEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A directed run of a simulated cluster: the test decides what fails and when, and {@link
@@ -50,10 +52,22 @@ final class Scenario {
   }
 
   Scenario(SimCluster.Shape shape, long seed, PlantedPortBug ports, Trace trace) {
+    this(shape, seed, ports, trace, _ -> ClusterEnvironment.NONE);
+  }
+
+  /**
+   * @param outside gives the environment of a node
+   */
+  Scenario(
+      SimCluster.Shape shape,
+      long seed,
+      PlantedPortBug ports,
+      Trace trace,
+      Function<String, ClusterEnvironment> outside) {
     this.clock = new SimClock(trace);
     this.invariants = new Invariants(clock, trace, history, shape);
     this.cluster =
-        new SimCluster(shape, clock, trace, new SplittableRandom(seed), invariants, ports);
+        new SimCluster(shape, clock, trace, new SplittableRandom(seed), invariants, ports, outside);
     invariants.watch(cluster);
     invariants.log().streams().leaveToTest();
   }

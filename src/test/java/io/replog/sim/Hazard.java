@@ -47,6 +47,10 @@ enum Hazard {
   COMPACTION,
   /** Masters get empty disks, and fetch only the kept files that something waits for. */
   ROLLOUTS,
+  /**
+   * Trims, removals and replaced secondaries, while the master of {@link #ROLLOUTS} lacks files.
+   */
+  COMMANDS,
   /** Secondaries stay away for so long that retention and compaction go on without them. */
   ABSENCES,
 

@@ -100,8 +100,9 @@ final class Nemesis {
               clock, cluster, trace, dice.split(), this::start, profile.has(Hazard.MEMBERS)));
     }
     if (profile.has(Hazard.ROLLOUTS)) {
-      boolean changesMembers = !profile.has(Hazard.FAULTS) && !profile.has(Hazard.ABSENCES);
-      chosen.add(new Rollouts(clock, cluster, trace, dice.split(), this::start, changesMembers));
+      chosen.add(
+          new Rollouts(
+              clock, cluster, trace, dice.split(), this::start, profile.has(Hazard.COMMANDS)));
     }
     if (profile.has(Hazard.OLD_DAMAGE)) {
       chosen.add(new OldDamage(clock, cluster, trace, dice.split(), this::start));

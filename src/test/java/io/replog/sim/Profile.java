@@ -90,7 +90,7 @@ record Profile(String name, int masters, int secondaries, Set<Hazard> hazards, D
   /** The masters stay without most kept files, while steps, removals and erasures go on. */
   static final List<Profile> ROLLOUTS =
       Stream.of(
-              rollouts("rollouts"),
+              rollouts("rollouts", Hazard.COMMANDS),
               rollouts("rollouts+absences", ABSENCES, TRIMS),
               rollouts("rollouts+faults", FAULTS, STOPS))
           .map(Profile::withCompaction)

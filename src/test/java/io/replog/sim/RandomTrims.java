@@ -23,17 +23,21 @@ final class RandomTrims extends RecurringFault {
     if (node.up() && !node.paused()) {
       long most = node.committed() + 1;
       long before = random().nextBoolean() ? most : 1 + random().nextLong(most + 1);
-      KeptLog kept = node.node().kept();
-      node.node()
-          .trim(
-              before,
-              answer -> {
-                trace.note(node.id() + " trims before " + before + ": " + answer);
-                if (answer instanceof TrimResult.Done done && !done.unfinished()) {
-                  checkFiles(kept.published(), Math.min(before, done.firstSequence()));
-                }
-              });
+      trim(node, before, trace);
     }
+  }
+
+  static void trim(SimNode node, long before, Trace trace) {
+    KeptLog kept = node.node().kept();
+    node.node()
+        .trim(
+            before,
+            answer -> {
+              trace.note(node.id() + " trims before " + before + ": " + answer);
+              if (answer instanceof TrimResult.Done done && !done.unfinished()) {
+                checkFiles(kept.published(), Math.min(before, done.firstSequence()));
+              }
+            });
   }
 
   /** Checks that a finished trim has left no kept file with given-up messages. */

@@ -9,16 +9,17 @@ import java.util.random.RandomGenerator;
 
 /**
  * Replaces masters as a Deployment does: each new one has an empty disk. While the active master
- * lacks kept files, it is also asked for erasures, and secondaries leave or lose their disks.
+ * lacks kept files, it is also asked for erasures and trims, and secondaries leave or lose their
+ * disks.
  */
 final class Rollouts extends RecurringFault {
   private final Trace trace;
   private final ObjLongConsumer<SimNode> starter;
-  private final boolean changesMembers;
+  private final boolean hasOperator;
 
   /**
    * @param starter starts a node after some nanoseconds
-   * @param changesMembers whether secondaries may leave, or lose their disks
+   * @param hasOperator whether secondaries may leave or lose their disks, and the log be trimmed
    */
   Rollouts(
       SimClock clock,
@@ -26,11 +27,11 @@ final class Rollouts extends RecurringFault {
       Trace trace,
       RandomGenerator random,
       ObjLongConsumer<SimNode> starter,
-      boolean changesMembers) {
+      boolean hasOperator) {
     super(clock, cluster, random, 200_000_000L, 900_000_000L);
     this.trace = trace;
     this.starter = starter;
-    this.changesMembers = changesMembers;
+    this.hasOperator = hasOperator;
   }
 
   /** Plays the operator, who deletes the files that an erasure names, until no erasure runs. */
@@ -84,6 +85,11 @@ final class Rollouts extends RecurringFault {
       }
       case 4, 5, 6, 7 -> changeMembers();
       case 8 -> withholdFiles(any(cluster().secondaries()));
+      case 9 -> {
+        if (hasOperator) {
+          RandomTrims.trim(active, 1 + random().nextLong(active.committed() / 2), trace);
+        }
+      }
       default -> {} // steps go on
     }
   }
@@ -92,7 +98,7 @@ final class Rollouts extends RecurringFault {
   void stop() {
     super.stop();
     cluster().withoutFiles().clear();
-    if (changesMembers) {
+    if (hasOperator) {
       cluster().secondaries().forEach(cluster()::addMember);
     }
   }
@@ -118,7 +124,7 @@ final class Rollouts extends RecurringFault {
 
   private void changeMembers() {
     List<SimNode> members = cluster().expectedMembers();
-    if (!changesMembers
+    if (!hasOperator
         || members.size() < 2
         || LostDisks.activeMasterOfIntactCluster(cluster()) == null) {
       return;

@@ -128,7 +128,7 @@ final class Simulation {
       cluster.nodes().forEach(node -> node.setCompacts(isAlwaysOn || shapes.nextInt(8) > 0));
     }
     cluster.masters().forEach(node -> node.holdBackfill(profile.has(Hazard.ROLLOUTS)));
-    if (!profile.has(Hazard.CLOCKS) && !profile.has(Hazard.TRIMS)) {
+    if (Stream.of(Hazard.CLOCKS, Hazard.TRIMS, Hazard.COMMANDS).noneMatch(profile::has)) {
       invariants.kept().keepAllMessages();
     }
     this.eventLimit = EVENT_LIMIT * Math.ceilDiv(masters, 3);

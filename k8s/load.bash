@@ -5,6 +5,8 @@
 #   load.bash appends ADDRESS READ_ADDRESS   appends without end, over a kept connection and over a new one for each request
 #   load.bash reads ADDRESS COUNT            reads each append at once, on new connections; prints what is missing
 #   load.bash garbage ADDRESS                writes a stream of 5 MB, and deletes it
+#   load.bash history ADDRESS COUNT          writes so many short streams, with 300 KB of live data after each
+#   load.bash old ADDRESS COUNT              reads those streams and appends until /tmp/rolled exists; prints what fails
 #   load.bash get ADDRESS PATH ACCEPT        prints a response
 #   load.bash send ADDRESS METHOD PATH JSON  sends one request; prints the status and the body
 #
@@ -175,6 +177,43 @@ garbage() {
   call garbage new DELETE /v1/stream/garbage '' '' && [ "$status" = 204 ]
 }
 
+write_history() { # COUNT
+  local n body type='Content-Type: text/plain\r\n'
+  printf -v body '%0100000d\n' 0
+  call history kept PUT /v1/stream/filler "$type" '' || return
+  for ((n = 0; n < $1; n++)); do
+    call history kept PUT "/v1/stream/old/$n" "$type" "old-$n"$'\n' && [[ $status == 20[01] ]] || return
+    for _ in 1 2 3; do
+      call history kept POST /v1/stream/filler "$type" "$body" && [ "$status" = 204 ] || return
+    done
+  done
+}
+
+old_reader() { # COUNT
+  local n=0 number
+  until [ -e /tmp/rolled ]; do
+    number=$((n++ * 37 % $1)) # neighbours share a kept file
+    if call old-reader new GET "/v1/stream/old/$number?offset=-1" '' '' && [ "$status" = 200 ] && [ "$answer" = "old-$number"$'\n' ]; then
+      echo read
+    else
+      echo "failed: the read of old/$number: ${answer//[$'\r\n']/ }"
+    fi
+    sleep 0.1
+  done
+}
+
+old_writer() {
+  local n=0 begun=$EPOCHSECONDS
+  until [ -e /tmp/rolled ]; do
+    if append old-writer new "rollout-$begun-$((n++))"; then
+      echo appended
+    else
+      echo "failed: append $n: ${answer//[$'\r\n']/ }"
+    fi
+    sleep 0.2
+  done
+}
+
 send() { # METHOD PATH JSON
   call "send-$$" new "$1" "$2" 'Content-Type: application/json\r\n' "$3"$'\n' && echo "$status $answer"
 }
@@ -185,6 +224,14 @@ case $1 in
   get) printf 'GET %s HTTP/1.0\r\n%sAccept: %s\r\n\r\n' "$3" "$headers" "$4" | connection ;;
   # It repeats no request, only a connection that did not open: after a machine's death, one may still go to a dead pod.
   reads) connect_seconds=10 answer_seconds=15 connect_tries=3 reads "$3" ;;
+  history) connect_seconds=10 answer_seconds=15 connect_tries=3 write_history "$3" || { echo "$answer" >&2 && exit 1; } ;;
+  old) # like reads, it repeats no request
+    connect_seconds=10 answer_seconds=15 connect_tries=3
+    old_writer &
+    writer=$!
+    old_reader "$3"
+    wait "$writer"
+    ;;
   appends)
     producer "$3" &
     client kept 0.1 &

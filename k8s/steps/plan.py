@@ -43,6 +43,7 @@ STEPS: dict[Step, list[Step]] = {
     machines.lost_node: [production.production],
     machines.no_leader: [production.production],
     production.pause: [production.production],
+    production.rollout: [production.production],
     disks.restore: [production.production, production.active_pod],  # an archive, and a takeover
     operator.helm4: [],
     recovery.recover_secondary: [],
@@ -65,7 +66,8 @@ STEPS: dict[Step, list[Step]] = {
 PARTS: dict[str, list[Step]] = {
     "basic": [basic.install, basic.helm_test, basic.readme, basic.image, basic.rights, basic.policy, basic.acceptance,
               basic.master_claim, basic.scale, basic.intact],
-    "production": [production.released, production.upgrade, production.production, production.active_pod, production.pause],
+    "production": [production.released, production.upgrade, production.production, production.active_pod, production.pause,
+                   production.rollout],
     "pods": [pods.tail, pods.master_pod, pods.secondary_pod, pods.lost_claim, pods.lost_majority, pods.rotate_secret, pods.api_down,
              pods.chaos, pods.reinstall, basic.intact, pods.secure],
     "machines": [machines.rescue, machines.drain, machines.cut_link, machines.lost_node, machines.no_leader],

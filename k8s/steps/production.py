@@ -3,10 +3,13 @@
 import contextlib
 import tempfile
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from .cluster import LOAD, LOAD_POD, MASTER, PRODUCTION, SECONDARIES, Cluster, Failed, settings, until
 from .load import Load
-from .shared import archive_values, compact, cordoned, new_namespace, other_machines, released_chart
+from .shared import archive_values, check_kept_files, compact, cordoned, new_namespace, other_machines, released_chart
+
+OLD_STREAMS = 80  # with 24 MB between them, which fill about 50 kept files
 
 
 def released(cluster: Cluster, load: Load) -> None:
@@ -100,3 +103,38 @@ def pause(cluster: Cluster, load: Load) -> str:
     cluster.await_settled()
     load.more()
     return f"{load.check()} answered appends"
+
+
+def rollout(cluster: Cluster, load: Load) -> str:
+    """helm upgrade of the masters, then of every pod, with compacted data, beside a writer and a reader of old streams: no request fails"""
+    other_machines(cluster)
+    load.ensure()
+    cluster.await_settled()
+    clients = ("exec", LOAD_POD, "--", "bash", "-c", LOAD, "load")
+    cluster.kubectl(*clients, "history", cluster.address, str(OLD_STREAMS), seconds=300)
+    load.more()  # these appends follow the history
+    compact(cluster, load)
+    cluster.kubectl("exec", LOAD_POD, "--", "rm", "-f", "/tmp/rolled")
+    with ThreadPoolExecutor(1) as thread:
+        running = thread.submit(cluster.kubectl, *clients, "old", cluster.address, str(OLD_STREAMS), seconds=1800)
+        try:
+            # no secondary restarts in the first round, so they cover the catalog all the time
+            cluster.install("upgrade", "--values", PRODUCTION, master__podAnnotations__round="third")
+            cluster.await_settled()
+            masters = [pod["metadata"]["name"] for pod in cluster.pods("master")]
+            early = sum("serving before the backfill ends" in cluster.kubectl("logs", pod) for pod in masters)
+            cluster.install("upgrade", "--values", PRODUCTION, master__podAnnotations__round="fourth", secondaries__podAnnotations__round="fourth")
+            cluster.await_settled()
+        finally:
+            cluster.kubectl("exec", LOAD_POD, "--", "touch", "/tmp/rolled")
+        lines = running.result().splitlines()
+    if failures := [line for line in lines if line.startswith("failed")]:
+        raise Failed(f"{len(failures)} of {len(lines)} requests failed:\n" + "\n".join(failures[:10]))
+    reads, appends = lines.count("read"), lines.count("appended")
+    if reads < OLD_STREAMS or not appends:
+        raise Failed(f"only {reads} reads and {appends} appends ran beside the upgrades")
+    if not early:
+        raise Failed(f"neither of {', '.join(masters)} was ready before it had all kept files")
+    check_kept_files(cluster, load)
+    load.check_streams()
+    return f"{reads} old reads, {appends} appends"

@@ -284,7 +284,7 @@ groups:
           description: It has not ended within 30 hours. replog status names the cause.
           runbook: docs/operate/erasure.md#what-an-erasure-waits-for
       - alert: ReplogKeptFileMissing
-        expr: max(replog_compaction_missing_files unless resets(replog_compaction_missing_files[10m]) >= clamp_min(changes(replog_compaction_missing_files[10m]), 1)) > 0
+        expr: max(replog_compaction_missing_files unless resets(replog_compaction_missing_files[10m]) >= clamp_min(changes(replog_compaction_missing_files[10m]), 1) unless replog_compaction_backfill_bytes > 0) > 0
         for: 30m
         labels:
           severity: warning
@@ -292,6 +292,14 @@ groups:
           summary: A node of replog lacks kept files
           description: These files have fewer copies, and compaction may wait for them.
           runbook: docs/operate/recovery.md#a-kept-file-is-damaged-or-lost
+      - alert: ReplogBackfillStalled
+        expr: replog_compaction_backfill_bytes > 0 and resets(replog_compaction_backfill_bytes[5m]) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Master {{ $labels.instance }} no longer fetches its kept files
+          description: The old data has fewer copies, and that master needs a secondary to read it.
       - alert: ReplogWorkWaits
         expr: max by (reader, prefix) (replog_pool_oldest_wait_seconds) > 900
         for: 1m

@@ -396,7 +396,7 @@ spec:
             {{- include "replog.runbook" (list $ "docs/operate/erasure.md#erase-on-a-schedule") | nindent 12 }}
         {{- end }}
         - alert: ReplogKeptFileMissing
-          expr: max(replog_compaction_missing_files{ {{- $nodes }}} unless resets(replog_compaction_missing_files{ {{- $nodes }}}[10m]) >= clamp_min(changes(replog_compaction_missing_files{ {{- $nodes }}}[10m]), 1)) > 0
+          expr: max(replog_compaction_missing_files{ {{- $nodes }}} unless resets(replog_compaction_missing_files{ {{- $nodes }}}[10m]) >= clamp_min(changes(replog_compaction_missing_files{ {{- $nodes }}}[10m]), 1) unless replog_compaction_backfill_bytes{ {{- $nodes }}} > 0) > 0
           for: 30m
           labels:
             severity: warning
@@ -405,6 +405,16 @@ spec:
             summary: A node of {{ $name }} lacks kept files
             description: These files have fewer copies, and compaction may wait for them.
             {{- include "replog.runbook" (list $ "docs/operate/recovery.md#a-kept-file-is-damaged-or-lost") | nindent 12 }}
+        - alert: ReplogBackfillStalled
+          expr: replog_compaction_backfill_bytes{ {{- $nodes }}} > 0 and resets(replog_compaction_backfill_bytes{ {{- $nodes }}}[5m]) == 0
+          for: 10m
+          labels:
+            severity: warning
+            {{- $routing | nindent 12 }}
+          annotations:
+            summary: Master {{ "{{ $labels.pod }}" }} no longer fetches its kept files
+            description: The old data has fewer copies, and that master needs a secondary to read it.
+            {{- include "replog.runbook" (list $ "docs/operate/kubernetes.md#a-new-master-fetches-the-kept-files") | nindent 12 }}
         - alert: ReplogWorkWaits
           expr: max by (reader, prefix) (replog_pool_oldest_wait_seconds{ {{- $nodes }}}) > 900
           for: 1m

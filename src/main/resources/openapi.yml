@@ -2313,7 +2313,7 @@ components:
           required: [logBytes, keptBytes]
           properties:
             logBytes: {type: integer, format: int64, description: The size of the log's segments}
-            keptBytes: {type: integer, format: int64, description: The size of the kept files of compaction}
+            keptBytes: {type: integer, format: int64, description: The size of the kept files that this node has}
             otherBytes: {type: integer, format: int64, description: The size of all other files on the file system. Absent if it is unknown}
             freeBytes: {type: integer, format: int64, description: Absent if the file system does not tell}
             reserveBytes: {type: integer, format: int64, description: The part of the free space that is kept for deletions of streams. Absent without a reserve}
@@ -2350,6 +2350,14 @@ components:
             lostFiles: {type: integer, description: Kept files that an operator has given up}
             erasedBefore: {type: integer, format: int64, description: As in GET /erase}
             erasureWaitsFor: {type: string, description: What a running erasure does or needs now}
+            backfill:
+              type: object
+              description: The kept files that this master still fetches from the secondaries
+              required: [bytes, hasSource]
+              properties:
+                bytes: {type: integer, format: int64}
+                hasSource: {type: boolean, description: Whether a secondary that answers has all kept files}
+                awaitedBy: {type: string, description: "What cannot go on before the master has them, such as an erasure"}
         streams:
           type: object
           description: The table of named streams on this node; absent while it is empty

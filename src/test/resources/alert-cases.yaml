@@ -230,6 +230,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="ReplogSecondaryFallsBehind",instance="a"}', value: 1}
           - {labels: '{alertname="ReplogNoSpareCopy"}', value: 1}
+  - name: one master fetches its kept files for an hour, and the backfill of another stands still
+    interval: 1m
+    input_series:
+      - *writable
+      - {series: 'replog_compaction_missing_files{instance="a"}', values: 900-10x20 800-10x20 700-10x20}
+      - {series: 'replog_compaction_backfill_bytes{instance="a"}', values: 9000-100x20 8000-100x20 7000-100x20}
+      - {series: 'replog_compaction_missing_files{instance="b"}', values: 900-10x10 800x50}
+      - {series: 'replog_compaction_backfill_bytes{instance="b"}', values: 9000-100x10 8000x50}
+    promql_expr_test:
+      - {expr: *ever, eval_time: 20m, exp_samples: []}
+      - expr: *now
+        eval_time: 55m
+        exp_samples:
+          - {labels: '{alertname="ReplogBackfillStalled",instance="b"}', value: 1}
   - name: a standby dies, a node restarts once, and a target of another job is down
     interval: 1m
     input_series:

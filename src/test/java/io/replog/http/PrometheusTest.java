@@ -237,10 +237,13 @@ class PrometheusTest {
                 1,
                 "s-0 lacks 12 bytes",
                 CompactionApi.ErasureProgress.NONE),
-            null);
+            new CompactionApi.Backfill(4096, true, "an erasure"));
     assertThat(api.get("/cluster").body())
         .contains(
             "\"compaction\":{\"state\":\"on\",\"boundary\":9,\"liveBytes\":5,\"deadBytes\":7,\"heldBy\":\"s-0");
+    assertThat(api.get("/cluster").body())
+        .contains("\"backfill\":{\"bytes\":4096,\"hasSource\":true,\"awaitedBy\":\"an erasure\"}");
+    assertThat(scrape()).containsPattern("replog_compaction_backfill_bytes\\S* 4096");
     api.post("/v1/claims/mailer?prefix=chat/&wait=0", "");
     api.node.changeCluster(
         FakeNode.view(NodeRole.MASTER, List.of(secondary("s0", NodeStatus.HEALTHY, 0))));

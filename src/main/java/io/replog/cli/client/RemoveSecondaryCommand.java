@@ -6,6 +6,7 @@ import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TerminalWriter;
+import io.replog.client.BackfillStatus;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.CompactionStatus;
@@ -91,7 +92,10 @@ public final class RemoveSecondaryCommand extends ReplogCommand {
         return null;
       }
       CompactionStatus compaction = CompactionStatus.of(view);
-      return compaction != null && compaction.missingFiles() > 0
+      BackfillStatus backfill = BackfillStatus.of(view);
+      return compaction != null
+              && compaction.missingFiles() > 0
+              && (backfill == null || backfill.awaitedBy() != null)
           ? "the master first needs all kept files; 'replog status' says what it lacks"
           : "the change needs a majority of the nodes before it, and one of the nodes after it";
     } catch (ClientException e) {

@@ -153,7 +153,8 @@ record ClusterDocument(
       int missingFiles,
       int lostFiles,
       @Nullable Long erasedBefore,
-      @Nullable String erasureWaitsFor) {
+      @Nullable String erasureWaitsFor,
+      @Nullable Backfill backfill) {
     static @Nullable Compaction of(CompactionApi.@Nullable Status status) {
       if (status == null) {
         return null;
@@ -168,7 +169,17 @@ record ClusterDocument(
           status.missing().size(),
           status.lost().size(),
           led == null || led.erasure().sequence() == 0 ? null : led.erasure().erasedBefore(),
-          led == null ? null : led.erasure().waitsFor());
+          led == null ? null : led.erasure().waitsFor(),
+          Backfill.of(status.backfill()));
+    }
+  }
+
+  /** See {@link CompactionApi.Backfill}. */
+  @Serdeable.Serializable
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Backfill(long bytes, boolean hasSource, @Nullable String awaitedBy) {
+    static @Nullable Backfill of(CompactionApi.@Nullable Backfill own) {
+      return own == null ? null : new Backfill(own.bytes(), own.hasSource(), own.awaitedBy());
     }
   }
 

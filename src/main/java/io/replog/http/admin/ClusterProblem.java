@@ -51,6 +51,7 @@ record ClusterProblem(
     ARCHIVE_FAILS("storage", "backup.md#the-archive-is-behind"),
     ARCHIVE_HAS_GAP("storage", "backup.md#gaps"),
     KEPT_FILES_MISSING("storage", "recovery.md#a-kept-file-is-damaged-or-lost"),
+    BACKFILL_WAITS("storage", "kubernetes.md#a-new-master-fetches-the-kept-files"),
     COMPACTION_WAITS("storage", "disk-space.md#what-compaction-waits-for"),
     ERASURE_WAITS("storage", "erasure.md#what-an-erasure-waits-for"),
     RETENTION_WAITS("storage", "disk-space.md#a-disk-grows");

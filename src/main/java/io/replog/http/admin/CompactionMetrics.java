@@ -64,6 +64,10 @@ final class CompactionMetrics {
         "Kept files that this node has to fetch or repair",
         () -> status().map(now -> (long) now.missing().size()));
     gauge(
+        Meters.COMPACTION_BACKFILL,
+        "Size of the kept files that this master still fetches from the secondaries",
+        () -> status().map(CompactionApi.Status::backfill).map(CompactionApi.Backfill::bytes));
+    gauge(
         Meters.ERASURE_REQUESTED,
         "Sequence of the newest erasure's seal",
         () -> progress().map(led -> led.erasure().sequence()));

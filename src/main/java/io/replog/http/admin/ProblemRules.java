@@ -417,7 +417,9 @@ final class ProblemRules {
 
   private void keptFiles() {
     Compaction compaction = facts.compaction();
-    if (compaction != null && compaction.missingFiles() > 0) {
+    if (compaction != null && compaction.backfill() != null) {
+      backfill(compaction.backfill());
+    } else if (compaction != null && compaction.missingFiles() > 0) {
       found.add(
           Kind.KEPT_FILES_MISSING.of(
               WARNING,
@@ -425,6 +427,21 @@ final class ProblemRules {
               view.node() + " lacks kept files",
               "it still has to fetch %d of them".formatted(compaction.missingFiles()),
               "wait while the number falls. Otherwise start the nodes that are down"));
+    }
+  }
+
+  /** A backfill that has a source and holds nothing up is usual after a rollout. */
+  private void backfill(ClusterDocument.Backfill backfill) {
+    if (!backfill.hasSource() || backfill.awaitedBy() != null) {
+      found.add(
+          Kind.BACKFILL_WAITS.of(
+              WARNING,
+              self,
+              view.node() + " still fetches kept files",
+              backfill.hasSource()
+                  ? backfill.awaitedBy() + " waits for them"
+                  : "no secondary with all of them answers",
+              "start the secondaries that are down, and stop none until the backfill has ended"));
     }
   }
 

@@ -64,7 +64,7 @@ class ProblemRulesTest {
     silent.add("s1");
     stalls = new Stalls(new Stalls.Appends(7, 180_000, List.of("s1")), Map.of("s1", 180_000L));
     oldest = new Oldest(1, "SECONDARY", "s1 lacks it", "start it", true);
-    compaction = new Compaction("on", 1, 0L, 0L, "s1 is absent", 0, 0, null, null);
+    compaction = new Compaction("on", 1, 0L, 0L, "s1 is absent", 0, 0, null, null, null);
     assertThat(summaries())
         .containsExactly("CRITICAL s1 does not answer, and 7 appends have waited up to 3 min");
   }
@@ -108,7 +108,7 @@ class ProblemRulesTest {
   @Test
   void whatHoldsTheLogIsAProblemOfItsOwnWhileTheNodesAreWell() {
     archive = new ClusterDocument.ArchiveState("s3://b", 1L, 9L, 0L, "it lacks entry 3", null);
-    compaction = new Compaction("on", 1, 0L, 0L, "an import runs", 2, 0, null, "a step runs");
+    compaction = new Compaction("on", 1, 0L, 0L, "an import runs", 2, 0, null, "a step runs", null);
     oldest = new Oldest(1, "STREAM", "a stream needs it", "delete it", true);
     assertThat(summaries())
         .containsExactly(
@@ -117,6 +117,20 @@ class ProblemRulesTest {
             "WARNING Compaction waits",
             "WARNING Retention waits",
             "WARNING master-0 lacks kept files");
+  }
+
+  @Test
+  void aBackfillIsAProblemOnlyWithoutASourceOrIfSomethingWaitsForIt() {
+    assertThat(causesDuring(new ClusterDocument.Backfill(9, true, null))).isEmpty();
+    assertThat(causesDuring(new ClusterDocument.Backfill(9, false, null)))
+        .containsExactly("no secondary with all of them answers");
+    assertThat(causesDuring(new ClusterDocument.Backfill(9, true, "an erasure")))
+        .containsExactly("an erasure waits for them");
+  }
+
+  private List<String> causesDuring(ClusterDocument.Backfill backfill) {
+    compaction = new Compaction("on", 1, 0L, 0L, null, 2, 0, null, null, backfill);
+    return problems().stream().map(ClusterProblem::cause).toList();
   }
 
   @Test

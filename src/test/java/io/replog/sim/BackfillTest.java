@@ -1,28 +1,19 @@
 package io.replog.sim;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
 import io.replog.core.AppendOutcome;
-import io.replog.core.stream.Links;
-import io.replog.core.stream.Offset;
-import io.replog.core.stream.StreamOutcome;
-import io.replog.core.stream.UnreadableStreamException;
-import io.replog.history.Reach;
 import io.replog.history.Result;
 import io.replog.node.NodeProbe;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.StreamApi;
-import io.replog.node.membership.ClusterEnvironment;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFileException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -35,16 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 @Tag("simulated")
-class BackfillTest {
-  private static final int SEGMENT_BYTES = 2048;
-  private static final int ROUNDS = 60;
-
-  private final List<String> old = new ArrayList<>();
-  private long standbysLimit = Long.MAX_VALUE;
-  private Scenario run;
-  private SimNode first;
-  private SimNode second;
-
+class BackfillTest extends BackfillRun {
   @Test
   void aNewStandbyIsReadyAndLeadsWithOnlyTheTailAndTheCatalog() {
     compacted(2);
@@ -348,119 +330,5 @@ class BackfillTest {
             });
     assertThat(((ReceiptResult.Given) result).receipt().get().orElseThrow().message())
         .startsWith("message 1");
-  }
-
-  private void create(int secondaries) {
-    SimulatorMain.quiet(Level.OFF);
-    var shape =
-        new SimCluster.Shape(2, secondaries, true, 12, NetworkConditions.FINE, 1_000_000, null);
-    run =
-        new Scenario(
-            secondaries == 3 ? shape.withKeys() : shape,
-            7,
-            PlantedPortBug.NONE,
-            Trace.off(),
-            id ->
-                new ClusterEnvironment(
-                    ClusterEnvironment.NONE.records(),
-                    null,
-                    true,
-                    id.equals("master-1") ? standbysLimit : Long.MAX_VALUE));
-    first = run.node("master-0");
-    second = run.node("master-1");
-  }
-
-  private void compacted(int secondaries) {
-    create(secondaries);
-    run.cluster().masters().forEach(node -> node.setCompacts(true));
-    run.start();
-    grow(ROUNDS);
-    run.pass(Duration.ofSeconds(20));
-    assertThat(bytesOf(catalog(first))).isGreaterThan(15 * SEGMENT_BYTES);
-    run.cluster().masters().forEach(node -> node.holdBackfill(true));
-  }
-
-  private void grow(int rounds) {
-    write(new StreamWrite.Create("old", false, null, false, null, null, false));
-    for (int i = 0; i < rounds; i++) {
-      old.add("append " + old.size());
-      write(new StreamWrite.Append("old", false, old.getLast(), false, null, null, null));
-      run.commit(run.active(), "message " + old.size() + "x".repeat(600));
-    }
-  }
-
-  private void replace(SimNode master) {
-    run.loseDisk(master);
-    master.start();
-  }
-
-  /** Returns the only master that runs afterwards. */
-  private SimNode loseAllMasters() {
-    run.loseDisk(first);
-    replace(second);
-    run.awaitMaster(second);
-    run.await("the catalog", () -> catalog(second) != null);
-    run.pass(Duration.ofSeconds(1));
-    return second;
-  }
-
-  private void assertHasOnlyTheTail(SimNode master) {
-    assertThat(master.node().storage().keptBytes()).isZero();
-    long catalogAndSpare = 2L * catalog(master).encode().length;
-    assertThat(KeptInvariants.usedBytes(master)).isLessThan(6 * SEGMENT_BYTES + catalogAndSpare);
-  }
-
-  private void write(StreamWrite write) {
-    StreamOutcome outcome =
-        run.answer(
-            then ->
-                run.active()
-                    .node()
-                    .streams()
-                    .write(write.request(null), then, Runnable::run, () -> {}, Runnable::run));
-    assertThat(outcome).isNotInstanceOf(StreamOutcome.Failed.class);
-  }
-
-  private StreamApi.Lookup lookUp(SimNode node) {
-    return run.answer(then -> node.node().streams().lookUp("old", run.active().committed(), then));
-  }
-
-  private List<String> read(SimNode node) {
-    return read(node, lookUp(node));
-  }
-
-  private static List<String> read(SimNode node, StreamApi.Lookup lookup) {
-    try {
-      var log = node.node().wholeLog().lookup(Reach.LONG_ARCHIVE);
-      return Links.page(lookup.row(), Offset.BEGINNING, 1000, Links.PAGE_BYTES, log)
-          .appends()
-          .stream()
-          .map(body -> new String(body, UTF_8))
-          .toList();
-    } catch (UnreadableStreamException e) {
-      throw new AssertionError(e);
-    }
-  }
-
-  /** Returns the sequence of the first message, without a read of a kept file. */
-  private long firstMessage(SimNode node) {
-    long sequence = 1;
-    while (!run.committedLog().at(sequence).message().startsWith("message")) {
-      sequence++;
-    }
-    assertThat(sequence).isLessThan(node.node().log().firstSequence());
-    return sequence;
-  }
-
-  private static Catalog catalog(SimNode node) {
-    return node.node().kept().published();
-  }
-
-  private static long bytesOf(Catalog catalog) {
-    return catalog.files().stream().mapToLong(Catalog.File::bytes).sum();
-  }
-
-  private static CompactionApi.Status status(SimNode node) {
-    return node.node().compaction();
   }
 }

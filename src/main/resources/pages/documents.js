@@ -36,6 +36,7 @@
  * @property {string} [heldBy]
  * @property {number} missingFiles
  * @property {number} lostFiles
+ * @property {{bytes: number, hasSource: boolean, awaitedBy?: string}} [backfill]
  * @property {number} [erasedBefore]
  * @property {string} [erasureWaitsFor]
  */

@@ -96,12 +96,14 @@ function diskState(id, answer) {
     || (answer.modeReason === 'DISK_FULL' && !low)
     || cluster.lead?.nodes?.some(({ node, state }) => node === id && state === 'CANNOT_STORE');
   const reserve = low && `It keeps ${size(low.reserveBytes)} for deletions of streams.`;
-  const { missingFiles = 0, lostFiles = 0 } = answer.compaction ?? {};
+  const { missingFiles = 0, lostFiles = 0, backfill } = answer.compaction ?? {};
   const problems = [
     hasFailed ? line('bad', 'failed') : isFull ? line('bad', 'full', reserve) : low && line('warn', 'nearly full', reserve),
     isShortOfSpace(answer) && isFilledByOthers(answer) && line('warn', `other files take ${size(answer.storage?.otherBytes ?? 0)}`),
     ...behind,
-    missingFiles > 0 && line('warn', `${count(missingFiles, 'kept file')} still to fetch`),
+    backfill && line(backfill.hasSource ? 'ok' : 'warn', `${size(backfill.bytes)} of kept files still to fetch`,
+      backfill.awaitedBy ? `They hold up ${short(backfill.awaitedBy, 200)}.` : 'The master reads them from the secondaries meanwhile.'),
+    !backfill && missingFiles > 0 && line('warn', `${count(missingFiles, 'kept file')} still to fetch`),
     lostFiles > 0 && line('warn', `${count(lostFiles, 'kept file')} given up`),
     !answer.storage && line('mute', 'sizes unknown', 'The node runs a release before 0.5.0.'),
   ].filter((one) => one instanceof HTMLElement);

@@ -111,6 +111,23 @@ class StatusTest {
   }
 
   @Test
+  void statusSaysWhatAMasterStillFetchesAndWhatWaitsForIt() {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"clusterId":"c1","node":"master-0","role":"MASTER","mode":"READ_WRITE","epoch":1,
+         "compaction":{"state":"on","boundary":9,"missingFiles":2,"lostFiles":0,
+          "backfill":{"bytes":3145728,"hasSource":true,"awaitedBy":"the removal of secondary-1"}}}\
+        """);
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString())
+        .contains(
+            "Backfill: master-0 still fetches 3.0 MiB of kept files",
+            "Warning: the removal of secondary-1 waits for them");
+  }
+
+  @Test
   void statusNamesTheArchivesGapsAndTheStreamThatHoldsRetention() {
     node.answers(
         200,

@@ -154,6 +154,7 @@ final class StatusTable {
     AtRiskCommand.printArchive(best.archive(), best.archiveGaps(), out);
     printStreams(StreamsStatus.of(best), StreamsStatus.producerBytes(best), out);
     printCompaction(CompactionStatus.of(best), out);
+    BackfillLines.print(answers, out);
     Map<String, LowDisk> lowDisks = new TreeMap<>(NodeNames.ORDER);
     answers.stream()
         .flatMap(one -> StreamsStatus.lowDisks(one).stream())

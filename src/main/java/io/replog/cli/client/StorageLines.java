@@ -110,7 +110,7 @@ final class StorageLines {
             free == null ? "free space unknown" : size(free) + " free");
   }
 
-  private static String size(long bytes) {
+  static String size(long bytes) {
     if (bytes < 1024) {
       return bytes + " B";
     }

@@ -14,6 +14,7 @@ import io.replog.storage.kept.KeptFile;
 import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
 import io.replog.storage.kept.KeptMessages;
+import io.replog.storage.kept.KeptMessages.Copies;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import java.util.Optional;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entries before the segments, for a reader that follows the log in order. Such a reader needs
  * frames: the archive's packs have those of all entries, and kept files those of messages. So a
- * read tries the kept files on this disk, the packs, and then the kept files in the archive. A
+ * read tries the kept files on the nodes, the packs, and then the kept files in the archive. A
  * <i>hole</i> is a range of stream entries that has left both the segments and the packs.
  *
  * <p>Each method learns where the packs or the segments begin before it takes the catalog, so the
@@ -58,7 +59,7 @@ public final class MessageHistory {
   public Result<LogRead.Frames> read(
       long sequence, @Nullable Hash hashBefore, boolean isCommitted, long upTo) {
     Hash unconfirmed = isCommitted ? null : hashBefore;
-    Optional<KeptFile.Run> local = fromDisk(kept -> kept.runWith(sequence));
+    Optional<KeptFile.Run> local = fromNodes(kept -> kept.runWith(sequence));
     if (local.isPresent()) {
       return after(unconfirmed, sequence, new Found<>(local.get().frames()));
     }
@@ -84,13 +85,13 @@ public final class MessageHistory {
 
   /**
    * Like {@link #read(long, Hash, boolean, long)}, for a reader that skips the entries of streams.
-   * What the kept files on this disk lack is a hole for this reader, even if the packs have it.
+   * What the kept files on the nodes lack is a hole for this reader, even if the packs have it.
    */
   public Result<LogRead.Frames> readMessages(
       long sequence, @Nullable Hash hashBefore, boolean isCommitted, long upTo) {
     long end = log.firstSequence();
     long next =
-        fromDisk(kept -> Optional.of(sequence < kept.from() ? sequence : kept.next(sequence, end)))
+        fromNodes(kept -> Optional.of(sequence < kept.from() ? sequence : kept.next(sequence, end)))
             .orElse(sequence);
     return next > sequence
         ? after(isCommitted ? null : hashBefore, sequence, new Hole<>(sequence, next))
@@ -100,7 +101,7 @@ public final class MessageHistory {
   /** Finds {@code last} if a reader gets there, and otherwise returns what stops it first. */
   public Result<Long> withoutHole(long from, long last) {
     long end = Math.min(last + 1, log.firstSequence());
-    if (fromDisk(kept -> Optional.of(kept.afterRun(from, end))).orElse(from) >= end) {
+    if (fromNodes(kept -> Optional.of(kept.afterRun(from, end))).orElse(from) >= end) {
       return new Found<>(last);
     }
     long wholeFrom = Math.min(end, beginning.wholeFrom());
@@ -117,7 +118,7 @@ public final class MessageHistory {
    */
   public Result<Hash> hashAt(long sequence, long wanted) {
     Archive archive = beginning.archive();
-    Optional<Hash> hash = fromDisk(kept -> kept.hashAt(sequence));
+    Optional<Hash> hash = fromNodes(kept -> kept.hashAt(sequence));
     long wholeFrom;
     try {
       hash = hash.or(() -> archive == null ? Optional.empty() : archive.hashAt(sequence));
@@ -167,7 +168,7 @@ public final class MessageHistory {
    * @param sequence the start in a log that has all its entries; may be negative
    */
   public long startOfLast(long sequence, boolean isSparse) {
-    if (!isSparse && fromDisk(kept -> kept.runWith(sequence)).isPresent()) {
+    if (!isSparse && fromNodes(kept -> kept.runWith(sequence)).isPresent()) {
       return sequence;
     }
     long wholeFrom = beginning.wholeFrom();
@@ -261,7 +262,7 @@ public final class MessageHistory {
   private Result<LogRead.Frames> readKept(long sequence, long wholeFrom) {
     beginning.requireCertain(sequence);
     return files
-        .messages(true, kept -> Optional.of(readKept(sequence, wholeFrom, kept)))
+        .messages(Copies.ALL, kept -> Optional.of(readKept(sequence, wholeFrom, kept)))
         .orElseGet(() -> whole.missing(sequence, wholeFrom));
   }
 
@@ -304,15 +305,15 @@ public final class MessageHistory {
   }
 
   /** Spares a request to the archive. After a failure, the caller's read of all files decides. */
-  private <T> Optional<T> fromDisk(Function<KeptMessages, Optional<T>> read) {
+  private <T> Optional<T> fromNodes(Function<KeptMessages, Optional<T>> read) {
     try {
-      return beginning.archive() == null ? Optional.empty() : files.messages(false, read);
+      return beginning.archive() == null ? Optional.empty() : files.messages(Copies.NODES, read);
     } catch (KeptFileException notHere) {
       return Optional.empty();
     }
   }
 
   private <T> T kept(Function<KeptMessages, T> read, T withoutCatalog) {
-    return files.messages(true, kept -> Optional.of(read.apply(kept))).orElse(withoutCatalog);
+    return files.messages(Copies.ALL, kept -> Optional.of(read.apply(kept))).orElse(withoutCatalog);
   }
 }

@@ -1,6 +1,7 @@
 package io.replog.storage.kept;
 
 import io.replog.core.Hash;
+import io.replog.storage.kept.KeptMessages.Copies;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Optional;
@@ -205,22 +206,22 @@ public final class KeptLog {
   }
 
   /** Runs a read of the kept messages as in {@link #retrying}; empty without a catalog. */
-  public <T> Optional<T> messages(boolean mayUseArchive, Function<KeptMessages, Optional<T>> read) {
+  public <T> Optional<T> messages(Copies copies, Function<KeptMessages, Optional<T>> read) {
     Catalog catalog = catalog();
     return catalog == null
         ? Optional.empty()
-        : retrying(catalog, now -> read.apply(new KeptMessages(this, now, mayUseArchive)));
+        : retrying(catalog, now -> read.apply(new KeptMessages(this, now, copies)));
   }
 
   /** Returns a message of the files that belong on this node's disk. */
   public Optional<KeptMessages.Message> localMessage(long sequence) {
-    return messages(false, kept -> kept.messageAt(sequence));
+    return messages(Copies.DISK, kept -> kept.messageAt(sequence));
   }
 
   /** Returns whether {@link #localMessage} may find one before a sequence. Reads no file. */
   public boolean mayHaveLocalMessagesBefore(long sequence) {
     try {
-      return messages(false, kept -> Optional.of(kept.mayHaveBefore(sequence))).orElse(false);
+      return messages(Copies.DISK, kept -> Optional.of(kept.mayHaveBefore(sequence))).orElse(false);
     } catch (KeptFileException unknownCatalog) {
       return true;
     }
@@ -229,6 +230,12 @@ public final class KeptLog {
   /** Returns a lookup for the entries of one read of a stream. */
   public KeptLookup lookup(boolean mayUseArchive) {
     return new KeptLookup(this, mayUseArchive);
+  }
+
+  /** Like {@link #read}, without the archive. */
+  <T extends @Nullable Object> T readFromNodes(Catalog.File file, Function<KeptFile, T> read) {
+    var copies = new FileCopies(this, file, secondaries, null, true);
+    return read.apply(new KeptFile(file.name(), file.bytes(), copies, cache));
   }
 
   void onLocalFailure(Catalog.File file, KeptFileException failure) {

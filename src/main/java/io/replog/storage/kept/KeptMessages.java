@@ -21,14 +21,26 @@ public final class KeptMessages {
   /** A message with the hash of the entry before it. */
   public record Message(Hash hashBefore, Entry entry) {}
 
+  /** Which copies of the files a reader may use. */
+  public enum Copies {
+    /** This node's disk, so the reader waits for no other machine. */
+    DISK,
+
+    /** On a master also the secondaries' disks. */
+    NODES,
+
+    /** Also the archive, which alone has the earliest files. */
+    ALL
+  }
+
   private final KeptLog kept;
   private final Catalog catalog;
-  private final boolean mayUseArchive;
+  private final Copies copies;
 
-  KeptMessages(KeptLog kept, Catalog catalog, boolean mayUseArchive) {
+  KeptMessages(KeptLog kept, Catalog catalog, Copies copies) {
     this.kept = kept;
     this.catalog = catalog;
-    this.mayUseArchive = mayUseArchive;
+    this.copies = copies;
   }
 
   public Catalog catalog() {
@@ -37,7 +49,8 @@ public final class KeptMessages {
 
   /** Returns the sequence before which messages are given up, or beyond this reader's reach. */
   public long from() {
-    return Math.max(catalog.messagesFrom().sequence(), mayUseArchive ? 0 : catalog.localFrom());
+    return Math.max(
+        catalog.messagesFrom().sequence(), copies == Copies.ALL ? 0 : catalog.localFrom());
   }
 
   /** Returns whether there may be a message before a sequence. Reads no file. */
@@ -131,7 +144,11 @@ public final class KeptMessages {
   }
 
   private <T extends @Nullable Object> T read(Catalog.File file, Function<KeptFile, T> read) {
-    return mayUseArchive ? kept.read(file, true, read) : kept.readLocal(file, read);
+    return switch (copies) {
+      case DISK -> kept.readLocal(file, read);
+      case NODES -> kept.readFromNodes(file, read);
+      case ALL -> kept.read(file, true, read);
+    };
   }
 
   private static long[] sequencesBefore(long end, KeptFile file) {

@@ -227,6 +227,23 @@ class ProducerSweepTest {
   }
 
   @Test
+  void theDeletionOfAForkDuringAnErasureKeepsNoKeyOfItsDeletedSource() {
+    master.compacts = true;
+    start(SECOND);
+    write("source", put(""));
+    write("source", produce(key(0), 0, 0, "x"));
+    write("fork", fork("source", null, 0));
+    write("other", fork("source", null, 0));
+    write("source", DELETE);
+    master.node.erase(false, _ -> {});
+    write("other", DELETE);
+    master.pass(Duration.ofMinutes(1));
+
+    assertThat(master.node.compaction().progress().erasure().erasedBefore()).isPositive();
+    assertThat(idsOf("source")).isEmpty();
+  }
+
+  @Test
   void theSweepWaitsForRoomAboveTheReserve() {
     start(SECOND);
     fill(ProducerSweepTest::key);

@@ -38,7 +38,6 @@ public final class AnchorMover {
   private long moreNames;
 
   private long streamsLeft;
-  private boolean isErasing;
   private boolean hasEnded;
 
   public AnchorMover(
@@ -59,14 +58,14 @@ public final class AnchorMover {
   public void moveSegmentsBefore(long sequence) {
     if (movingBefore == 0 && !applier.isEmpty() && writes.isReady()) {
       List<SealedSegment> segments = context.localLog().log().view().sealedSegmentsBefore(sequence);
-      moveBefore(segments.isEmpty() ? 0 : segments.getLast().last() + 1, false);
+      moveBefore(segments.isEmpty() ? 0 : segments.getLast().last() + 1);
     }
   }
 
   /** Begins to replace all anchors before an erasure's seal. */
   public void moveAnchorsPast(long seal) {
     if (movingBefore == 0 && writes.isReady()) {
-      moveBefore(seal, true);
+      moveBefore(seal);
     }
   }
 
@@ -80,11 +79,10 @@ public final class AnchorMover {
     return streamsLeft;
   }
 
-  private void moveBefore(long before, boolean forErasure) {
+  private void moveBefore(long before) {
     StreamHold.Need oldest = applier.hold().anchors();
     if (oldest.stream() != null && oldest.keepFrom() < before) {
       movingBefore = before;
-      isErasing = forErasure;
       findNames();
     }
   }
@@ -115,8 +113,7 @@ public final class AnchorMover {
     while (!names.isEmpty() && bytes < ROW_BYTES_PER_FRAME) {
       StreamRow row = overlay.row(names.removeFirst());
       if (row != null && row.anchor() < movingBefore) {
-        // forks need neither the producers nor the readers of a deleted source
-        bytes += frame.state(isErasing && row.gone() ? row.forReads() : row).memoryBytes();
+        bytes += frame.state(row).memoryBytes();
       }
     }
     streamsLeft = names.size() + moreNames;

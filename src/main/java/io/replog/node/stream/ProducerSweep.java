@@ -223,7 +223,7 @@ final class ProducerSweep {
       long bytes = row == null ? 0 : row.memoryBytes();
       readBytes += bytes;
       if (row != null && forgettableBytes(pass, row) > 0) {
-        StreamRow rest = frame.state(rest(pass, row));
+        StreamRow rest = frame.state(row.without(producer -> pass.forgets(row.name(), producer)));
         freedBytes += bytes - rest.memoryBytes();
         count += row.producers().size() - rest.producers().size();
       }
@@ -233,16 +233,6 @@ final class ProducerSweep {
     } else {
       append(frame, count);
     }
-  }
-
-  /**
-   * A deleted source loses all its producers and readers. Its {@code state} may follow the seal of
-   * an erasure, which would leave them.
-   */
-  private static StreamRow rest(Pass pass, StreamRow row) {
-    return row.gone()
-        ? row.forReads()
-        : row.without(producer -> pass.forgets(row.name(), producer));
   }
 
   private void append(StreamFrame frame, long producers) {

@@ -29,13 +29,16 @@ public final class StreamFrame {
     return add(new StreamEntry.Create(row), row);
   }
 
-  /**
-   * Writes a whole row. That of a deleted source loses its producers and readers: forks need
-   * neither, and an erasure would leave them if this entry follows its seal.
-   */
   public StreamRow state(StreamRow row) {
-    StreamRow written = row.gone() ? row.forReads() : row;
-    return add(new StreamEntry.State(written), written);
+    return add(new StreamEntry.State(row), row);
+  }
+
+  /**
+   * Writes the state of a row that may be deleted. That of a deleted source loses its producers and
+   * readers: forks need neither, and an erasure would leave them if this entry follows its seal.
+   */
+  public StreamRow rewrite(StreamRow row) {
+    return state(row.gone() ? row.forReads() : row);
   }
 
   /** Appends a body, which must not be empty. */

@@ -127,7 +127,7 @@ public record StreamRules(
         && (next.isUnused() || (isDiskTight && next.forks() > 0))) {
       frame.recount(next);
     } else if (next != null) {
-      frame.state(next);
+      frame.rewrite(next);
     }
     return new Write(frame, new StreamOutcome.Deleted(), 0);
   }
@@ -138,7 +138,7 @@ public record StreamRules(
       return delete(source).frame();
     }
     StreamFrame frame = new StreamFrame(nextSequence);
-    frame.state(source);
+    frame.rewrite(source);
     return frame;
   }
 

@@ -113,7 +113,7 @@ public final class AnchorMover {
     while (!names.isEmpty() && bytes < ROW_BYTES_PER_FRAME) {
       StreamRow row = overlay.row(names.removeFirst());
       if (row != null && row.anchor() < movingBefore) {
-        bytes += frame.state(row).memoryBytes();
+        bytes += frame.rewrite(row).memoryBytes();
       }
     }
     streamsLeft = names.size() + moreNames;

@@ -223,7 +223,7 @@ final class ProducerSweep {
       long bytes = row == null ? 0 : row.memoryBytes();
       readBytes += bytes;
       if (row != null && forgettableBytes(pass, row) > 0) {
-        StreamRow rest = frame.state(row.without(producer -> pass.forgets(row.name(), producer)));
+        StreamRow rest = frame.rewrite(row.without(producer -> pass.forgets(row.name(), producer)));
         freedBytes += bytes - rest.memoryBytes();
         count += row.producers().size() - rest.producers().size();
       }

@@ -1,5 +1,6 @@
 """A client's few ids serve all streams, and each append is still stored once and in order."""
 
+import copy
 import queue
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -8,6 +9,7 @@ from unittest import mock
 from support import WAIT, Exchange, Test, ask_node, background, first_then_node
 
 import replog
+from replog._producers import Producers
 
 MARKED = r"\Areplog:[0-9a-f]{32}\Z"
 
@@ -68,6 +70,22 @@ class Blocking(Test):
         client.append(self.name, "next")
         self.assertEqual((relay.requests[0].forward().status, self.values()), (403, ["next"]))
 
+    def test_copies_from_one_snapshot_lose_no_append_in_a_stream_that_is_new_to_both(self):
+        relay, original = self.relay(Exchange.forward), Producers()
+        with original.lend("before the snapshot", 0):
+            pass
+        snapshot = {name: part for name, part in vars(original).items() if name != "_lock"}
+        first, second = self.client(relay.url), self.client(relay.url)
+        for client in first, second:
+            producers = (client.target if self.is_async else client)._cluster.transport.producers
+            vars(producers).update(copy.deepcopy(snapshot))
+        self.fill(self.name)
+        first.append(self.name, 1)
+        second.append(self.name, 2)
+        self.assertEqual(self.raised(replog.ReplogError, first.append, self.name, "fenced").status, 403)
+        first.append(self.name, 3)
+        self.assertEqual((self.values(), len(set(ids_of(relay)))), ([1, 2, 3], 1))
+
     def test_a_forgotten_producer_goes_on_with_its_id(self):
         relay = self.relay(Exchange.forward)
         client = self.client(relay.url)
@@ -101,6 +119,16 @@ class Blocking(Test):
 
 class Asyncio(Blocking):
     is_async = True
+
+
+class Epochs(Test):
+    def test_epochs_rise_and_stay_in_range_whatever_the_clock_does(self):
+        producers, epochs = Producers(), []
+        for number, now in enumerate([100, 100, 102.5, 0, 103, 1e13, 1e13, 104]):
+            with mock.patch("time.time", return_value=now), producers.lend(str(number), 0) as producer:
+                epochs.append(str(producer.epoch))
+        expected = [0, 1, 2_500_000, 2_500_001, 3_000_000, 2**52, 2**52 + 1, 2**52 + 2]
+        self.assertEqual(epochs, [str(epoch) for epoch in expected])
 
 
 class Threads(Test):

@@ -12,11 +12,16 @@ const MAX_STREAMS = 1000;
 /** The mark in an id lets the master forget the producer after ten idle minutes. */
 const MARK = "replog:";
 const SURELY_REMEMBERED_MS = 300_000;
+/** Half of what a node accepts, so that counting can go on after a clock far ahead. */
+const MAX_CLOCK_EPOCH = 2 ** 52;
 
 /**
  * A client is the same producer in all streams, because a stream keeps each id in memory. It serves one call on a stream at a time.
  * After a failure, and in a stream that it does not remember, it begins an epoch above all its earlier ones. So no number ever has
  * two bodies, and the stream refuses a failed append that arrives after the next one.
+ *
+ * Epochs follow the wall clock, because the copies of a process that start from a snapshot after its first append share its id. With
+ * equal epochs, a stream would drop one copy's append as a repetition of another's.
  */
 export class Producer {
   readonly #isMarked: boolean;
@@ -24,7 +29,9 @@ export class Producer {
   readonly #stored = new Map<string, Numbers & { time: number }>();
   /** The first append draws it, so that the processes which start from one snapshot have different ids. */
   #id: string | undefined;
-  #epochs = 0;
+  /** The latest epoch, and the wall clock's time of epoch 0. */
+  #epoch = 0;
+  #origin = 0;
 
   constructor(patienceMs: number) {
     this.#isMarked = patienceMs <= SURELY_REMEMBERED_MS;
@@ -40,8 +47,15 @@ export class Producer {
   }
 
   beginEpoch(): Numbers {
-    this.#id ??= (this.#isMarked ? MARK : "") + randomId();
-    return { id: this.#id, epoch: this.#epochs++, number: 0 };
+    if (this.#id === undefined) {
+      this.#id = (this.#isMarked ? MARK : "") + randomId();
+      this.#origin = Date.now();
+    } else {
+      const [random = 0] = crypto.getRandomValues(new Uint32Array(1)); // the clock has only milliseconds
+      const microseconds = Math.floor(Date.now() - this.#origin) * 1000 + (random % 1000);
+      this.#epoch = Math.max(this.#epoch + 1, Math.min(microseconds, MAX_CLOCK_EPOCH));
+    }
+    return { id: this.#id, epoch: this.#epoch, number: 0 };
   }
 
   noteStored(name: string, numbers: Numbers): void {

@@ -7,7 +7,6 @@ from collections import OrderedDict
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from itertools import count
 from urllib.parse import quote
 
 from ._errors import OutcomeUnknownError, ReplogError, named
@@ -16,6 +15,7 @@ Key = str | int | uuid.UUID
 
 _MAX_IDLE = 1000
 _MAX_ID_BYTES = 200
+_MAX_CLOCK_EPOCH = 2**52  # half of what a node accepts, so that counting can go on after a clock far ahead
 
 # The mark in an id lets the master forget the producer after ten idle minutes.
 _MARK = "replog:"
@@ -39,12 +39,16 @@ class Producers:
     An id serves one call on a stream at a time. After a failure, and in a stream that the client does not remember, it
     begins an epoch above all its earlier ones. So no number ever has two bodies, and the stream refuses a failed append
     that arrives after the id's next one.
+
+    Epochs follow the wall clock, because the copies of a process that start from one snapshot share its ids. With equal
+    epochs, a stream would drop one copy's append as a repetition of another's.
     """
 
     def __init__(self) -> None:
         self._lock = threading.RLock()
         self._ids: list[str] = []
-        self._epochs = count()
+        self._epoch = -1  # the latest
+        self._origin = 0.0  # the wall clock's time of epoch 0
         # the keys are a stream's name and an id
         self._busy: set[tuple[str, str]] = set()
         self._idle: OrderedDict[tuple[str, str], Producer] = OrderedDict()
@@ -73,7 +77,12 @@ class Producers:
 
     def begin_epoch(self, producer: Producer) -> None:
         with self._lock:
-            producer.epoch, producer.number = next(self._epochs), 0
+            if self._epoch < 0:
+                self._epoch, self._origin = 0, time.time()
+            else:
+                microseconds = round((time.time() - self._origin) * 1_000_000)
+                self._epoch = max(self._epoch + 1, min(microseconds, _MAX_CLOCK_EPOCH))
+            producer.epoch, producer.number = self._epoch, 0
 
     def _free_id(self, name: str) -> str | None:
         """Prefers an id whose last outcome is unknown, above all to this thread, and then the oldest id."""

@@ -44,6 +44,35 @@ test("a failed append does not arrive after the next one", async (t) => {
   assert.deepEqual([(await requests[0].forward()).status, await valuesOf(name)], [403, ["next"]]);
 });
 
+test("copies from one snapshot lose no append in a stream that is new to both", async (t) => {
+  let now = Date.now();
+  t.mock.method(Date, "now", () => now);
+  const [name, { url, requests }] = [await streamOf(), await relay(t, answerElsewhere)];
+  // With the same time and random numbers, the first append leaves both clients in the same state.
+  const random = t.mock.method(crypto, "getRandomValues", (array) => array.fill(7));
+  const [first, second] = [connect({ urls: url }), connect({ urls: url })];
+  for (const client of [first, second]) await client.append("elsewhere/before", 1);
+  now += 1;
+  await first.append(name, 1);
+  random.mock.mockImplementation((array) => array.fill(8)); // in the same millisecond
+  await second.append(name, 2);
+  await assert.rejects(first.append(name, "fenced"), { name: "ReplogError", status: 403 });
+  now += 1;
+  await first.append(name, 3);
+  assert.deepEqual([await valuesOf(name), idsOf(requests).length], [[1, 2, 3], 1]);
+});
+
+test("epochs rise and stay in range whatever the clock does", async (t) => {
+  let now = 0;
+  t.mock.method(Date, "now", () => now);
+  t.mock.method(crypto, "getRandomValues", (array) => array.fill(123_007));
+  const { url, requests } = await relay(t, answerElsewhere);
+  const client = connect({ urls: url });
+  for (now of [100, 102, 102, 0, 103, 8e15, 8e15, 104]) await client.append(`elsewhere/${requests.length}`, 1);
+  const epochs = requests.map(({ headers }) => headers["producer-epoch"]);
+  assert.deepEqual(epochs, [0, 2007, 2008, 2009, 3007, 2 ** 52, 2 ** 52 + 1, 2 ** 52 + 2].map(String));
+});
+
 test("a forgotten producer goes on with its id", async (t) => {
   const [name, { url, requests }] = [await streamOf(), await relay(t)];
   const client = connect({ urls: url });

@@ -623,8 +623,10 @@ class ClientPackagesIT {
             Client impatient = driver.connect(Map.of("urls", url, "patienceMs", 0));
             impatient.call("append", "a", "first").error("OutcomeUnknownError");
             impatient.call("append", "a", "second").error("OutcomeUnknownError");
-            String first = producers.getFirst();
-            assertThat(producers).containsExactly(first, first.replace(" 0", " 1"));
+            assertThat(producers).hasSize(2);
+            String id = producers.getFirst().split(" ")[0];
+            assertThat(producers.getFirst()).isEqualTo(id + " 0");
+            assertThat(producers.getLast()).matches(id + " [1-9]\\d*");
 
             Json refusal = client.call("follow", numbers(101)).error("ReplogError");
             assertThat(refusal.number("problem", "status")).isEqualTo(403);

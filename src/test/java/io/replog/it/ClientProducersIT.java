@@ -103,8 +103,8 @@ class ClientProducersIT {
       appendInTurn(clients, 500 + AT_ONCE, 1500, "second");
 
       NodeApi next = cluster.awaitActive().api();
-      // an epoch above 127 takes a second byte, and a new producer would take 40
-      assertThat(tableBytes(next) - before).isLessThan(1500);
+      // longer epochs grow a row by at most one step of 8 bytes, and a new producer would take 40
+      assertThat(tableBytes(next) - before).isLessThanOrEqualTo(1500 * 8);
       assertThat(producerIds(next)).hasSize(clients.size()).allMatch(id -> id.matches(MARKED));
       inParallel(
           STREAMS,

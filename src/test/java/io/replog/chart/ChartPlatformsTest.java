@@ -108,7 +108,9 @@ class ChartPlatformsTest {
             pod -> {
               assertThat(pod.parts("containers").getFirst().part("resources.limits").fields())
                   .containsOnlyKeys("memory");
-              assertThat(pod.toString()).doesNotContain("ephemeral");
+              // a master only reads the limit that a LimitRange may give it
+              String downwardApi = "resourceFieldRef={resource=limits.ephemeral-storage,";
+              assertThat(pod.toString().replace(downwardApi, "")).doesNotContain("ephemeral");
             });
   }
 

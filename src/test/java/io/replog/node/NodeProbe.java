@@ -1,5 +1,6 @@
 package io.replog.node;
 
+import io.replog.core.Hash;
 import io.replog.core.Membership;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.api.Node;
@@ -83,6 +84,11 @@ public final class NodeProbe {
   public static Long reportedCatalogEntry(Node master, String secondary, UUID store) {
     KeptStatus status = contextOf(master).kept().statusOf(secondary, store);
     return status == null ? null : status.sequence();
+  }
+
+  /** Returns the name of the newest committed catalog that a master knows. */
+  public static Hash appliedCatalog(Node master) {
+    return contextOf(master).history().catalogEntries().applied().catalog();
   }
 
   /** Returns whether a master's kept files and erasures let it be ready. */

@@ -349,7 +349,7 @@ final class KeptInvariants {
       return;
     }
     Hash name = HashChain.ofContent(served.encode());
-    if (!missingAt(standby, name, served).isEmpty()) {
+    if (!missingAt(standby, name, served).isEmpty() && !hasAppliedCatalog(standby)) {
       FileMajorities.require(
           standby,
           seen.keySet(),
@@ -359,6 +359,14 @@ final class KeptInvariants {
           "becomes ready");
       countIfWithoutFiles(standby, "ready");
     }
+  }
+
+  /** A rewrite may have replaced the last missing files. Readers get its catalog a turn later. */
+  private boolean hasAppliedCatalog(SimNode standby) {
+    Hash name = NodeProbe.appliedCatalog(standby.node());
+    String path = KeptDirectory.path(name);
+    return standby.disk().exists(path)
+        && missingAt(standby, name, Catalog.decode(name, standby.disk().content(path))).isEmpty();
   }
 
   private void checkRemoval(SimNode master, Configuration was, Configuration is, long nowNanos) {

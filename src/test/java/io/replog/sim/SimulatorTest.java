@@ -150,6 +150,8 @@ class SimulatorTest {
     "everything,31",
     "outages,1025",
     "everything+streams,1111",
+    "repairs+compaction,45",
+    "repairs+compaction,56",
   })
   void keepsEveryPropertyUnderFormerlyFailingSeeds(String profile, long seed) {
     runWithoutViolation(seed, Profile.named(profile));

@@ -624,7 +624,7 @@ class ClientPackagesIT {
             impatient.call("append", "a", "first").error("OutcomeUnknownError");
             impatient.call("append", "a", "second").error("OutcomeUnknownError");
             assertThat(producers).hasSize(2);
-            String id = producers.getFirst().split(" ")[0];
+            String id = producers.getFirst().split(" ", -1)[0];
             assertThat(producers.getFirst()).isEqualTo(id + " 0");
             assertThat(producers.getLast()).matches(id + " [1-9]\\d*");
 

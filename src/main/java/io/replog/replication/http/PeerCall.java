@@ -87,6 +87,7 @@ public final class PeerCall {
    *
    * @param onGrowth gets the length so far; may throw to fail the result
    */
+  @SuppressWarnings("NullAway") // only an empty Mono gives null, and this one has a value
   public CompletableFuture<byte[]> collect(long maxBytes, IntConsumer onGrowth) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     return body()

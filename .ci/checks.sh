@@ -26,7 +26,7 @@ check_lint() {
 
 lint_sources() {
   local code=0
-  step '  parts of k8s/e2e' has_all_e2e_parts || code=1
+  step '  parts of e2e/run' has_all_e2e_parts || code=1
   step '  scripts' .ci/lint || code=1
   step '  format and libraries' maven -Plint validate || code=1
   step '  Error Prone, main' error_prone main || code=1
@@ -34,7 +34,7 @@ lint_sources() {
 }
 
 has_all_e2e_parts() {
-  diff -u --label .ci/parts.ini <(.ci/parts plan | sed -n 's/^k8s-\([^ ]*\).*/\1/p' | sort) --label k8s/e2e <(k8s/e2e --parts | sort)
+  diff -u --label .ci/parts.ini <(.ci/parts plan | sed -n 's/^k8s-\([^ ]*\).*/\1/p' | sort) --label e2e/run <(e2e/run --parts | sort)
 }
 
 error_prone() { maven -Pslow "compiler:testCompile@error-prone-$1"; }
@@ -161,7 +161,7 @@ e2e() ( # PART
     eval "$variables"
     export E2E_S3_ENDPOINT=$TEST_S3_ENDPOINT
   fi
-  timeout --foreground 3000 k8s/e2e "${options[@]}" | tee "target/$1.log" || result=1
+  timeout --foreground 3000 e2e/run "${options[@]}" | tee "target/$1.log" || result=1
   sed -nE 's/^(not run: .*|[0-9]+ of [0-9]+ steps .*)/ci: \1/p' "target/$1.log" >>"$ledger"
   return $result
 )

@@ -54,7 +54,7 @@ class DocsTest {
   void everyMentionOfAPageHasATarget() throws IOException {
     List<String> broken = new ArrayList<>();
     List<Path> files = TidyTest.files(file -> !file.startsWith("src/test/resources/released"));
-    assertThat(files).contains(Path.of("k8s/e2e"), Path.of("helm/replog/templates/NOTES.txt"));
+    assertThat(files).contains(Path.of("e2e/run"), Path.of("helm/replog/templates/NOTES.txt"));
     for (Path file : files) {
       mentions(Files.readAllBytes(file)).stream()
           .filter(target -> !hasTarget(README, target))
@@ -165,13 +165,13 @@ class DocsTest {
   void noExampleIsAValidToken() throws IOException {
     List<String> valid = new ArrayList<>();
     List<Path> files = new ArrayList<>(documents());
-    for (String root : List.of("helm", "k8s", "compose", "compose.yaml")) {
+    for (String root : List.of("helm", "k8s", "e2e", "compose", "compose.yaml")) {
       try (Stream<Path> below = Files.walk(Path.of(root))) {
         below.filter(Files::isRegularFile).forEach(files::add);
       }
     }
     for (Path file : files) {
-      new String(Files.readAllBytes(file), UTF_8) // k8s/e2e leaves compiled Python files
+      new String(Files.readAllBytes(file), UTF_8) // e2e/run leaves compiled Python files
           .lines()
           .filter(DocsTest::isToken)
           .forEach(line -> valid.add(file + ": " + line.strip()));
@@ -205,7 +205,8 @@ class DocsTest {
 
   private static List<Path> documents() throws IOException {
     try (Stream<Path> docs = Files.walk(Path.of("docs"))) {
-      return Stream.concat(Stream.of(README, Path.of("CONTRIBUTING.md")), docs)
+      return Stream.concat(
+              Stream.of(README, Path.of("CONTRIBUTING.md"), Path.of("k8s/README.md")), docs)
           .filter(file -> file.toString().endsWith(".md"))
           .toList();
     }

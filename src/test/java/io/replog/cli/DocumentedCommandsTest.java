@@ -66,7 +66,7 @@ class DocumentedCommandsTest {
     String page = Files.readString(FIRST_HOUR);
     assertThat(block(readme, "kubernetes"))
         .isEqualTo(
-            Stream.of("image", "kind", "install", "forward", "append")
+            Stream.of("image", "kind", "install", "forward", "append", "delay", "scale")
                 .map(name -> block(page, name))
                 .collect(joining()));
     assertThat(readme).contains("minikube", "Skaffold", "](docs/start/kubernetes.md)");
@@ -74,7 +74,7 @@ class DocumentedCommandsTest {
 
   @Test
   void theStepOnKubernetesNamesEveryBlockOfTheFirstHourWithHelmKubectlOrCurl() throws IOException {
-    String step = Files.readString(Path.of("k8s/steps/first_hour.py"));
+    String step = Files.readString(Path.of("e2e/steps/first_hour.py"));
     assertThat(BLOCK.matcher(Files.readString(FIRST_HOUR)).results().map(MatchResult::group))
         .filteredOn(block -> block.matches("(?s).*\\b(helm|kubectl|curl) .*"))
         .map(block -> block.substring(0, block.indexOf('\n')).replace("```sh ", ""))

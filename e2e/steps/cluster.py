@@ -23,7 +23,7 @@ RELEASE = "replog"
 MASTER, SECONDARIES = "deployment/replog-master", "statefulset/replog-secondary"
 LOAD_POD = "e2e-load"
 OURS = "replog.io/e2e"  # the label of a namespace that may be deleted
-LOAD = (ROOT / "k8s" / "load.bash").read_text()
+LOAD = (ROOT / "e2e" / "load.bash").read_text()
 T = TypeVar("T")
 Json = Any
 

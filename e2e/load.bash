@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The clients of k8s/e2e. They run in a pod of the replog image, and need no JVM, whose start would count as a pause.
+# The clients of e2e/run. They run in a pod of the replog image, and need no JVM, whose start would count as a pause.
 # With TOKEN in the environment they use TLS, and trust any certificate.
 #
 #   load.bash appends ADDRESS READ_ADDRESS   appends without end, over a kept connection and over a new one for each request

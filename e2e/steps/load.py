@@ -1,4 +1,4 @@
-"""The clients that append during the steps. Their program is k8s/load.bash."""
+"""The clients that append during the steps. Their program is e2e/load.bash."""
 
 from __future__ import annotations
 

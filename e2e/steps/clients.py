@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 
 from .cluster import RELEASE, ROOT, Broken, Cluster, Skipped, safe_node, until
 
-PROGRAMS = ROOT / "k8s" / "clients"
+PROGRAMS = ROOT / "e2e" / "clients"
 PACKAGES = ROOT / "target" / "outside-clients"
 JAR = ROOT / "target" / "replog.jar"
 
@@ -28,7 +28,7 @@ def node_port(cluster: Cluster) -> str:
 
 @contextlib.contextmanager
 def libraries(address: str) -> Iterator[Callable[[], int]]:
-    """Runs the programs of k8s/clients. The function checks that all go on, and returns the number of their appends."""
+    """Runs the programs of e2e/clients. The function checks that all go on, and returns the number of their appends."""
     if not (PACKAGES.exists() and JAR.exists()):
         raise Skipped("needs target/replog.jar, and the packages that src/build/outside-clients installs")
     java = os.path.join(os.environ["JAVA25_HOME"], "bin", "java") if "JAVA25_HOME" in os.environ else "java"

@@ -130,7 +130,7 @@ def api_down(cluster: Cluster, load: Load) -> str:
 
 
 def chaos(cluster: Cluster, load: Load) -> None:
-    """k8s/chaos for a minute under load: pods and claims are lost by chance"""
+    """k8s/chaos for a minute under load: pods and claims are lost at random"""
     load.ensure()
     print(run(str(CHART.parent.parent / "k8s" / "chaos"), cluster.namespace, "1", seconds=400).rstrip())
     load.more()

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Optional
 
-from . import basic, disks, first_hour, machines, operator, platforms, pods, production, recovery, scaling
+from . import basic, commands, disks, first_hour, machines, platforms, pods, production, recovery, scaling
 from .cluster import Cluster
 from .load import Load
 
@@ -45,11 +45,11 @@ STEPS: dict[Step, list[Step]] = {
     production.pause: [production.production],
     production.rollout: [production.production],
     disks.restore: [production.production, production.active_pod],  # an archive, and a takeover
-    operator.helm4: [],
+    commands.helm4: [],
     recovery.recover_secondary: [],
     recovery.copied: [],
-    operator.operator: [],
-    operator.operator_production: [],
+    commands.commands: [],
+    commands.commands_production: [],
     first_hour.first_hour: [],
     platforms.same_objects: [],
     platforms.wrong_claims: [],
@@ -73,8 +73,8 @@ PARTS: dict[str, list[Step]] = {
     "machines": [machines.rescue, machines.drain, machines.cut_link, machines.lost_node, machines.no_leader],
     "disks": [disks.compaction, disks.stalled_disk, disks.restore],
     "recovery": [recovery.recover_secondary, recovery.copied],
-    "operator": [operator.helm4, operator.operator],
-    "operator-production": [operator.operator_production],
+    "commands": [commands.helm4, commands.commands],
+    "commands-production": [commands.commands_production],
     "platforms": [first_hour.first_hour, platforms.same_objects, platforms.wrong_claims, platforms.quota, platforms.subchart, platforms.applied],
     "scaling": [scaling.full_machines, scaling.autoscalers, scaling.appends_alone, scaling.readers, scaling.fewer_machines, scaling.stopped],
 }

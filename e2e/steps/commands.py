@@ -1,4 +1,4 @@
-"""The parts `operator` and `operator-production`: routine commands of kubectl and Helm."""
+"""The parts `commands` and `commands-production`: routine commands of kubectl and Helm."""
 
 from .cluster import MASTER, PRODUCTION, ROOT, SECONDARIES, Cluster, Failed, run
 from .load import Load
@@ -25,14 +25,14 @@ def helm4(cluster: Cluster, load: Load) -> str:
     return f"{load.check()} answered appends"
 
 
-def operator(cluster: Cluster, load: Load) -> str:
-    """k8s/operator gives 20 commands under load, with the default values"""
+def commands(cluster: Cluster, load: Load) -> str:
+    """e2e/random-commands gives 20 commands under load, with the default values"""
     new_release(cluster, load)
     return operate(cluster, load, 1, 2)
 
 
-def operator_production(cluster: Cluster, load: Load) -> str:
-    """k8s/operator gives 20 commands under load, with the production values"""
+def commands_production(cluster: Cluster, load: Load) -> str:
+    """e2e/random-commands gives 20 commands under load, with the production values"""
     other_machines(cluster)
     new_release(cluster, load, "--values", PRODUCTION)
     return operate(cluster, load, 2, 3)
@@ -41,7 +41,7 @@ def operator_production(cluster: Cluster, load: Load) -> str:
 def operate(cluster: Cluster, load: Load, masters: int, secondaries: int) -> str:
     cluster.await_settled(masters, secondaries)
     load.add_streams()
-    print(run(str(ROOT / "k8s" / "operator"), cluster.namespace, "20", str(cluster.options.seed), seconds=2400).rstrip())
+    print(run(str(ROOT / "e2e" / "random-commands"), cluster.namespace, "20", str(cluster.options.seed), seconds=2400).rstrip())
     cluster.await_settled(masters, secondaries)
     load.more()
     return f"seed {cluster.options.seed}; {load.check()} answered appends"

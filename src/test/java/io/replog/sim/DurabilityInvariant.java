@@ -20,6 +20,9 @@ final class DurabilityInvariant {
   private final Map<String, List<DurableEntry>> entries = new HashMap<>();
   private final Map<String, Long> logEpochs = new HashMap<>();
 
+  /** The newest epoch in which each master's store has reconciled a secondary. */
+  private final Map<UUID, Long> reconciledEpochs = new HashMap<>();
+
   /** Records an entry that the master acknowledged as durable. */
   void answered(SimNode master, Entry entry) {
     long epoch = master.state().logEpoch();
@@ -27,7 +30,7 @@ final class DurabilityInvariant {
         logEpochs.entrySet().stream()
             .anyMatch(
                 logEpoch -> !logEpoch.getKey().equals(master.id()) && logEpoch.getValue() > epoch);
-    if (another) {
+    if (another || isOutranked(master.state().store(), epoch)) {
       return;
     }
     entries
@@ -37,7 +40,8 @@ final class DurabilityInvariant {
 
   /**
    * Updates the log epochs after a turn. A new log epoch of one master permits the other masters to
-   * lose their entries.
+   * lose their entries. So does a secondary that a candidate has reconciled, even if that candidate
+   * never leads: the others must assume that it has.
    */
   void update(SimNode node) {
     if (node.master()) {
@@ -50,7 +54,18 @@ final class DurabilityInvariant {
               }
             });
       }
+    } else if (node.state().logEpochStore() instanceof UUID master
+        && node.state().logEpoch() > reconciledEpochs.getOrDefault(master, 0L)) {
+      reconciledEpochs.put(master, node.state().logEpoch());
+      for (List<DurableEntry> list : entries.values()) {
+        list.removeIf(durable -> isOutranked(durable.store(), durable.epoch()));
+      }
     }
+  }
+
+  private boolean isOutranked(UUID store, long epoch) {
+    return reconciledEpochs.entrySet().stream()
+        .anyMatch(other -> !other.getKey().equals(store) && other.getValue() > epoch);
   }
 
   /** Checks a node's log after a restart or a truncation. */

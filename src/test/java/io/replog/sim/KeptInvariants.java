@@ -2,12 +2,14 @@ package io.replog.sim;
 
 import io.replog.core.Configuration;
 import io.replog.core.DamagedFrameException;
+import io.replog.core.Configuration;
 import io.replog.core.Entry;
 import io.replog.core.FrameChecker;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
 import io.replog.core.Membership;
+import io.replog.core.Seat;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.NodeProbe;
 import io.replog.storage.SimDisk;
@@ -70,6 +72,12 @@ final class KeptInvariants {
 
   /** The stream of each append and part. */
   private final Map<Long, String> streamAt = new HashMap<>();
+
+  /**
+   * The stores of a proposal that a new master has revived, until they have all files. The masters
+   * in between did not know that proposal, so their keeps did not wait for these stores.
+   */
+  private final Set<UUID> revived = new HashSet<>();
 
   private final Set<String> forks = new HashSet<>();
   private final boolean leavesBehind;
@@ -214,6 +222,12 @@ final class KeptInvariants {
       checkChange(node, before, now, nowNanos);
     }
     if (now.epoch() >= Math.max(1, newestEpoch)) {
+      if (now.epoch() > newestEpoch && now.membership().proposed() instanceof Configuration open) {
+        open.seats().stream()
+            .map(Seat::store)
+            .filter(store -> store != null && !QuorumOracle.seated(seats, store))
+            .forEach(revived::add);
+      }
       newestEpoch = now.epoch();
       seats = now.membership();
       leader = node;
@@ -222,9 +236,11 @@ final class KeptInvariants {
     }
     seen.forEach(
         (other, state) -> {
-          if (other.disk() == state.disk()
+          if (missing.get(other).isEmpty()) {
+            revived.remove(state.store());
+          } else if (other.disk() == state.disk()
               && !leavesBehind
-              && !missing.get(other).isEmpty()
+              && !revived.contains(state.store())
               && QuorumOracle.seated(seats, state.store())) {
             requireFiles(other, "has a seat");
           }

@@ -152,6 +152,8 @@ class SimulatorTest {
     "everything+streams,1111",
     "repairs+compaction,45",
     "repairs+compaction,56",
+    "churn+compaction,142",
+    "triggered+compaction,60",
   })
   void keepsEveryPropertyUnderFormerlyFailingSeeds(String profile, long seed) {
     runWithoutViolation(seed, Profile.named(profile));

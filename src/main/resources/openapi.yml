@@ -8,7 +8,7 @@ info:
   version: "1"
   description: >-
     An ordered, replicated, durable, append-only log, where every append says how many copies it
-    wants before it is answered. Times are milliseconds. Unknown members and parameters are refused
+    wants before it is answered. Times are milliseconds. Unknown fields and parameters are refused
     by name. Anything whose first line has more than 4096 bytes is answered 414, with more than 8192
     bytes of headers 431. A request for a host name that the node does not have is answered 421
     unknown-host; a request other than GET and HEAD from a web page of another site 403 cross-site.
@@ -124,8 +124,8 @@ paths:
           in: header
           description: >-
             return=representation adds the whole list, as the setting replog.messages.show selects it. With
-            return=minimal a 201 has only the sequence members of its schema,
-            so a generated client that checks required members must not send it
+            return=minimal a 201 has only the sequence fields of its schema,
+            so a generated client that checks required fields must not send it
           schema: {type: string}
       x-parameters: &bodyParameter
         - name: body
@@ -897,7 +897,7 @@ paths:
               required: [action]
               properties:
                 action: {type: string, enum: [renew, release, fail, retry, skip]}
-                lease: {type: string, description: "For renew, release and fail: the member lease of the claimed page"}
+                lease: {type: string, description: "For renew, release and fail: the field lease of the claimed page"}
                 error: {type: string, description: "For fail: the cause. The pool's view shows its first KiB"}
                 pauseMs: {type: integer, minimum: 0, maximum: 3600000, description: "For fail. By default the pause doubles from 1 s to 5 min"}
                 from: {type: string, description: "For retry and skip: the reader's position"}
@@ -908,7 +908,7 @@ paths:
               skip: {value: {action: skip, from: "-1"}}
       responses:
         "200": &skippedPage
-          description: The skipped page. Its member next is the new position. If the append was gone, its own status is 410
+          description: The skipped page. Its field next is the new position. If the append was gone, its own status is 410
           content:
             application/json:
               schema: {$ref: "#/components/schemas/StreamPage"}
@@ -2302,7 +2302,7 @@ components:
               usedPercent: {type: integer, format: int64}
         expiringCertificate:
           type: object
-          description: This node's certificate or its authority. Present only while less than a tenth of its validity is left
+          description: This node's certificate or that of its certificate authority. Present only while less than a tenth of its validity is left
           required: [subject, notAfter]
           properties:
             subject: {type: string, example: CN=secondary-0}
@@ -2338,7 +2338,7 @@ components:
                   bytesToCopy: {type: integer, format: int64, description: What it has to copy at most}
         compaction:
           type: object
-          description: Absent if compaction has never been on. Only the active master reports the members that are not required
+          description: Absent if compaction has never been on. Only the active master reports the fields that are not required
           required: [boundary, missingFiles, lostFiles]
           properties:
             state: {type: string, enum: [starting, "on", paused]}
@@ -2530,7 +2530,7 @@ components:
       additionalProperties: false
     Problem:
       type: object
-      description: The facts are further members
+      description: The facts are further fields
       required: [type, title, status, detail]
       properties:
         type:

@@ -30,6 +30,12 @@ class DocsTest {
       Pattern.compile("`([A-Z]\\w*)#(\\w+)`|`([A-Z]\\w*(?:Test|IT))`");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.+)$");
   private static final Pattern MENTION = Pattern.compile("\\bdocs/[\\w/-]+\\.md(#[\\w-]+)?");
+  private static final Pattern ANCHOR =
+      Pattern.compile("((?:docs/)?(?:\\w+/)?[\\w-]+\\.md)#([\\w-]+)");
+  private static final List<Pattern> TITLES =
+      List.of(
+          Pattern.compile("\"(?<title>[A-Z][^\"\n]*)\" in docs/(?<page>[\\w/-]+\\.md)"),
+          Pattern.compile("docs/(?<page>[\\w/-]+\\.md), \"(?<title>[^\"\n]+)\""));
   private static final Path README = Path.of("README.md");
 
   @Test
@@ -67,16 +73,72 @@ class DocsTest {
   @Test
   @Tag("slow")
   void everyRunbookOfAReleasedAlertHasATarget() throws IOException, InterruptedException {
-    for (String release : Files.readAllLines(Path.of("src/build/releases"))) {
-      String commit = release.substring(release.indexOf(' ') + 1);
-      Process git =
-          new ProcessBuilder("git", "grep", "-h", "runbook:", commit, "--", "helm", "docs")
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      List<String> runbooks = mentions(git.getInputStream().readAllBytes());
-      assumeTrue(git.waitFor() <= 1, "this checkout lacks the commit of " + release); // 1: no match
+    for (String release : releases()) {
+      List<String> runbooks = mentions(grep(release, "runbook:", "helm", "docs"));
       assertThat(runbooks).as(release).isNotEmpty().allMatch(target -> hasTarget(README, target));
     }
+  }
+
+  /** A message may give only the end of a page's path, as the problems of {@code status} do. */
+  @Test
+  @Tag("slow")
+  void everyAnchorInAReleasedMessageHasATarget() throws IOException, InterruptedException {
+    List<Path> documents = documents();
+    for (String release : releases()) {
+      assertThat(ANCHOR.matcher(linesThatNameAPage(release)).results())
+          .isNotEmpty()
+          .allSatisfy(
+              link ->
+                  assertThat(documents)
+                      .as("%s names %s", release, link.group())
+                      .filteredOn(page -> page.endsWith(link.group(1)))
+                      .anyMatch(page -> anchors(page).contains(link.group(2))));
+    }
+  }
+
+  /** The page must have the title as a heading or a link, or be in the list of moved pages. */
+  @Test
+  @Tag("slow")
+  void everyTitleInAReleasedMessageCanBeFound() throws IOException, InterruptedException {
+    String movedPages = Files.readString(Path.of("docs/operate/old-versions.md"), UTF_8);
+    for (String release : releases()) {
+      String lines = linesThatNameAPage(release);
+      assertThat(TITLES.stream().flatMap(pattern -> pattern.matcher(lines).results()))
+          .isNotEmpty()
+          .allSatisfy(
+              mention -> {
+                Path page = Path.of("docs", mention.group("page"));
+                String title = mention.group("title");
+                if (Files.exists(page)) {
+                  assertThat(prose(page)).containsAnyOf("# " + title + "\n", "[" + title + "](");
+                } else {
+                  assertThat(movedPages).contains("`" + mention.group("page") + "`");
+                }
+              });
+    }
+  }
+
+  private static List<String> releases() throws IOException {
+    return Files.readAllLines(Path.of("src/build/releases"));
+  }
+
+  /** Leaves out the READMEs, whose links lead to the pages of their own commit. */
+  private static String linesThatNameAPage(String release)
+      throws IOException, InterruptedException {
+    byte[] lines = grep(release, "\\.md", "src/main", "helm", "client", "docs", ":!*.md");
+    return new String(lines, UTF_8).replace("\\\"", "\"");
+  }
+
+  private static byte[] grep(String release, String pattern, String... paths)
+      throws IOException, InterruptedException {
+    String commit = release.substring(release.indexOf(' ') + 1);
+    List<String> command = new ArrayList<>(List.of("git", "grep", "-hI", pattern, commit, "--"));
+    command.addAll(List.of(paths));
+    Process git =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+    byte[] lines = git.getInputStream().readAllBytes();
+    assumeTrue(git.waitFor() <= 1, "this checkout lacks the commit of " + release); // 1: no match
+    return lines;
   }
 
   private static List<String> mentions(byte[] content) {

@@ -55,8 +55,8 @@ public final class AccessProperty {
           .describedAs(
               "The certificate of this node and its intermediate certificates (PEM), in place of"
                   + " `cluster.secret-file`. Requires `tls.key-file` and `tls.ca-file`. The node"
-                  + " accepts every certificate of the authorities in `tls.ca-file` as a node, so"
-                  + " list only the authority that issues them there, and no root above it.");
+                  + " accepts every certificate of the CAs in `tls.ca-file` as a node, so"
+                  + " list only the CA that issues them there, and no root above it.");
   public static final Property<Path> KEY_FILE =
       TRUST
           .setting("tls.key-file", file())

@@ -33,8 +33,8 @@ final class KubernetesProperty {
               "The Service that leads clients to the masters. With it, a master holds appends for"
                   + " up to 10 s during a takeover, moves its clients before it stops, stays ready"
                   + " without a leader, takes silent masters out of the Service, labels the masters"
-                  + " with their roles, publishes the authority, and reports Events. The Helm chart"
-                  + " sets it.");
+                  + " with their roles, publishes the CA certificate, and reports Events. The Helm"
+                  + " chart sets it.");
 
   private KubernetesProperty() {}
 

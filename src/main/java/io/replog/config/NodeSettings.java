@@ -414,7 +414,7 @@ public record NodeSettings(
           @Doc(
               "This master's disk ends with its pod. Zero replicas of the StatefulSet are then a"
                   + " pause, in which the secondaries keep their votes, unless they lose their"
-                  + " claims. Compaction keeps the log shorter, because each new pod copies it."
+                  + " PVCs. Compaction keeps the log shorter, because each new pod copies it."
                   + " The Helm chart sets it.")
           boolean ephemeralDisk,
       @Setting(name = "kubernetes.ephemeral-storage", min = "0", max = "1048576TiB")

@@ -5,7 +5,6 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
-import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.admin.ReadIndexEndpoint;
 import io.replog.http.append.AppendEndpoint;
@@ -21,11 +20,12 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.BodyCollector;
 import io.replog.http.request.RequestBody;
-import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Permission;
+import io.replog.http.route.Route;
+import io.replog.http.route.Route.Handler;
+import io.replog.http.route.RouteLookup;
 import io.replog.http.settings.AllowedHosts;
-import io.replog.http.stream.LeaseBody;
-import io.replog.http.stream.PollBody;
 import io.replog.http.stream.ReadExchange;
 import io.replog.http.stream.StreamReads;
 import io.replog.trust.Caller;
@@ -33,9 +33,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and authenticates each request of one connection, and passes it to {@link AppendEndpoint},
- * to a {@link ReadExchange}, to {@link ReadIndexEndpoint} or to the framework (Micronaut). On the
- * event loop only.
+ * Checks and authenticates each request of one connection, finds its {@link Route}, and passes it
+ * to the route's handler: {@link AppendEndpoint}, a {@link ReadExchange}, {@link ReadIndexEndpoint}
+ * or the framework (Micronaut). On the event loop only.
  */
 final class RequestRouter implements Exchange.Router {
   private final ClientConnection connection;
@@ -75,21 +75,24 @@ final class RequestRouter implements Exchange.Router {
 
   @Override
   public boolean mayOverlap(HttpRequest request) {
-    return AppendEndpoint.serves(request);
+    return RouteLookup.of(request).handler() == Handler.APPEND_ENDPOINT;
   }
 
   @Override
   public Exchange route(HttpRequest request) {
     OwnNodeRoutes.redirect(request, reads.node().id());
+    Route route = RouteLookup.of(request);
     Caller caller = authenticator.authenticate(request.headers(), connection);
     connection.channel().attr(ClientConnection.CALLER).set(caller);
-    Use use = use(request, caller);
-    if (use != Use.NODE || !RequestCheck.opensReplicationStream(request)) {
+    Use use = use(request, route, caller);
+    if (use != Use.NODE || !RequestCheck.opensReplicationStream(request, route)) {
       connection.limitSendBuffer();
     }
     String origin = request.headers().get(HttpHeaderNames.ORIGIN, "");
     boolean isAllowedPage = origins.contains(origin);
-    return exchange(request, caller, isAllowedPage).from(use, isAllowedPage ? origin : null);
+    return exchange(request, route, caller, isAllowedPage)
+        .from(use, isAllowedPage ? origin : null)
+        .countedAs(route.label().of(request));
   }
 
   @Override
@@ -98,10 +101,10 @@ final class RequestRouter implements Exchange.Router {
     return reads.isolation().letsGo();
   }
 
-  private Exchange exchange(HttpRequest request, Caller caller, boolean isAllowedPage) {
-    boolean isAppend = AppendEndpoint.serves(request);
+  private Exchange exchange(
+      HttpRequest request, Route route, Caller caller, boolean isAllowedPage) {
     Problem problem = check.rejection(request, connection.channel());
-    if (problem == null && !isAppend) {
+    if (problem == null && route.handler() != Handler.APPEND_ENDPOINT) {
       problem = RequestCheck.longLists(request);
     }
     if (problem != null) {
@@ -111,58 +114,52 @@ final class RequestRouter implements Exchange.Router {
     if (preflight != null) {
       return Exchange.answered(request, preflight);
     }
-    if (ReadExchange.serves(request) && authenticator.mayReadStreams(caller)) {
-      Exchange read = ReadExchange.begin(request, caller, reads, connection);
-      if (read != null) {
-        return read;
-      }
-    }
     try {
-      if (confirmations.serves(request) && authenticator.allows(caller, Permission.NODE)) {
-        return confirmations.begin(request, connection);
-      }
-      return isAppend
-          ? appends.begin(request, caller, connection)
-          : new FrameworkExchange(request, connection, collector(request, caller));
+      Exchange inFront = beginInFront(request, route, caller);
+      return inFront != null
+          ? inFront
+          : new FrameworkExchange(request, route, connection, collector(request, route, caller));
     } catch (ProblemException rejection) {
       return Exchange.answered(request, rejection.problem().response());
     }
   }
 
-  private @Nullable BodyCollector collector(HttpRequest request, Caller caller) {
-    if (request.method().equals(HttpMethod.POST)
-        && StreamPath.isPoll(request.uri())
-        && authenticator.mayReadStreams(caller)) {
-      return bodies.collector(request, PollBody.MAX_BYTES, false);
+  /** Returns null if the framework gets the request. */
+  private @Nullable Exchange beginInFront(HttpRequest request, Route route, Caller caller) {
+    return switch (route.handler()) {
+      case APPEND_ENDPOINT -> appends.begin(request, route, caller, connection);
+      case READ_EXCHANGE ->
+          authenticator.allowsOnStreams(caller, route)
+              ? ReadExchange.begin(request, caller, reads, connection)
+              : null;
+      case READ_INDEX ->
+          confirmations.serves(request, route) && authenticator.allows(caller, route.permission())
+              ? confirmations.begin(request, route, connection)
+              : null;
+      case CONTROLLER, REPLICATION -> null;
+    };
+  }
+
+  /** Returns null if the body gets no memory. Operators and nodes may send a body to any path. */
+  private @Nullable BodyCollector collector(HttpRequest request, Route route, Caller caller) {
+    if (route.maxBodyBytes() > 0 && authenticator.allowsOnStreams(caller, route)) {
+      return bodies.collector(request, route.maxBodyBytes(), false);
     }
-    if (request.method().equals(HttpMethod.POST)
-        && request.uri().contains(StreamPath.LEASES)
-        && authenticator.allowsOnStreams(caller, Permission.READ)) {
-      return bodies.collector(request, LeaseBody.MAX_BYTES, false);
-    }
-    return needsBody(request, caller)
+    return (request.method().equals(HttpMethod.POST) || request.method().equals(HttpMethod.PUT))
+            && (authenticator.allows(caller, Permission.OPERATE)
+                || authenticator.allows(caller, Permission.JOIN))
         ? bodies.collector(request, BodyCollector.MAX_BYTES, false)
         : null;
   }
 
-  /**
-   * Beside appends, polls and leases, only the requests of operators and nodes have bodies. Others
-   * get no memory.
-   */
-  private boolean needsBody(HttpRequest request, Caller caller) {
-    return (request.method().equals(HttpMethod.POST) || request.method().equals(HttpMethod.PUT))
-        && (authenticator.allows(caller, Permission.OPERATE)
-            || authenticator.allows(caller, Permission.JOIN));
-  }
-
-  private Use use(HttpRequest request, Caller caller) {
+  private Use use(HttpRequest request, Route route, Caller caller) {
     if (!authenticator.knows(caller)) {
       return Use.IDLE;
     }
     // nodes without certificates differ from clients only by their requests
     return caller.isNode()
             || (authenticator.allows(caller, Permission.NODE)
-                && RequestCheck.isBetweenNodes(request))
+                && RequestCheck.isBetweenNodes(request, route))
         ? Use.NODE
         : Use.CLIENT;
   }

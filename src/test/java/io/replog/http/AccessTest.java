@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.http.access.AccessSettings;
-import io.replog.http.access.AccessTable;
-import io.replog.http.access.AccessTable.Permission;
-import io.replog.http.access.AccessTable.Rule;
 import io.replog.http.access.RequestAuthenticator;
+import io.replog.http.route.Permission;
+import io.replog.http.route.Route;
+import io.replog.http.route.RouteTable;
 import io.replog.node.api.Faults;
 import io.replog.replication.http.PeerHttp;
 import io.replog.trust.ClientPolicy;
@@ -117,22 +117,12 @@ class AccessTest {
     return callers;
   }
 
-  @Test
-  void routesAndRulesMatch() {
-    assertThat(
-            AccessTable.RULES.stream()
-                .map(l -> l.method() + " " + l.path())
-                .collect(Collectors.toSet()))
-        .as("a new route needs a rule in AccessTable")
-        .isEqualTo(api.routes());
-  }
-
   @Tag("slow")
   @Test
-  void everyRouteFollowsTheAccessTableAndTheDocumentShowsIt() throws IOException {
+  void everyRouteFollowsTheRouteTableAndTheDocumentShowsIt() throws IOException {
     Map<String, Caller> callers = callers();
     Map<String, List<String>> routes = new LinkedHashMap<>();
-    for (Rule line : AccessTable.RULES) {
+    for (Route line : RouteTable.ROUTES) {
       callers.forEach(
           (name, caller) ->
               assertThat(answer(line, caller))
@@ -160,7 +150,7 @@ class AccessTest {
   }
 
   /** Returns the expected result, independently of the node's own permission checks. */
-  private static String expected(Rule line, String caller) {
+  private static String expected(Route line, String caller) {
     Set<String> allowed =
         switch (line.permission()) {
           case OPEN -> callers().keySet();
@@ -180,7 +170,7 @@ class AccessTest {
         : known || line.permission() == Permission.NODE ? "403" : "401";
   }
 
-  private static String answer(Rule line, Caller caller) {
+  private static String answer(Route line, Caller caller) {
     String path =
         line.path().replaceAll("\\{[^}]*}", line.path().contains("health") ? "liveness" : "1");
     HttpRequest.Builder request =
@@ -228,7 +218,7 @@ class AccessTest {
     }
   }
 
-  private static void assertRefused(Rule line, HttpResponse<?> answer, String body) {
+  private static void assertRefused(Route line, HttpResponse<?> answer, String body) {
     Map<String, Object> problem = Api.json(body);
     boolean known = answer.statusCode() == 403;
     assertThat(problem)

@@ -16,6 +16,8 @@ import io.replog.config.HttpLimits;
 import io.replog.config.Show;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.request.StreamPath;
+import io.replog.http.route.Route.Handler;
+import io.replog.http.route.RouteTable;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.ProxyTimeouts;
 import io.replog.http.settings.Timeouts;
@@ -197,30 +199,26 @@ final class Api implements AutoCloseable {
     return server.getPort();
   }
 
-  /**
-   * Returns method and path template of every route, without the HEAD and OPTIONS routes of the
-   * framework.
-   */
+  /** Returns method and path template of every route that the server serves. */
   Set<String> routes() {
     return Stream.concat(
-            Stream.of(
-                "POST /messages",
-                "POST /",
-                "PUT /v1/stream/{name}",
-                "POST /v1/stream/{name}",
-                "DELETE /v1/stream/{name}",
-                "PUT /v1/readers/{reader}/{name}",
-                "PUT /v1/starts/{name}",
-                "DELETE /v1/readers/{reader}/{name}"), // served in front of the framework
-            bean(Router.class)
-                .uriRoutes()
-                .map(
-                    route ->
-                        route.getHttpMethodName()
-                            + " "
-                            + StreamPath.documented(route.getUriMatchTemplate().toPathString())))
-        .filter(route -> !route.startsWith("HEAD ") && !route.startsWith("OPTIONS "))
+            RouteTable.ROUTES.stream()
+                .filter(route -> route.handler() == Handler.APPEND_ENDPOINT)
+                .map(route -> route.method() + " " + route.path()),
+            controllerRoutes())
         .collect(Collectors.toSet());
+  }
+
+  /** Like {@link #routes}, for the controllers alone, without the framework's HEAD routes. */
+  Stream<String> controllerRoutes() {
+    return bean(Router.class)
+        .uriRoutes()
+        .map(
+            route ->
+                route.getHttpMethodName()
+                    + " "
+                    + StreamPath.documented(route.getUriMatchTemplate().toPathString()))
+        .filter(route -> !route.startsWith("HEAD "));
   }
 
   /** A response: status, headers, and the body as text and as JSON. */

@@ -3,12 +3,16 @@ package io.replog.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micronaut.context.annotation.Requires;
+import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Get;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
-import io.replog.http.access.AccessTable;
-import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.problem.Problem;
+import io.replog.http.route.Route;
+import io.replog.http.route.Route.Handler;
+import io.replog.http.route.RouteTable;
 import io.replog.node.api.ClusterView;
 import io.swagger.v3.oas.models.Operation;
 import io.swagger.v3.oas.models.PathItem;
@@ -63,33 +67,45 @@ class OpenApiTest {
   }
 
   @Test
-  void theRouterKnowsEveryRouteThatTakesABodyFromAClient() {
-    Set<String> withBody = new TreeSet<>();
-    for (AccessTable.Rule rule : AccessTable.RULES) {
-      PathItem item = document.paths().get(rule.path());
-      Operation operation =
-          item == null
-              ? null
-              : item.readOperationsMap().get(PathItem.HttpMethod.valueOf(rule.method()));
-      if (operation != null
-          && operation.getRequestBody() != null
-          && !Set.of(Permission.OPERATE, Permission.JOIN, Permission.NODE)
-              .contains(rule.permission())) {
-        withBody.add(rule.name());
+  void theTableHasARowForEachControllerAndNoOtherButForAppends() {
+    assertThat(
+            RouteTable.ROUTES.stream()
+                .filter(route -> route.handler() != Handler.APPEND_ENDPOINT)
+                .map(route -> route.method() + " " + route.path()))
+        .as("a new route needs a row in RouteTable")
+        .hasSameElementsAs(api.controllerRoutes().toList());
+  }
+
+  @Test
+  void theTableAndTheDocumentAgreeOnWhichRoutesTakeABody() {
+    for (Route route : RouteTable.ROUTES) {
+      if (route.method().equals("POST") || route.method().equals("PUT")) {
+        PathItem item = document.paths().get(route.path());
+        Operation operation = route.method().equals("POST") ? item.getPost() : item.getPut();
+        assertThat(route.maxBodyBytes() > 0)
+            .as("%s takes a body", route.name())
+            .isEqualTo(operation.getRequestBody() != null);
       }
     }
-    assertThat(withBody)
-        .as("a new route also needs a case in RequestRouter.collector, or it gets no body")
-        .containsExactlyInAnyOrder(
-            "POST /",
-            "POST /messages",
-            "PUT /v1/stream/{name}",
-            "POST /v1/stream/{name}",
-            "PUT /v1/starts/{name}",
-            "PUT /v1/readers/{reader}/{name}",
-            "POST /v1/poll",
-            "POST /v1/leases/{reader}/{name}",
-            "POST /nodes/{id}/v1/leases/{reader}/{name}");
+  }
+
+  @Controller
+  @Requires(property = "test.unlisted")
+  static final class UnlistedController {
+    @Get("/unlisted")
+    String get() {
+      return "served";
+    }
+  }
+
+  @Test
+  void aControllerWithoutARowIsRefusedAlsoWithoutTokens() {
+    try (Api own =
+        new Api(new FakeNodeContext().properties(Map.of("test.unlisted", "yes")).start())) {
+      Api.Answer answer = own.get("/unlisted");
+      assertThat(answer.problem()).isEqualTo("not-found");
+      assertThat(answer.body()).contains("no row in RouteTable");
+    }
   }
 
   @Test

@@ -13,10 +13,11 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.http.Api.Answer;
 import io.replog.http.access.AccessSettings;
-import io.replog.http.access.AccessTable;
-import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.access.TokenRevocation;
+import io.replog.http.route.Permission;
+import io.replog.http.route.Route;
+import io.replog.http.route.RouteTable;
 import io.replog.replication.http.PeerHttp;
 import io.replog.trust.Caller;
 import io.replog.trust.MutualTls;
@@ -71,12 +72,12 @@ class PrefixTokenTest {
 
   @Test
   void everyRouteRefusesItButThoseOfItsOwnStreams() {
-    for (AccessTable.Rule rule : AccessTable.RULES) {
-      if (rule.permission() != Permission.OPEN
-          && !List.of("/v1/streams", "/v1/poll", "/v1/pools").contains(rule.path())) {
-        String query = rule.path().endsWith("{reader}") ? "?prefix=caf" : "";
-        Answer other = send(api, rule.method(), rule.path().replaceAll("\\{[^}]*}", "1") + query);
-        assertThat(other.status()).as(rule.name()).isEqualTo(403);
+    for (Route route : RouteTable.ROUTES) {
+      if (route.permission() != Permission.OPEN
+          && !List.of("/v1/streams", "/v1/poll", "/v1/pools").contains(route.path())) {
+        String query = route.path().endsWith("{reader}") ? "?prefix=caf" : "";
+        Answer other = send(api, route.method(), route.path().replaceAll("\\{[^}]*}", "1") + query);
+        assertThat(other.status()).as(route.name()).isEqualTo(403);
         assertThat(other.body()).contains("names begin with café+/");
       }
     }
@@ -85,11 +86,13 @@ class PrefixTokenTest {
         .containsEntry("status", "UP")
         .doesNotContainKey("details");
 
-    for (AccessTable.Rule rule : AccessTable.RULES) {
-      if (rule.path().contains("{name") && !rule.path().contains("/v1/leases/")) {
+    for (Route route : RouteTable.ROUTES) {
+      if (route.path().contains("{name") && !route.path().contains("/v1/leases/")) {
         String path =
-            rule.path().replaceAll("\\{name[^}]*}", "caf%C3%A9+/1").replace("{reader}", "r");
-        assertThat(send(api, rule.method(), path).problem()).as(rule.name()).isEqualTo("not-found");
+            route.path().replaceAll("\\{name[^}]*}", "caf%C3%A9+/1").replace("{reader}", "r");
+        assertThat(send(api, route.method(), path).problem())
+            .as(route.name())
+            .isEqualTo("not-found");
       }
     }
   }

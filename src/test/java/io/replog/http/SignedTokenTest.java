@@ -12,10 +12,11 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.NodeRole;
 import io.replog.http.Api.Answer;
 import io.replog.http.access.AccessSettings;
-import io.replog.http.access.AccessTable;
-import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.access.TokenRevocation;
+import io.replog.http.route.Permission;
+import io.replog.http.route.Route;
+import io.replog.http.route.RouteTable;
 import io.replog.replication.http.PeerHttp;
 import io.replog.trust.Caller;
 import io.replog.trust.MutualTls;
@@ -94,14 +95,15 @@ class SignedTokenTest {
     api.node.view = FakeNode.view(role, List.of());
     try {
       Set<String> allowed = Set.of("GET /v1/stream/{name}", "POST /v1/poll");
-      for (AccessTable.Rule rule : AccessTable.RULES) {
-        if (rule.permission() != Permission.OPEN && !allowed.contains(rule.name())) {
+      for (Route route : RouteTable.ROUTES) {
+        if (route.permission() != Permission.OPEN && !allowed.contains(route.name())) {
           String path =
-              rule.path()
+              route
+                  .path()
                   .replaceFirst("^(/v1/.*)\\{name}", "$1chats/4")
                   .replaceAll("\\{[^}]*}", "1");
-          Answer answer = send(rule.method(), path + "?prefix=users/ann/");
-          assertThat(answer.status()).as(rule.name()).isEqualTo(403);
+          Answer answer = send(route.method(), path + "?prefix=users/ann/");
+          assertThat(answer.status()).as(route.name()).isEqualTo(403);
           assertThat(answer.body()).contains("replog.read");
         }
       }

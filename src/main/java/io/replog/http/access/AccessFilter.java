@@ -1,6 +1,5 @@
 package io.replog.http.access;
 
-import io.micronaut.context.annotation.Requires;
 import io.micronaut.core.annotation.Order;
 import io.micronaut.core.order.Ordered;
 import io.micronaut.http.HttpHeaders;
@@ -13,34 +12,34 @@ import io.micronaut.web.router.RouteAttributes;
 import io.micronaut.web.router.RouteInfo;
 import io.micronaut.web.router.RouteMatch;
 import io.micronaut.web.router.UriRouteInfo;
-import io.replog.http.access.AccessTable.Permission;
+import io.replog.http.problem.Problem;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Permission;
+import io.replog.http.route.Route;
+import io.replog.http.route.RouteLookup;
 import io.replog.trust.Caller;
 import io.replog.trust.Role;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies {@link AccessTable} to the requests that Micronaut serves. The decision uses the route
- * that the framework has matched, never the text of the path, so a differently encoded path cannot
- * bypass it. The name of a stream is decoded as its controller decodes it.
+ * Checks the permission of each request that a controller serves. The decision uses the row of the
+ * route that Micronaut has matched, never the text of the path, so a differently encoded path
+ * cannot bypass it. The name of a stream is decoded as its controller decodes it.
  */
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 @Order(Ordered.HIGHEST_PRECEDENCE) // later filters may act for the caller
-@Requires(beans = AccessSettings.class)
 final class AccessFilter {
   private static final Logger LOG = LoggerFactory.getLogger(AccessFilter.class);
 
-  private static final String STREAM_LIST = "/v1/streams";
-  private static final String POLL = "/v1/poll";
-
-  private final AccessSettings access;
+  private final boolean hasOpenMetrics;
   private final RequestAuthenticator authenticator;
 
-  AccessFilter(AccessSettings access, RequestAuthenticator authenticator) {
-    this.access = access;
+  AccessFilter(@Nullable AccessSettings access, RequestAuthenticator authenticator) {
+    this.hasOpenMetrics = access != null && access.openMetrics();
     this.authenticator = authenticator;
   }
 
@@ -51,18 +50,21 @@ final class AccessFilter {
     if (match == null) {
       return Optional.empty();
     }
+    Route route = route(match.getRouteInfo(), request);
+    if (route == null) {
+      return Optional.of(Problem.notFound("this route has no row in RouteTable").response());
+    }
     Caller caller = ClientConnection.of(request).caller();
-    Permission permission = permission(match.getRouteInfo(), request).orElse(null);
-    if (permission == null || !allows(caller, permission, match.getRouteInfo(), request)) {
-      var denial =
-          RequestAuthenticator.denial(caller, permission == null ? Permission.OPERATE : permission);
+    Permission permission = route.permission();
+    if (!allows(caller, route, request)) {
+      var denial = RequestAuthenticator.denial(caller, permission);
       // do not read the rejected request's body, which may never end
       return Optional.of(
           request.getMethod().permitsRequestBody()
               ? denial.header(HttpHeaders.CONNECTION, "close")
               : denial);
     }
-    if (Role.OPERATE.text().equals(caller.role()) && !AccessTable.allows(permission, Role.APPEND)) {
+    if (Role.OPERATE.text().equals(caller.role()) && !permission.isGivenTo(Role.APPEND)) {
       LOG.info(
           "an operator sends {} {} token={} from={}",
           request.getMethodName(),
@@ -73,41 +75,27 @@ final class AccessFilter {
     return Optional.empty();
   }
 
-  /** Listings, polls, claims, leases and pools apply the scope of a token themselves. */
-  private boolean allows(
-      Caller caller, Permission permission, RouteInfo<?> route, HttpRequest<?> request) {
-    if (authenticator.allows(caller, permission)) {
-      return true;
-    }
-    String path =
-        route instanceof UriRouteInfo<?, ?> of ? of.getUriMatchTemplate().toPathString() : "";
-    String asked = request.getUri().getRawPath();
-    if (path.startsWith(StreamPath.PREFIX) || path.equals(POLL)) {
-      return permission == Permission.READ
-          && authenticator.mayReadStreams(caller)
-          && (path.equals(POLL) || caller.reaches(StreamPath.name(asked)));
-    }
-    return authenticator.allowsOnStreams(caller, permission)
-        && (path.startsWith(StreamPath.READERS)
-            ? caller.reaches(StreamPath.position(asked).name())
-            : path.equals(STREAM_LIST)
-                || path.startsWith(StreamPath.CLAIMS)
-                || path.startsWith(StreamPath.LEASES)
-                || path.startsWith(StreamPath.POOLS));
+  private static @Nullable Route route(RouteInfo<?> matched, HttpRequest<?> request) {
+    return matched instanceof UriRouteInfo<?, ?> of
+        ? RouteLookup.ofController(
+            of.getHttpMethodName(),
+            of.getUriMatchTemplate().toPathString(),
+            request.getContentType().map(MediaType::getName).orElse(""))
+        : null;
   }
 
-  /** Returns nothing if {@link AccessTable} has no rule for the route. */
-  private Optional<Permission> permission(RouteInfo<?> route, HttpRequest<?> request) {
-    if (!(route instanceof UriRouteInfo<?, ?> of)) {
-      return Optional.empty();
+  private boolean allows(Caller caller, Route route, HttpRequest<?> request) {
+    if (authenticator.allows(caller, route.permission())
+        || (hasOpenMetrics && route.permission() == Permission.METRICS)) {
+      return true;
     }
-    String path = StreamPath.documented(of.getUriMatchTemplate().toPathString());
-    if ((path.equals("/prometheus") || path.equals("/metrics")) && access.openMetrics()) {
-      return Optional.of(Permission.OPEN);
-    }
-    return AccessTable.permission(
-        of.getHttpMethodName(),
-        path,
-        request.getContentType().map(MediaType::getName).orElse(null));
+    String path = request.getUri().getRawPath();
+    return authenticator.allowsOnStreams(caller, route)
+        && switch (route.reach()) {
+          case NONE -> false;
+          case STREAM -> caller.reaches(StreamPath.name(path));
+          case POSITION -> caller.reaches(StreamPath.position(path).name());
+          case PREFIX, PREFIX_OR_SIGNED -> true;
+        };
   }
 }

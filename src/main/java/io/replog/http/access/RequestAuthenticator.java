@@ -6,11 +6,12 @@ import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
-import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Permission;
+import io.replog.http.route.Route;
 import io.replog.trust.Caller;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.Role;
@@ -157,13 +158,14 @@ public final class RequestAuthenticator {
       return !caller.isNode() || role != null;
     }
     return Caller.NODE_ROLE.equals(role)
-        ? AccessTable.allowsNode(permission)
-        : AccessTable.allows(permission, role == null ? null : Role.of(role).orElse(null));
+        ? permission.isGivenToNodes()
+        : permission.isGivenTo(role == null ? null : Role.of(role).orElse(null));
   }
 
-  /** Returns whether a caller may read the data of the streams that it {@link Caller#reaches}. */
-  public boolean mayReadStreams(Caller caller) {
-    return caller.scope() instanceof Scope.Signed || allowsOnStreams(caller, Permission.READ);
+  /** Returns whether a caller may use a route for the streams that it {@link Caller#reaches}. */
+  public boolean allowsOnStreams(Caller caller, Route route) {
+    return (caller.scope() instanceof Scope.Signed && route.admitsSignedTokens())
+        || allowsOnStreams(caller, route.permission());
   }
 
   /** Returns whether a caller has valid credentials, or needs none. */

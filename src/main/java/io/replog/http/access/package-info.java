@@ -1,4 +1,4 @@
-/** Authentication and authorization of requests: tokens, roles and the table of access rules. */
+/** Authentication and authorization of requests: tokens, certificates and roles. */
 @NullMarked
 package io.replog.http.access;
 

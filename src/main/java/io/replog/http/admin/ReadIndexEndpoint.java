@@ -5,7 +5,6 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.LastHttpContent;
@@ -18,6 +17,7 @@ import io.replog.http.request.BodyCollector;
 import io.replog.http.request.RequestBody;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.Permits;
+import io.replog.http.route.Route;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.read.Doubt;
@@ -49,16 +49,15 @@ public final class ReadIndexEndpoint {
   }
 
   /** Returns whether a request needs no framework. A standby's filter forwards it. */
-  public boolean serves(HttpRequest head) {
-    return head.uri().equals(ReadIndexJson.PATH)
-        && head.method().equals(HttpMethod.POST)
+  public boolean serves(HttpRequest head, Route route) {
+    return head.uri().equals(route.path())
         && MediaType.APPLICATION_JSON.equals(head.headers().get(HttpHeaderNames.CONTENT_TYPE))
         && node.role() == NodeRole.MASTER;
   }
 
   /** Begins the request of a caller who has a node's permission. */
-  public Exchange begin(HttpRequest head, ClientConnection connection) {
-    BodyCollector body = bodies.collector(head, BodyCollector.MAX_BYTES, false);
+  public Exchange begin(HttpRequest head, Route route, ClientConnection connection) {
+    BodyCollector body = bodies.collector(head, route.maxBodyBytes(), false);
     return new Exchange(head) {
       @Override
       protected void receive(HttpObject part) {

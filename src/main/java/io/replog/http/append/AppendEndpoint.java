@@ -5,7 +5,6 @@ import io.micronaut.core.convert.ConversionService;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.netty.NettyHttpHeaders;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.replog.config.NodeSettings.Appends;
 import io.replog.config.Show;
@@ -13,7 +12,6 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
 import io.replog.history.EntryReader;
 import io.replog.history.ReadExecutor;
-import io.replog.http.access.AccessTable.Permission;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.connection.Exchange;
 import io.replog.http.forward.Forwarder;
@@ -29,8 +27,11 @@ import io.replog.http.request.BodyCollector;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.response.ProblemResponses;
 import io.replog.http.response.ReaderThreads;
+import io.replog.http.route.Permission;
+import io.replog.http.route.Route;
+import io.replog.http.route.Route.Reach;
+import io.replog.http.route.RouteLookup;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.Node;
@@ -40,7 +41,6 @@ import io.replog.trust.Caller;
 import io.replog.trust.Scope;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,9 +60,6 @@ public final class AppendEndpoint {
 
   /** An import sends a frame whole. As JSON, each byte of a stream's body may take six. */
   private static final int MAX_IMPORT_BYTES = 8 * BodyCollector.MAX_BYTES;
-
-  private static final Set<HttpMethod> STREAM_METHODS =
-      Set.of(HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE);
 
   final Node node;
   final BeanProvider<Forwarder> forwarder;
@@ -108,41 +105,18 @@ public final class AppendEndpoint {
     this.rate = new TokenRateLimit(appends.maxTokenBytesPerSecond());
   }
 
-  /** Returns whether a request writes to the log. */
-  public static boolean serves(HttpRequest request) {
-    if (!STREAM_METHODS.contains(request.method())) {
-      return false;
-    }
-    String path = path(request);
-    return path.startsWith(StreamPath.PREFIX)
-        || (request.method().equals(HttpMethod.PUT) && path.startsWith(StreamPath.STARTS))
-        || (request.method().equals(HttpMethod.POST)
-            ? ProblemResponses.APPEND_PATHS.contains(path)
-            : path.startsWith(StreamPath.READERS));
-  }
-
-  private static String path(HttpRequest request) {
-    String target = request.uri();
-    if (!target.startsWith("/")) { // a whole URL, as for a proxy (RFC 9112, 3.2.2)
-      target = target.replaceFirst("(?i)^https?://[^/?]*/?", "/");
-    }
-    int query = target.indexOf('?');
-    return query < 0 ? target : target.substring(0, query);
-  }
-
   /**
    * Begins an append whose head has arrived. An overloaded node rejects it unparsed: otherwise the
    * rejections would take the time of the appends that the node has accepted.
    *
    * @throws ProblemException if the head shows that the append is rejected
    */
-  public Exchange begin(HttpRequest request, Caller caller, ClientConnection connection) {
-    String path = path(request);
-    boolean isOfReader = path.startsWith(StreamPath.READERS);
-    boolean isOfStream =
-        isOfReader || path.startsWith(StreamPath.PREFIX) || path.startsWith(StreamPath.STARTS);
-    Permission needed = isOfReader ? Permission.READ : Permission.APPEND;
-    if (path.startsWith(StreamPath.PREFIX)
+  public Exchange begin(
+      HttpRequest request, Route route, Caller caller, ClientConnection connection) {
+    String path = RouteLookup.path(request);
+    boolean isOfStream = route.reach() != Reach.NONE;
+    Permission needed = route.permission();
+    if (route.reach() == Reach.STREAM
         && request.headers().contains(StreamRequestReader.PRODUCER_ID)
         && !(authenticator.allowsOnStreams(caller, needed)
             && (caller.scope() instanceof Scope.All || caller.reaches(StreamPath.name(path))))) {
@@ -167,7 +141,7 @@ public final class AppendEndpoint {
     Forwarder.rejectIfPartitioned(headers, node.faults());
     if (isOfStream) { // the role append may also read a fork's source
       var write = new StreamWrite(request.method(), path, headers, caller, connection, readers);
-      var body = bodies.collector(request, BodyCollector.MAX_BYTES, !StreamInput.isJson(headers));
+      var body = bodies.collector(request, route.maxBodyBytes(), !StreamInput.isJson(headers));
       return new AppendExchange<>(this, write, request, headers, caller, connection, body);
     }
     var write =
@@ -179,7 +153,7 @@ public final class AppendEndpoint {
     if (write.isImport() && !authenticator.allows(caller, Permission.OPERATE)) {
       return Exchange.rejected(request, RequestAuthenticator.denial(caller, Permission.OPERATE));
     }
-    int limit = write.isImport() ? MAX_IMPORT_BYTES : BodyCollector.MAX_BYTES;
+    int limit = write.isImport() ? MAX_IMPORT_BYTES : route.maxBodyBytes();
     var body = bodies.collector(request, limit, write.isBinary());
     return new AppendExchange<>(this, write, request, headers, caller, connection, body);
   }

@@ -17,11 +17,11 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.AsciiString;
-import io.replog.http.metrics.Route;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StreamPath;
+import io.replog.http.route.Label;
 import io.replog.replication.http.StreamBody;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -73,11 +73,11 @@ public abstract class Exchange {
     }
   }
 
-  final Route route;
   final long beganNanos = System.nanoTime();
   private final HttpVersion version;
   private final boolean keepAlive;
   private final boolean isOfStream;
+  private Label label = Label.OTHER;
   private ConnectionLimit.Use use = ConnectionLimit.Use.IDLE;
   private @Nullable String allowedOrigin;
   private @Nullable PipeliningHandler handler;
@@ -86,14 +86,13 @@ public abstract class Exchange {
   private boolean isSent;
 
   protected Exchange(HttpRequest request) {
-    this.route = Route.of(request);
     this.version =
         request.protocolVersion().equals(HttpVersion.HTTP_1_0)
                 && request.decoderResult().isSuccess()
             ? HttpVersion.HTTP_1_0
             : HttpVersion.HTTP_1_1;
     this.keepAlive = version.isKeepAliveDefault() && HttpUtil.isKeepAlive(request);
-    // anywhere in the target, since the framework may take //host/path for /path
+    // anywhere in the target, so that no spelling of a path shows a stream without a sandbox
     this.isOfStream = request.uri().contains(StreamPath.PREFIX);
   }
 
@@ -117,6 +116,12 @@ public abstract class Exchange {
   public final Exchange from(ConnectionLimit.Use use, @Nullable String allowedOrigin) {
     this.use = use;
     this.allowedOrigin = allowedOrigin;
+    return this;
+  }
+
+  /** Sets the label with which the response counts. */
+  public final Exchange countedAs(Label label) {
+    this.label = label;
     return this;
   }
 
@@ -183,6 +188,10 @@ public abstract class Exchange {
 
   final void attach(PipeliningHandler owner) {
     handler = owner;
+  }
+
+  final Label label() {
+    return label;
   }
 
   final ConnectionLimit.Use use() {

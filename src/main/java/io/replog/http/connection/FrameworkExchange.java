@@ -11,8 +11,8 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 import io.replog.http.request.BodyCollector;
-import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Route;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -30,17 +30,19 @@ public final class FrameworkExchange extends Exchange {
   private final ClientConnection connection;
   private final @Nullable BodyCollector body;
   private final boolean isStream;
+  private final boolean mayShowLog;
 
   /**
    * @param body null to discard the body, and to pass the request on at once
    */
   public FrameworkExchange(
-      HttpRequest head, ClientConnection connection, @Nullable BodyCollector body) {
+      HttpRequest head, Route route, ClientConnection connection, @Nullable BodyCollector body) {
     super(head);
     this.head = head;
     this.connection = connection;
     this.body = body;
-    this.isStream = RequestCheck.opensReplicationStream(head);
+    this.isStream = RequestCheck.opensReplicationStream(head, route);
+    this.mayShowLog = body == null || route.mayShowLog();
   }
 
   /** Returns the body of the request that the framework serves, also after a controller read it. */
@@ -69,7 +71,7 @@ public final class FrameworkExchange extends Exchange {
 
   @Override
   protected boolean mayRead() {
-    return body == null || StreamPath.isPoll(head.uri()) || head.uri().contains(StreamPath.CLAIMS);
+    return mayShowLog;
   }
 
   @Override

@@ -25,6 +25,7 @@ import io.replog.config.HttpLimits;
 import io.replog.http.connection.ConnectionLimit.Use;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.route.RouteLookup;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -376,7 +377,8 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
           request,
           malformed == null
               ? router.route(request)
-              : Exchange.rejected(request, malformed.response()));
+              : Exchange.rejected(request, malformed.response())
+                  .countedAs(RouteLookup.of(request).label().of(request)));
     } else if (malformed != null) {
       rejectBody(malformed);
     }

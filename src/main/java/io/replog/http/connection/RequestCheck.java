@@ -12,6 +12,8 @@ import io.netty.util.AsciiString;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Route;
+import io.replog.http.route.Route.Handler;
 import io.replog.http.settings.AllowedHosts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -125,17 +127,17 @@ public final class RequestCheck {
   }
 
   /** Returns whether a request has the method, the path and the media type of replication. */
-  public static boolean opensReplicationStream(HttpRequest request) {
-    return request.uri().equals("/replicate")
-        && request.method().equals(HttpMethod.POST)
+  public static boolean opensReplicationStream(HttpRequest request, Route route) {
+    return route.handler() == Handler.REPLICATION
+        && request.uri().equals(route.path())
         && isReplicationStream(request);
   }
 
-  /** Returns whether a request is a replication stream, or one that a node forwards. */
-  public static boolean isBetweenNodes(HttpRequest request) {
-    return opensReplicationStream(request)
-        || request.headers().contains(TOKEN_NAME)
-        || request.uri().equals("/read-index");
+  /** Returns whether a request replicates, confirms a read, or is one that a node forwards. */
+  public static boolean isBetweenNodes(HttpRequest request, Route route) {
+    return opensReplicationStream(request, route)
+        || (route.handler() == Handler.READ_INDEX && request.uri().equals(route.path()))
+        || request.headers().contains(TOKEN_NAME);
   }
 
   /**

@@ -9,9 +9,9 @@ import io.netty.util.AttributeKey;
 import io.replog.http.connection.ConnectionLimit.Use;
 import io.replog.http.metrics.Failure;
 import io.replog.http.metrics.ResponseMetrics;
-import io.replog.http.metrics.Route;
 import io.replog.http.problem.Problem;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Label;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -27,11 +27,11 @@ public final class ResponseWatch {
   private final ResponseMetrics metrics;
   private final ClientConnection client;
 
-  /** The route of the newest request. */
-  private Route newest = Route.OTHER;
+  /** The label of the newest request. */
+  private Label newest = Label.OTHER;
 
-  /** The route of the response whose body is being sent to a client. */
-  private @Nullable Route sending;
+  /** The label of the response whose body is being sent to a client. */
+  private @Nullable Label sending;
 
   private volatile @Nullable Failure hidden;
 
@@ -68,13 +68,13 @@ public final class ResponseWatch {
   }
 
   void onRequest(Exchange exchange) {
-    newest = exchange.route;
+    newest = exchange.label();
   }
 
   void onWrite(Exchange exchange, Object part) {
     if (part instanceof HttpResponse head && isForClient(exchange)) {
       record(exchange, head);
-      sending = exchange.route;
+      sending = exchange.label();
     }
     if (part instanceof LastHttpContent) {
       sending = null;
@@ -116,9 +116,9 @@ public final class ResponseWatch {
       failure = Failure.of(status, body);
     }
     if (failure == null) {
-      metrics.recordSuccess(exchange.route, status, exchange.beganNanos);
+      metrics.recordSuccess(exchange.label(), status, exchange.beganNanos);
     } else {
-      metrics.recordFailure(exchange.route, failure, exchange.beganNanos, client);
+      metrics.recordFailure(exchange.label(), failure, exchange.beganNanos, client);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.replog.http.dashboard;
 
 import io.netty.handler.codec.http.HttpRequest;
+import io.replog.http.route.RouteLookup;
 import java.util.regex.Pattern;
 
 /**
@@ -10,12 +11,6 @@ import java.util.regex.Pattern;
  */
 public final class OwnNodeRoutes {
   private static final String NODES = "/nodes/";
-
-  /** The routes of {@link NodeProxyController}, each with its method. */
-  private static final Pattern ROUTES =
-      Pattern.compile(
-          "((GET|HEAD) /(cluster|messages(/[^/?]+)?|v1/pools(/[^?]*)?|faults)"
-              + "|(PUT|DELETE) /faults|POST /v1/leases/[^?]*)([?].*)?");
 
   private static final Pattern UNLIMITED_LIST =
       Pattern.compile("/messages([?](?!(.*&)?(?i:limit)=).*)?");
@@ -29,7 +24,7 @@ public final class OwnNodeRoutes {
       return;
     }
     String plain = target.substring(NODES.length() + ownId.length());
-    if (ROUTES.matcher(request.method().name() + " " + plain).matches()) {
+    if (plain.startsWith("/") && RouteLookup.hasExactly(request)) {
       request.setUri(UNLIMITED_LIST.matcher(plain).matches() ? limited(plain) : plain);
     }
   }

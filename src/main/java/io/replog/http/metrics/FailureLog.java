@@ -1,6 +1,7 @@
 package io.replog.http.metrics;
 
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Label;
 import io.replog.trust.Caller;
 import io.replog.trust.Scope;
 import java.time.Duration;
@@ -33,7 +34,7 @@ final class FailureLog {
     this.nanoClock = nanoClock;
   }
 
-  void onFailure(Route route, Failure failure, ClientConnection client) {
+  void onFailure(Label route, Failure failure, ClientConnection client) {
     if (failure.status() < 500 && !lacksPermission(failure, client.caller())) {
       return;
     }
@@ -41,7 +42,7 @@ final class FailureLog {
     if (total > 0) {
       LOG.warn(
           "a request failed route={} status={} problem={} token={} from={} total={} why={}",
-          route.label,
+          route.text(),
           failure.status(),
           failure.problem().isEmpty() ? "-" : failure.problem(),
           token(client),
@@ -51,12 +52,12 @@ final class FailureLog {
     }
   }
 
-  void onEviction(Route route, ClientConnection client) {
+  void onEviction(Label route, ClientConnection client) {
     long total = count("eviction");
     if (total > 0) {
       LOG.warn(
           "evicted a connection at replog.limits.connections route={} token={} from={} total={}",
-          route.label,
+          route.text(),
           token(client),
           client.channel().remoteAddress(),
           total);

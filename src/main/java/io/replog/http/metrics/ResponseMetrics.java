@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Label;
 import io.replog.observability.Meters;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
@@ -32,7 +33,7 @@ public final class ResponseMetrics {
           .mapToObj(Duration::ofMillis)
           .toArray(Duration[]::new);
 
-  private record Labels(Route route, int status, String problem) {}
+  private record Labels(Label route, int status, String problem) {}
 
   private final MeterRegistry registry;
   private final FailureLog log;
@@ -40,10 +41,10 @@ public final class ResponseMetrics {
 
   /** The counters of statuses below 400 that have occurred, by route and then by status. */
   private final AtomicReferenceArray<@Nullable Counter> successes =
-      new AtomicReferenceArray<>(Route.values().length * FIRST_FAILURE);
+      new AtomicReferenceArray<>(Label.values().length * FIRST_FAILURE);
 
-  private final @Nullable Timer[] times = new Timer[Route.values().length];
-  private final Counter[] aborted = new Counter[Route.values().length];
+  private final @Nullable Timer[] times = new Timer[Label.values().length];
+  private final Counter[] aborted = new Counter[Label.values().length];
 
   @Inject
   ResponseMetrics(MeterRegistry registry) {
@@ -56,17 +57,17 @@ public final class ResponseMetrics {
   public ResponseMetrics(MeterRegistry registry, LongSupplier nanoClock) {
     this.registry = registry;
     this.log = new FailureLog(nanoClock);
-    for (Route route : Route.values()) {
+    for (Label route : Label.values()) {
       aborted[route.ordinal()] =
           Counter.builder(Meters.HTTP_ABORTED)
               .description("Responses that this node has broken off after their head")
-              .tag(Meters.ROUTE, route.label)
+              .tag(Meters.ROUTE, route.text())
               .register(registry);
-      if (route.isTimed) {
+      if (route.isTimed()) {
         times[route.ordinal()] =
             Timer.builder(Meters.HTTP_RESPONSE)
                 .description("Time from the head of a request to the head of its response")
-                .tag(Meters.ROUTE, route.label)
+                .tag(Meters.ROUTE, route.text())
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry);
       }
@@ -77,7 +78,7 @@ public final class ResponseMetrics {
     return status >= FIRST_FAILURE;
   }
 
-  public void recordSuccess(Route route, int status, long beganNanos) {
+  public void recordSuccess(Label route, int status, long beganNanos) {
     int index = route.ordinal() * FIRST_FAILURE + status;
     Counter counter = successes.get(index);
     if (counter == null) {
@@ -89,26 +90,26 @@ public final class ResponseMetrics {
   }
 
   public void recordFailure(
-      Route route, Failure failure, long beganNanos, ClientConnection client) {
+      Label route, Failure failure, long beganNanos, ClientConnection client) {
     Labels labels = new Labels(route, failure.status(), failure.problem());
     boolean fits = counters.size() < MAX_COUNTERS || counters.containsKey(labels);
-    counter(fits ? labels : new Labels(Route.OTHER, labels.status, labels.problem)).increment();
+    counter(fits ? labels : new Labels(Label.OTHER, labels.status, labels.problem)).increment();
     recordTime(route, beganNanos);
-    if (route != Route.PROBE) { // the node logs by itself why it is not ready
+    if (route != Label.PROBE) { // the node logs by itself why it is not ready
       log.onFailure(route, failure, client);
     }
   }
 
-  public void recordAbort(Route route) {
+  public void recordAbort(Label route) {
     aborted[route.ordinal()].increment();
   }
 
   /** Logs an eviction, with the route of the connection's last request. */
-  public void logEviction(Route route, ClientConnection client) {
+  public void logEviction(Label route, ClientConnection client) {
     log.onEviction(route, client);
   }
 
-  private void recordTime(Route route, long beganNanos) {
+  private void recordTime(Label route, long beganNanos) {
     Timer timer = times[route.ordinal()];
     if (timer != null) {
       timer.record(System.nanoTime() - beganNanos, TimeUnit.NANOSECONDS);
@@ -121,7 +122,7 @@ public final class ResponseMetrics {
         _ ->
             Counter.builder(Meters.HTTP_RESPONSES)
                 .description("Responses to the clients that have called this node")
-                .tag(Meters.ROUTE, labels.route.label)
+                .tag(Meters.ROUTE, labels.route.text())
                 .tag(Meters.CODE, Integer.toString(labels.status))
                 .tag(Meters.PROBLEM, labels.problem)
                 .register(registry));

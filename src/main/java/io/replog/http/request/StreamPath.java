@@ -1,6 +1,5 @@
 package io.replog.http.request;
 
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRequest.StoreReader;
 import io.replog.http.problem.ProblemException;
@@ -68,12 +67,6 @@ public final class StreamPath {
     } catch (IllegalArgumentException e) {
       throw ProblemException.invalid(String.valueOf(e.getMessage()));
     }
-  }
-
-  /** Returns whether the target of a request line may lead to the poll. */
-  public static boolean isPoll(String target) {
-    String path = new QueryStringDecoder(target).rawPath();
-    return path.endsWith(POLL) || path.endsWith(POLL + "/");
   }
 
   /**

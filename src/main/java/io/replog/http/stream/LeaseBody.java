@@ -12,10 +12,7 @@ import java.util.Map;
 import java.util.function.Function;
 
 /** The body of {@code POST /v1/leases/READER/NAME}. */
-public final class LeaseBody {
-  /** Far more than the master keeps of an error, so that a long stack trace loses no failure. */
-  public static final int MAX_BYTES = 1 << 20;
-
+final class LeaseBody {
   private static final String ACTIONS = "renew, release, fail, retry or skip";
   private static final String LEASE = "the member \"lease\" of the claimed page";
   private static final String FROM =

@@ -11,9 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The body of a poll: {@code {"streams":{"NAME":"OFFSET"}}}. */
-public final class PollBody {
-  public static final int MAX_BYTES = 64 << 10;
-
+final class PollBody {
   private static final int MAX_STREAMS = 100;
   private static final String SHAPE =
       "\"streams\" must be an object with 1 to 100 names and their offsets, such as"

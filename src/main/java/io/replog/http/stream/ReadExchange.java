@@ -6,7 +6,6 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.replog.http.connection.Exchange;
 import io.replog.http.problem.ProblemException;
-import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import io.replog.trust.Caller;
 import org.jspecify.annotations.Nullable;
@@ -28,18 +27,17 @@ public final class ReadExchange extends Exchange {
     this.client = client;
   }
 
-  /** Returns whether a request has the usual form of a read of a stream. */
-  public static boolean serves(HttpRequest head) {
-    return head.method().equals(HttpMethod.GET) && head.uri().startsWith(StreamPath.PREFIX);
-  }
-
   /**
    * Begins the read of a caller who may read streams.
    *
-   * @return null if the request is not valid, or if the caller does not reach this stream
+   * @return null if the request is no valid {@code GET}, or if the caller does not reach this
+   *     stream
    */
   public static @Nullable Exchange begin(
       HttpRequest head, Caller caller, StreamReads reads, ClientConnection client) {
+    if (!head.method().equals(HttpMethod.GET)) {
+      return null;
+    }
     try {
       StreamQuery query = StreamQuery.of(head);
       return caller.reaches(query.name()) ? new ReadExchange(head, reads, query, client) : null;

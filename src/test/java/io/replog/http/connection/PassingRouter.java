@@ -10,6 +10,8 @@ import io.netty.util.ReferenceCountUtil;
 import io.replog.config.HttpLimits;
 import io.replog.http.metrics.ResponseMetrics;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Route;
+import io.replog.http.route.RouteLookup;
 import io.replog.http.settings.Timeouts;
 
 /**
@@ -48,14 +50,16 @@ public final class PassingRouter implements Exchange.Router {
 
   @Override
   public Exchange route(HttpRequest request) {
+    Route route = RouteLookup.of(request);
     if (!mayOverlap(request)) {
-      return new FrameworkExchange(request, new ClientConnection(new EmbeddedChannel()), null);
+      return new FrameworkExchange(
+          request, route, new ClientConnection(new EmbeddedChannel()), null);
     }
     return new Exchange(request) {
       @Override
       protected void receive(HttpObject part) {
         handler().context().fireChannelRead(ReferenceCountUtil.retain(part));
       }
-    };
+    }.countedAs(route.label());
   }
 }

@@ -11,6 +11,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Label;
 import io.replog.trust.Caller;
 import io.replog.trust.Scope;
 import java.time.Duration;
@@ -45,13 +46,13 @@ class FailuresTest {
 
   @Test
   void everyProblemOnEveryRouteLeavesRoomBelow500Series() {
-    for (Route route : Route.values()) {
+    for (Label route : Label.values()) {
       for (Kind kind : Kind.values()) {
         fail(route, kind, "");
         metrics.recordFailure(route, new Failure(kind.status().getCode(), "", ""), 0, client);
       }
     }
-    for (Route route : Route.values()) {
+    for (Label route : Label.values()) {
       List.of(200, 201, 202, 204, 304).forEach(status -> metrics.recordSuccess(route, status, 0));
     }
     int forLimits = 20;
@@ -62,14 +63,14 @@ class FailuresTest {
   @Test
   void eachCauseGetsOneLineInTenSeconds() {
     for (int i = 0; i < 100; i++) {
-      fail(Route.APPEND, Kind.FORBIDDEN, "needs \"append\"\nERROR");
-      fail(Route.READ, Kind.ARCHIVE_UNAVAILABLE, "no bucket");
-      fail(Route.READ, Kind.NOT_FOUND, "no stream");
-      fail(Route.PROBE, Kind.NOT_ACTIVE, "not ready");
-      metrics.logEviction(Route.FOLLOW, client);
+      fail(Label.APPEND, Kind.FORBIDDEN, "needs \"append\"\nERROR");
+      fail(Label.READ, Kind.ARCHIVE_UNAVAILABLE, "no bucket");
+      fail(Label.READ, Kind.NOT_FOUND, "no stream");
+      fail(Label.PROBE, Kind.NOT_ACTIVE, "not ready");
+      metrics.logEviction(Label.FOLLOW, client);
     }
     nowNanos += Duration.ofSeconds(10).toNanos();
-    metrics.logEviction(Route.FOLLOW, client);
+    metrics.logEviction(Label.FOLLOW, client);
 
     assertThat(logged.list)
         .extracting(ILoggingEvent::getFormattedMessage)
@@ -86,10 +87,10 @@ class FailuresTest {
 
   @Test
   void a401IsLoggedOnlyIfItDeniesAValidToken() {
-    fail(Route.STREAM_WRITE, Kind.UNAUTHENTICATED, "permission required: append");
+    fail(Label.STREAM_WRITE, Kind.UNAUTHENTICATED, "permission required: append");
     client.channel().attr(ClientConnection.CALLER).set(Caller.ANONYMOUS);
     nowNanos += Duration.ofMinutes(1).toNanos();
-    fail(Route.STREAM_WRITE, Kind.UNAUTHENTICATED, "send a token");
+    fail(Label.STREAM_WRITE, Kind.UNAUTHENTICATED, "send a token");
 
     assertThat(logged.list)
         .extracting(ILoggingEvent::getFormattedMessage)
@@ -98,7 +99,7 @@ class FailuresTest {
         .contains("status=401 problem=unauthenticated token=shop", "permission required");
   }
 
-  private void fail(Route route, Kind kind, String detail) {
+  private void fail(Label route, Kind kind, String detail) {
     metrics.recordFailure(route, Failure.of(new Problem(kind, detail)), 0, client);
   }
 }

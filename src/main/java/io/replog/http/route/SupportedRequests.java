@@ -1,4 +1,4 @@
-package io.replog.http.response;
+package io.replog.http.route;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package io.replog.http.response;
+package io.replog.http.route;
 
 import io.micronaut.core.convert.exceptions.ConversionErrorException;
 import io.micronaut.http.HttpHeaders;
@@ -10,17 +10,15 @@ import io.micronaut.http.server.exceptions.response.ErrorContext;
 import io.micronaut.http.server.exceptions.response.ErrorResponseProcessor;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
+import io.replog.http.route.Route.Handler;
 import jakarta.inject.Singleton;
 import java.util.Arrays;
-import java.util.Set;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** Converts the errors that Micronaut detects itself, such as an unknown path, to problems. */
 @Singleton
-public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
-  /** The paths at which the node serves {@code POST} in front of the framework. */
-  public static final Set<String> APPEND_PATHS = Set.of("/messages", "/messages/", "/");
-
+final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
   private static final int FIRST_SERVER_ERROR = 500;
   private static final int MAX_SHOWN_PATH = 80;
 
@@ -28,10 +26,16 @@ public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
   @SuppressWarnings("unchecked")
   public MutableHttpResponse<byte[]> processResponse(
       ErrorContext context, MutableHttpResponse<?> response) {
-    String path = context.getRequest().getPath();
-    if (response.code() == HttpStatus.NOT_FOUND.getCode() && path.startsWith("/v1/starts/")) {
-      // the framework knows no route of this path
-      response.status(HttpStatus.METHOD_NOT_ALLOWED).header(HttpHeaders.ALLOW, "PUT");
+    // the framework does not know the routes of AppendEndpoint
+    List<Route> routes = RouteLookup.ofPath(context.getRequest().getPath());
+    long unknown = routes.stream().filter(row -> row.handler() == Handler.APPEND_ENDPOINT).count();
+    if (response.code() == HttpStatus.NOT_FOUND.getCode()
+        && unknown > 0
+        && unknown == routes.size()) {
+      response.status(HttpStatus.METHOD_NOT_ALLOWED);
+    }
+    if (response.code() == HttpStatus.METHOD_NOT_ALLOWED.getCode() && unknown > 0) {
+      response.getHeaders().set(HttpHeaders.ALLOW, methods(routes));
     }
     if (context.getRequest().getMethod() == HttpMethod.HEAD) {
       return (MutableHttpResponse<byte[]>) response;
@@ -41,14 +45,13 @@ public final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
       return Problem.notFound(detail(context, HttpStatus.NOT_FOUND)).response();
     }
     HttpStatus status = HttpStatus.valueOf(response.code());
-    if (status == HttpStatus.METHOD_NOT_ALLOWED && APPEND_PATHS.contains(path)) {
-      response.getHeaders().set(HttpHeaders.ALLOW, "GET,HEAD,POST");
-    } else if (status == HttpStatus.METHOD_NOT_ALLOWED && path.startsWith("/v1/stream/")) {
-      response.getHeaders().set(HttpHeaders.ALLOW, "GET,HEAD,PUT,POST,DELETE");
-    } else if (status == HttpStatus.METHOD_NOT_ALLOWED && path.startsWith("/v1/readers/")) {
-      response.getHeaders().set(HttpHeaders.ALLOW, "GET,HEAD,PUT,DELETE");
-    }
     return new Problem(kind(status), detail(context, status)).writeTo(response, status);
+  }
+
+  private static String methods(List<Route> routes) {
+    return routes.stream()
+        .map(route -> route.isGet() ? "GET,HEAD" : route.method())
+        .collect(Collectors.joining(","));
   }
 
   private static Kind kind(HttpStatus status) {

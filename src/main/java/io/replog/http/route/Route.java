@@ -1,0 +1,134 @@
+package io.replog.http.route;
+
+import io.replog.http.request.BodyCollector;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One row of the {@link RouteTable}.
+ *
+ * @param path as {@code openapi.yml} writes it. A variable stands for one segment. After {@code
+ *     /v1/} it stands for the rest of the path, because the name of a stream may have slashes
+ * @param mediaType the type of the request's body; null matches every type
+ * @param maxBodyBytes 0 if the route takes no body
+ * @param mayShowLog whether the node must break off the response when its token is revoked
+ */
+public record Route(
+    String method,
+    String path,
+    @Nullable String mediaType,
+    Permission permission,
+    Label label,
+    Handler handler,
+    int maxBodyBytes,
+    Reach reach,
+    boolean mayShowLog) {
+
+  /** Who answers the requests of a route. */
+  public enum Handler {
+    /** A controller of Micronaut, which gets the complete body. */
+    CONTROLLER,
+    /** A controller that gets the body of a replication stream in parts. */
+    REPLICATION,
+    /** {@code AppendEndpoint}. Micronaut does not know the route. */
+    APPEND_ENDPOINT,
+    /** {@code ReadExchange} for the usual requests, and a controller for the others. */
+    READ_EXCHANGE,
+    /** {@code ReadIndexEndpoint} for the usual requests, and a controller for the others. */
+    READ_INDEX
+  }
+
+  /** What a route allows a token that reaches only some streams. */
+  public enum Reach {
+    /** Nothing. */
+    NONE,
+    /** The path names a stream, which the token must reach. A signed token may read it. */
+    STREAM,
+    /** The path names a reader's position in a stream, which the token must reach. */
+    POSITION,
+    /** The handler keeps a token within its prefix. */
+    PREFIX,
+    /** Like {@link #PREFIX}, and the handler also keeps a signed token to its streams. */
+    PREFIX_OR_SIGNED
+  }
+
+  /** Returns the route of a controller. A {@code POST} or {@code PUT} may have the longest body. */
+  static Route route(String method, String path, Permission permission, Label label) {
+    int maxBodyBytes = method.equals("POST") || method.equals("PUT") ? BodyCollector.MAX_BYTES : 0;
+    boolean mayShowLog = permission == Permission.READ;
+    return new Route(
+        method,
+        path,
+        null,
+        permission,
+        label,
+        Handler.CONTROLLER,
+        maxBodyBytes,
+        Reach.NONE,
+        mayShowLog);
+  }
+
+  Route ofType(String mediaType) {
+    return new Route(
+        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, mayShowLog);
+  }
+
+  Route by(Handler handler) {
+    return new Route(
+        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, mayShowLog);
+  }
+
+  Route withBody(int maxBodyBytes) {
+    return new Route(
+        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, mayShowLog);
+  }
+
+  Route with(Reach reach) {
+    return new Route(
+        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, mayShowLog);
+  }
+
+  Route showingNoLog() {
+    return new Route(
+        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, false);
+  }
+
+  public String name() {
+    return method + " " + path + (mediaType == null ? "" : " (" + mediaType + ")");
+  }
+
+  public boolean admitsSignedTokens() {
+    return permission == Permission.READ
+        && (reach == Reach.STREAM || reach == Reach.PREFIX_OR_SIGNED);
+  }
+
+  /** Returns whether the first {@code length} characters of a target are a path of this route. */
+  boolean matches(String target, int length) {
+    int at = 0;
+    for (int i = 0; i < path.length(); i++) {
+      if (path.charAt(i) != '{') {
+        if (at == length || target.charAt(at++) != path.charAt(i)) {
+          return false;
+        }
+      } else if (path.lastIndexOf("/v1/", i) >= 0) {
+        return true;
+      } else if (at == length || target.charAt(at) == '/') {
+        return false;
+      } else {
+        int slash = target.indexOf('/', at, length);
+        at = slash < 0 ? length : slash;
+        i = path.indexOf('}', i);
+      }
+    }
+    return at == length;
+  }
+
+  /** Returns the path up to its first variable. */
+  String stem() {
+    int variable = path.indexOf('{');
+    return variable < 0 ? path : path.substring(0, variable);
+  }
+
+  boolean isGet() {
+    return method.equals("GET");
+  }
+}

@@ -32,6 +32,13 @@ class ChartFilesTest {
   }
 
   @Test
+  void theCommentsOfTheValuesWrapAt120Columns() throws IOException {
+    assertThat(Files.readAllLines(Chart.HOME.resolve("values.yaml")))
+        .filteredOn(line -> line.length() > 120)
+        .isEmpty();
+  }
+
+  @Test
   void installYamlAndClaimYamlAreTheRenderedChart() throws IOException {
     String made = "# Made from helm/replog; write it again with:\n#   " + COMMAND + "\n";
     String rendered = Chart.text(Map.of("security.nodes", "false")).replaceAll("(?m)[ \t]+$", "");

@@ -12,11 +12,15 @@ import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 
-/** Generates the table of the chart's README from the {@code # --} comments of its values. */
+/**
+ * Generates the table of the chart's README from the {@code # --} comments of its values. A comment
+ * may go on in further lines, up to its key.
+ */
 final class ValuesTable {
   private static final String BEGIN = "<!-- made from values.yaml: begin -->\n";
   private static final String END = "<!-- end -->\n";
   private static final Pattern COMMENT = Pattern.compile(" *# -- (.*)");
+  private static final Pattern NEXT_LINE = Pattern.compile(" *# (.*)");
   private static final Pattern KEY = Pattern.compile("( *)([A-Za-z]+):.*");
 
   private ValuesTable() {}
@@ -44,9 +48,12 @@ final class ValuesTable {
     String comment = null;
     for (String line : values.lines().toList()) {
       Matcher commented = COMMENT.matcher(line);
+      Matcher nextLine = NEXT_LINE.matcher(line);
       Matcher key = KEY.matcher(line);
       if (commented.matches()) {
         comment = commented.group(1);
+      } else if (comment != null && nextLine.matches()) {
+        comment += " " + nextLine.group(1);
       } else if (key.matches()) {
         int depth = key.group(1).length() / 2;
         while (path.size() > depth) {

@@ -15,6 +15,7 @@ env:
   # The repository's variables REGISTRY and REGISTRY_USER and its secret REGISTRY_PASSWORD select another registry.
   REGISTRY: ${{ vars.REGISTRY || 'ghcr.io' }}
   REGISTRY_USER: ${{ vars.REGISTRY_USER || github.actor }}
+  HELM_PACKAGE: kubernetes-helm=4.2.0 # as in .ci/needs.sh
 
 jobs:
   checks:
@@ -23,7 +24,7 @@ jobs:
   build:
     needs: checks
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 30
     outputs:
       version: ${{ steps.names.outputs.version }}
       image: ${{ steps.names.outputs.image }}
@@ -46,13 +47,19 @@ jobs:
           # names of images are lower case
           echo "version=$version" >>"$GITHUB_OUTPUT"
           echo "image=$REGISTRY/${GITHUB_REPOSITORY,,}" >>"$GITHUB_OUTPUT"
+      - name: Install Helm 4
+        run: |
+          "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/helm4" --override-channels -c conda-forge "$HELM_PACKAGE"
+          echo "$RUNNER_TEMP/helm4/bin" >>"$GITHUB_PATH"
       - run: mvn -B -ntp -Plint -DskipTests package
       - run: mvn -B -ntp -f client package
-      - name: collect the files of the release
+      - name: Collect the files of the release, and try them
         env:
           VERSION: ${{ steps.names.outputs.version }}
           IMAGE: ${{ steps.names.outputs.image }}
-        run: src/build/package "$VERSION" "$IMAGE" "$GITHUB_REPOSITORY"
+        run: |
+          src/build/package "$VERSION" "$IMAGE" "$GITHUB_REPOSITORY"
+          src/build/try-release "$VERSION" "$IMAGE"
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
           name: release
@@ -124,6 +131,47 @@ jobs:
     permissions:
       contents: write # the release
       packages: write # the image and the chart
+    outputs:
+      digest: ${{ steps.image.outputs.digest }}
+    env:
+      VERSION: ${{ needs.build.outputs.version }}
+      IMAGE: ${{ needs.build.outputs.image }}
+    steps:
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
+        with:
+          name: release
+          path: release
+      - name: Install Helm 4
+        run: |
+          "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/helm4" --override-channels -c conda-forge "$HELM_PACKAGE"
+          echo "$RUNNER_TEMP/helm4/bin" >>"$GITHUB_PATH"
+      - run: | # Helm 4 logs in to a host, without a path
+          echo "$PASSWORD" | docker login "$REGISTRY" --username "$REGISTRY_USER" --password-stdin
+          echo "$PASSWORD" | helm registry login "${REGISTRY%%/*}" --username "$REGISTRY_USER" --password-stdin
+        env:
+          PASSWORD: ${{ secrets.REGISTRY_PASSWORD || secrets.GITHUB_TOKEN }}
+      - id: image
+        run: |
+          docker buildx imagetools create --tag "$IMAGE:$VERSION" "$IMAGE:$VERSION-amd64" "$IMAGE:$VERSION-arm64"
+          digest=$(docker buildx imagetools inspect "$IMAGE:$VERSION" --format '{{json .Manifest}}' | jq -er .digest)
+          echo "digest=$digest" >>"$GITHUB_OUTPUT"
+      - run: helm push "release/replog-$VERSION.tgz" "oci://$IMAGE/charts"
+      - run: gh release create "$GITHUB_REF_NAME" release/* --verify-tag --title "replog $VERSION" --notes "$NOTES"
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}
+          NOTES: "Changes: [CHANGELOG.md](${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}/CHANGELOG.md). Image: `${{ env.IMAGE }}@${{ steps.image.outputs.digest }}`"
+
+  # Signs with the identity of this workflow, without a key. It runs last, so that its failure leaves a whole release.
+  # In a private repository, GitHub stores attestations only for Enterprise Cloud: there, set the variable ATTEST to true.
+  attest:
+    needs: [build, publish]
+    if: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: read
+      packages: write # the attestations of the image
       id-token: write # signatures
       attestations: write
     env:
@@ -134,36 +182,22 @@ jobs:
         with:
           name: release
           path: release
-      - run: |
-          echo "$PASSWORD" | docker login "$REGISTRY" --username "$REGISTRY_USER" --password-stdin
-          echo "$PASSWORD" | helm registry login "$REGISTRY" --username "$REGISTRY_USER" --password-stdin
+      - run: echo "$PASSWORD" | docker login "$REGISTRY" --username "$REGISTRY_USER" --password-stdin
         env:
           PASSWORD: ${{ secrets.REGISTRY_PASSWORD || secrets.GITHUB_TOKEN }}
-      - id: image
-        run: |
-          docker buildx imagetools create --tag "$IMAGE:$VERSION" "$IMAGE:$VERSION-amd64" "$IMAGE:$VERSION-arm64"
-          digest=$(docker buildx imagetools inspect "$IMAGE:$VERSION" --format '{{json .Manifest}}' | jq -er .digest)
-          echo "digest=$digest" >>"$GITHUB_OUTPUT"
-      - run: helm push "release/replog-$VERSION.tgz" "oci://$IMAGE/charts"
-      # signs with the identity of this workflow, without a key
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-path: release/*
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-name: ${{ env.IMAGE }}
-          subject-digest: ${{ steps.image.outputs.digest }}
+          subject-digest: ${{ needs.publish.outputs.digest }}
           push-to-registry: true
           create-storage-record: false # only for organizations, and with a further permission
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-name: ${{ env.IMAGE }}
-          subject-digest: ${{ steps.image.outputs.digest }}
+          subject-digest: ${{ needs.publish.outputs.digest }}
           sbom-path: release/replog-${{ env.VERSION }}.cdx.json
           push-to-registry: true
           create-storage-record: false # only for organizations, and with a further permission
-      - run: gh release create "$GITHUB_REF_NAME" release/* --verify-tag --title "replog $VERSION" --notes "$NOTES"
-        env:
-          GH_REPO: ${{ github.repository }}
-          GH_TOKEN: ${{ github.token }}
-          NOTES: "Changes: [CHANGELOG.md](${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}/CHANGELOG.md). Image: `${{ env.IMAGE }}@${{ steps.image.outputs.digest }}`"

@@ -113,11 +113,20 @@ check_benchmarks() (
 
 check_packaging() {
   local code=0
-  step '  supply chain' maven -Psupply-chain -DskipTests verify || code=1
+  step '  supply chain' maven -Psupply-chain -Dsbom.phase=validate -DskipTests verify || code=1
+  step '  files of a release' release_files || code=1
   step '  reproducible' src/build/reproducible || code=1
   step '  demo' .ci/deployments demo || code=1
   return $code
 }
+
+# Uses the jar and the SBOM that the step before has built.
+release_files() (
+  PATH=$E2E_HELM4:$PATH
+  version=${image#*:} published=registry.example/account/replog
+  maven -q -f client package && src/build/package "$version" $published account/replog &&
+    JAVA_HOME=$JAVA25_HOME src/build/try-release "$version" $published
+)
 
 check_compose() {
   .ci/deployments compose && docker build --tag "$image" . && maven -f testcontainers -Ddocker "-Dreplog.image=$image" verify

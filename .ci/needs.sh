@@ -74,6 +74,7 @@ install_tools() { # PART...
   for name; do all+=" ${needs[$name]} "; done
   for need in $all; do
     case $need in
+      packagers) tools+=(npm) packages+=(python3-venv) ;;
       linters) tools+=(shellcheck npm) packages+=(python3-venv) ;;
       clients)
         tools+=(npm) required+=(go micromamba)

@@ -99,6 +99,12 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- micronaut-jackson-core requires this version. It also serves an older jackson-databind -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>2.22</version>
+      </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>

@@ -254,8 +254,8 @@ class DocsTest {
    */
   private static String code() throws IOException {
     StringBuilder all = new StringBuilder();
-    for (Path root : List.of(Path.of("src"), Path.of("helm"), Path.of("client/python/src"))) {
-      try (Stream<Path> files = Files.walk(root)) {
+    for (String root : List.of("src", "helm", "client/python/src", "testcontainers/src")) {
+      try (Stream<Path> files = Files.walk(Path.of(root))) {
         for (Path file :
             files.filter(f -> f.toString().matches(".*\\.(java|js|py|ya?ml|tpl)")).toList()) {
           all.append(Files.readString(file, UTF_8));

@@ -1,5 +1,6 @@
 package io.replog.http.access;
 
+import io.micronaut.context.annotation.Requires;
 import io.micronaut.core.annotation.Order;
 import io.micronaut.core.order.Ordered;
 import io.micronaut.http.HttpHeaders;
@@ -18,6 +19,7 @@ import io.replog.http.response.ClientConnection;
 import io.replog.http.route.Permission;
 import io.replog.http.route.Route;
 import io.replog.http.route.RouteLookup;
+import io.replog.http.settings.HttpSettings;
 import io.replog.trust.Caller;
 import io.replog.trust.Role;
 import java.util.Optional;
@@ -32,6 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 @Order(Ordered.HIGHEST_PRECEDENCE) // later filters may act for the caller
+@Requires(beans = HttpSettings.class) // as ServerPipeline, which finds the caller
 final class AccessFilter {
   private static final Logger LOG = LoggerFactory.getLogger(AccessFilter.class);
 

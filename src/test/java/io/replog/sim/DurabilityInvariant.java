@@ -54,8 +54,10 @@ final class DurabilityInvariant {
               }
             });
       }
-    } else if (node.state().logEpochStore() instanceof UUID master
-        && node.state().logEpoch() > reconciledEpochs.getOrDefault(master, 0L)) {
+      return;
+    }
+    UUID master = node.state().logEpochStore();
+    if (master != null && node.state().logEpoch() > reconciledEpochs.getOrDefault(master, 0L)) {
       reconciledEpochs.put(master, node.state().logEpoch());
       for (List<DurableEntry> list : entries.values()) {
         list.removeIf(durable -> isOutranked(durable.store(), durable.epoch()));

@@ -2,7 +2,6 @@ package io.replog.sim;
 
 import io.replog.core.Configuration;
 import io.replog.core.DamagedFrameException;
-import io.replog.core.Configuration;
 import io.replog.core.Entry;
 import io.replog.core.FrameChecker;
 import io.replog.core.Hash;
@@ -222,7 +221,8 @@ final class KeptInvariants {
       checkChange(node, before, now, nowNanos);
     }
     if (now.epoch() >= Math.max(1, newestEpoch)) {
-      if (now.epoch() > newestEpoch && now.membership().proposed() instanceof Configuration open) {
+      Configuration open = now.membership().proposed();
+      if (now.epoch() > newestEpoch && open != null) {
         open.seats().stream()
             .map(Seat::store)
             .filter(store -> store != null && !QuorumOracle.seated(seats, store))

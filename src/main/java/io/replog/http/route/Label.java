@@ -26,7 +26,7 @@ public enum Label {
   PROBE(false),
   /** The dashboard's files, and what the dashboard asks other nodes. */
   DASHBOARD(false),
-  /** Confirmations of reads. They count only if no certificate shows that a node asks. */
+  /** Confirmations of reads. They count only if the caller is not taken for a node. */
   NODE(false),
   /** Unknown paths, and requests without a valid target. */
   OTHER(false);

@@ -9,10 +9,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from harness import REPLOG, scratch, view
-from nodes import Nodes
-from stream_writes import call
-from volume import CGROUPS, device_of, mount
+from .harness import REPLOG, scratch, view
+from .nodes import Nodes
+from .stream_writes import call
+from .volume import CGROUPS, device_of, mount
 
 MEMORY = "1024M"  # the chart's default, for which the image chooses about the heap of ./replog
 IMAGE_OPTIONS = "-XX:NewRatio=3 -XX:-PrintWarnings -XX:ThreadPriorityPolicy=1 -XX:CompilerThreadPriority=10"

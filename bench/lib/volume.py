@@ -4,8 +4,8 @@ import os
 import sys
 from pathlib import Path
 
-from harness import scratch
-from machines import run
+from .harness import scratch
+from .machines import run
 
 CGROUPS = Path("/sys/fs/cgroup")
 

@@ -12,7 +12,7 @@ import struct
 import time
 from collections.abc import Iterator
 
-from machines import CLONE_NEWNET, address, ip
+from .machines import CLONE_NEWNET, address, ip
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 OWN_NETWORK = "/proc/thread-self/ns/net"

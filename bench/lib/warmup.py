@@ -4,7 +4,7 @@ import statistics
 import time
 from collections.abc import Callable, Mapping
 
-from turns import WARM_UP_SECONDS, Figures, alternate, number, row
+from .turns import WARM_UP_SECONDS, Figures, alternate, number, row
 
 Load = Callable[[float], float]  # runs for about so many seconds, or for one shorter round, and returns its rate
 TURN_SECONDS, FLAT_TURNS, RISE = 3, 3, 1.05

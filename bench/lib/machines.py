@@ -7,7 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from harness import Cluster
+from .harness import Cluster
 
 CLONE_NEWNET = 0x40000000
 

@@ -9,8 +9,8 @@ import socket
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from harness import REPLOG
-from machines import Machines, address
+from .harness import REPLOG
+from .machines import Machines, address
 
 PORT, WRITE_SECONDS, VIEW_SECONDS, READ_SECONDS = 8080, 1, 3, 30
 Ask = Callable[[str, object], Any]  # sends a body to a path or subject, and returns the answer's JSON

@@ -9,7 +9,7 @@ import sys
 import time
 from collections.abc import Iterator
 
-from harness import TIMEOUT_SECONDS
+from .harness import TIMEOUT_SECONDS
 
 CONNECTIONS, DEPTH = 32, 16
 STATUS = re.compile(rb"HTTP/1\.1 (\d{3}) ")

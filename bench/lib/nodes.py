@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from harness import REPLOG, Cluster, view
+from .harness import REPLOG, Cluster, view
 
 MIB = 2**20
 RETRY_SECONDS = 120

@@ -10,8 +10,8 @@ import time
 from pathlib import Path
 from typing import Any
 
-from harness import HOME, Cluster, java, view
-from turns import Figures
+from .harness import HOME, Cluster, java, view
+from .turns import Figures
 
 MESSAGE = "########".ljust(100, "x")
 KEYED = "64 clients with keys"
@@ -86,7 +86,7 @@ class Replog(System):
 
     @functools.cached_property
     def producer(self) -> subprocess.Popen[str]:
-        command = [java(), "-cp", f"{self.home}/target/replog.jar", f"{HOME}/bench/Produce.java"]
+        command = [java(), "-cp", f"{self.home}/target/replog.jar", f"{HOME}/bench/lib/Produce.java"]
         return self.stack.enter_context(subprocess.Popen(
             [*command, f"http://127.0.0.1:{self.ports[0]}"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
 

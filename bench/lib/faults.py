@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from machines import Machines, address, run
+from .machines import Machines, address, run
 
 Fault = Callable[[Machines, int], contextlib.AbstractContextManager[None]]
 

@@ -13,10 +13,10 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from contenders import PORT, READ_SECONDS, Ask, Contender, Etcd, Nats, Replog, Unavailable
-from harness import wait_for
-from lines import entered, start_hosts
-from machines import address
+from .contenders import PORT, READ_SECONDS, Ask, Contender, Etcd, Nats, Replog, Unavailable
+from .harness import wait_for
+from .lines import entered, start_hosts
+from .machines import address
 
 SMALL, LARGE = "x" * 100, random.Random(0).randbytes(32 << 10).hex()
 STREAM, NATS_MONITOR = "/v1/stream/s", 8222

@@ -11,8 +11,8 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import TIMEOUT_SECONDS
-from nodes import Client
+from .harness import TIMEOUT_SECONDS
+from .nodes import Client
 
 SMALL, LARGE, READ, SCRAPE = "a small append", "an append of 70 KB", "a read of the newest message", "a scrape"
 PROBE = "the probes of all nodes"

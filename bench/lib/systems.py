@@ -100,7 +100,7 @@ class WithStandby(Replog):
         self.wait_for("the standby", lambda: view(self.standby)["role"] == "STANDBY")
 
     def run(self, load: str, seconds: float) -> Any:
-        """Waits for the standby's copy, so that the processor time includes all of it."""
+        """Waits for the standby's copy, so that the CPU time includes all of it."""
         result, last = super().run(load, seconds), view(self.ports[0])["lastSequence"]
         self.wait_for("the standby", lambda: view(self.standby)["lastSequence"] >= last, 0.05)
         return result

@@ -113,8 +113,7 @@ class Cluster:
 
     def processor_seconds(self, servers: int | None = None) -> float:
         """Returns the time that the first servers have used, by default all."""
-        ticks = sum(int(fields[11]) + int(fields[12]) for fields in map(stat, self.processes[:servers]))
-        return ticks / os.sysconf("SC_CLK_TCK")
+        return sum(map(cpu_seconds, self.processes[:servers]))
 
     def resident_mib(self, server: int = 0) -> float:
         """Returns the resident memory of a server, by default the master's."""
@@ -130,6 +129,10 @@ def make_class_cache(home: Path) -> None:
     wait_for("the class cache", lambda: not any(home.glob("target/classes-of-node*/making")))
     if not any(cache.stat().st_size for cache in home.glob("target/classes-of-node*/replog.aot")):
         sys.exit(f"{home} has no class cache; run src/image/train to see why")
+
+
+def cpu_seconds(process: subprocess.Popen[bytes]) -> float:
+    return sum(map(int, stat(process)[11:13])) / os.sysconf("SC_CLK_TCK")
 
 
 def stat(process: subprocess.Popen[bytes]) -> list[str]:

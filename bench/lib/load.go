@@ -6,6 +6,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"flag"
+	"fmt"
+	"io"
 	"log"
 	"os"
 	"runtime"
@@ -25,6 +27,7 @@ var (
 	end     = flag.String("end", "", "the text that ends a response")
 	after   = flag.Int("after", 0, "bytes of a response that follow this text")
 	start   = flag.String("start", "", "the text that begins a successful response")
+	await   = flag.Bool("await", false, "once connected, print an empty line, and wait for the end of the input")
 )
 
 const mark, streamMark = "########", "@@@@@"
@@ -94,7 +97,14 @@ func main() {
 		check(syscall.EpollCtl(poll, syscall.EPOLL_CTL_ADD, socket,
 			&syscall.EpollEvent{Events: syscall.EPOLLIN, Fd: int32(socket)}))
 		connections[socket] = &connection{}
-		connections[socket].send(socket, *depth)
+	}
+	if *await {
+		fmt.Println()
+		must(io.Copy(io.Discard, os.Stdin))
+		began = time.Now()
+	}
+	for socket, c := range connections {
+		c.send(socket, *depth)
 	}
 	events, input := make([]syscall.EpollEvent, *clients), make([]byte, 64<<10)
 	first, last := []byte(*start), []byte(*end)

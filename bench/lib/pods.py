@@ -24,6 +24,7 @@ class Limits(NamedTuple):
     cpu: float = 0
     iops: int = 0
     mbps: int = 0
+    period_us: int = 100_000  # in which the kernel grants the CPU time
 
 
 class Pod:
@@ -49,7 +50,8 @@ class Pod:
         (self.groups[name.partition(".")[0]] / name).write_text(str(value))
 
     def limit(self, limits: Limits) -> None:
-        self.control("cpu.cfs_quota_us", int(limits.cpu * 100_000) or -1)
+        self.control("cpu.cfs_period_us", limits.period_us)
+        self.control("cpu.cfs_quota_us", round(limits.cpu * limits.period_us) or -1)
         for way in "read", "write":
             self.control(f"blkio.throttle.{way}_iops_device", f"{self.device.name} {limits.iops}")
             self.control(f"blkio.throttle.{way}_bps_device", f"{self.device.name} {limits.mbps * 10**6}")

@@ -1,5 +1,5 @@
-// Readers is the client of bench/reads and bench/large for replays, live events and large appends. It checks what it
-// reads, and prints as JSON how many bytes or events it has got or sent.
+// Readers is the client of benchmarks for replays, live events and large appends. It checks what it reads,
+// and prints as JSON how many bytes or events it has got or sent.
 package main
 
 import (
@@ -13,12 +13,13 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"strings"
 	"time"
 )
 
 var (
 	write   = flag.String("write", "", "the URL of a stream without its five digits, for writes")
-	read    = flag.String("read", "", "the same for reads")
+	read    = flag.String("read", "", "the same for reads, which use several URLs in turn if commas separate them")
 	streams = flag.Int("streams", 1, "streams")
 	first   = flag.Int("first", 0, "the stream with which a replay begins")
 	length  = flag.Int64("length", 0, "replay the streams in turn; each must have so many bytes")
@@ -26,6 +27,7 @@ var (
 	blob    = flag.Int("blob", 0, "or else create the streams, each with one writer of so many random bytes")
 	text    = flag.Bool("text", false, "these bytes are letters")
 	seconds = flag.Float64("seconds", 1, "duration")
+	await   = flag.Bool("await", false, "once connected, print an empty line, and wait for the end of the input")
 
 	client = http.Client{Timeout: time.Minute,
 		Transport: &http.Transport{MaxIdleConnsPerHost: 1000, DisableCompression: true}}
@@ -37,10 +39,14 @@ func check(err error) {
 	}
 }
 
+var reads int // only one goroutine at a time begins reads
+
 func call(method string, stream int, query string, body []byte) *http.Response {
 	prefix, contentType := *write, "text/plain"
 	if method == "GET" {
-		prefix = *read
+		urls := strings.Split(*read, ",")
+		prefix = urls[reads%len(urls)]
+		reads++
 	}
 	if *blob > 0 {
 		contentType = "application/octet-stream"
@@ -134,6 +140,11 @@ func main() {
 	}
 	if steps == nil {
 		steps = []step{replay}
+	}
+	if *await {
+		fmt.Println()
+		_, err := io.Copy(io.Discard, os.Stdin)
+		check(err)
 	}
 	began, counts := time.Now(), make(chan int64)
 	for _, next := range steps {

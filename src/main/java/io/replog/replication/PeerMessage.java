@@ -12,6 +12,7 @@ import io.replog.evidence.LogHead;
 import io.replog.evidence.Signed;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -501,6 +502,14 @@ public sealed interface PeerMessage {
     /** Returns whether the node has a catalog with all its files. */
     public boolean has(Hash name) {
       return name.equals(catalog) || name.equals(next);
+    }
+
+    public boolean reportsSameFilesAs(KeptStatus other) {
+      return store.equals(other.store)
+          && sequence == other.sequence
+          && Objects.equals(catalog, other.catalog)
+          && Objects.equals(next, other.next)
+          && missingFiles == other.missingFiles;
     }
   }
 

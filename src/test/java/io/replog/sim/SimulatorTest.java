@@ -154,6 +154,7 @@ class SimulatorTest {
     "repairs+compaction,56",
     "churn+compaction,142",
     "triggered+compaction,60",
+    "rollouts+absences+compaction,113",
   })
   void keepsEveryPropertyUnderFormerlyFailingSeeds(String profile, long seed) {
     runWithoutViolation(seed, Profile.named(profile));

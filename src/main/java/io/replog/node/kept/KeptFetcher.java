@@ -127,6 +127,11 @@ final class KeptFetcher {
     return lackingAt.getOrDefault(name, Set.of()).containsAll(nodes);
   }
 
+  /** Forgets which files a peer has denied having, because it may have fetched them since. */
+  void forgetDenialsOf(String node) {
+    lackingAt.values().forEach(nodes -> nodes.remove(node));
+  }
+
   /** Called at every heartbeat, and when a peer may have got a file. */
   void tick() {
     lackingAt.keySet().retainAll(missing.keySet());

@@ -253,6 +253,9 @@ public final class KeptReplica {
           masters.learn(status.masters());
           KeptPeer peer = new KeptPeer(node, status, loop.nanoTime(), link);
           KeptPeer before = peers.put(node, peer);
+          if (before == null || !status.reportsSameFilesAs(before.status())) {
+            fetcher.forgetDenialsOf(node);
+          }
           if (isMaster()) {
             earlyReadiness.onStatus(peer);
           }

@@ -415,7 +415,8 @@ final class KeptInvariants {
       throw new Violation(
           "C3", node.id() + " obeys " + now.saved() + ", which a crash could take from its log");
     }
-    if (catalog != null && now.first() > catalog.boundary().sequence()) {
+    // a deposed master may have trimmed further than its successor, before the first catalog
+    if (catalog != null && now.first() > Math.max(before.first(), catalog.boundary().sequence())) {
       throw new Violation("C1", node.id() + " has trimmed beyond the boundary, to " + now.first());
     }
     if (now.epoch() > 0 && now.epoch() == before.epoch() && now.epoch() >= newestEpoch) {

@@ -154,6 +154,8 @@ class SimulatorTest {
     "repairs+compaction,56",
     "churn+compaction,142",
     "triggered+compaction,60",
+    "absences+compaction,102",
+    "absences+compaction,194",
     "rollouts+absences+compaction,113",
   })
   void keepsEveryPropertyUnderFormerlyFailingSeeds(String profile, long seed) {

@@ -56,7 +56,10 @@ public final class KeptCopies {
   /** The last status of each secondary. That of a seat outlasts its silence. */
   private final Map<String, KeptStatus> reports = new HashMap<>();
 
-  /** The boundaries of the reported catalogs, which the master may have deleted since. */
+  /**
+   * The boundaries of the reported catalogs, which the master may have deleted since. A catalog
+   * that was only offered has none here, because it may omit messages that the cluster still has.
+   */
   private final Map<Hash, Long> boundaries = new HashMap<>();
 
   /** The peers are a live view. */
@@ -75,12 +78,7 @@ public final class KeptCopies {
 
   void onStatus(String secondary, KeptStatus status) {
     reports.put(secondary, status);
-    for (Hash name : completeCatalogs(status).toList()) {
-      Catalog catalog = inventory.catalog(name);
-      if (catalog != null) {
-        boundaries.put(name, catalog.boundary().sequence());
-      }
-    }
+    noteBoundary(status.catalog());
   }
 
   /** Called at every heartbeat. */
@@ -176,8 +174,13 @@ public final class KeptCopies {
 
   /** Returns the sequence up to which a secondary has every live entry, in files or in its log. */
   public long heldUpTo(Log log) {
+    Hash inForce = inForce();
+    noteBoundary(inForce);
     KeptStatus status = reportOf(log);
     long first = firstOf(log);
+    if (status == null && inForce != null) {
+      return 0; // it may have trimmed its log, and may lack the files
+    }
     if (status == null || !status.hasCatalog()) {
       return first <= firstKept() ? log.durable() : 0;
     }
@@ -185,10 +188,16 @@ public final class KeptCopies {
     boolean reachesLog =
         completeCatalogs(status).anyMatch(name -> boundaries.getOrDefault(name, 0L) >= first);
     long held = reachesLog ? log.durable() : 0;
-    Hash inForce = inForce();
     return inForce != null && status.has(inForce)
         ? Math.max(held, boundaries.getOrDefault(inForce, Long.MAX_VALUE) - 1)
         : held;
+  }
+
+  private void noteBoundary(@Nullable Hash name) {
+    Catalog catalog = name == null ? null : inventory.catalog(name);
+    if (name != null && catalog != null) {
+      boundaries.put(name, catalog.boundary().sequence());
+    }
   }
 
   private List<String> silentSeats() {

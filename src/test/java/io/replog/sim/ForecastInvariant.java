@@ -68,7 +68,9 @@ final class ForecastInvariant {
         continue;
       }
       if (node == master) {
-        checkFiles(master, forecast, node, live);
+        if (forecast.firstSequence() >= state.first()) { // else it has trimmed later in this turn
+          checkFiles(master, forecast, node, live);
+        }
       } else if (state.store().equals(NodeProbe.reportedStore(master.node(), node.id()))) {
         checkLog(master, forecast, node);
         Long obeyed = NodeProbe.reportedCatalogEntry(master.node(), node.id(), state.store());

@@ -156,6 +156,7 @@ class SimulatorTest {
     "triggered+compaction,60",
     "absences+compaction,102",
     "absences+compaction,194",
+    "old-damage+faults+compaction,166",
     "rollouts+absences+compaction,113",
   })
   void keepsEveryPropertyUnderFormerlyFailingSeeds(String profile, long seed) {

@@ -213,7 +213,7 @@ class ExamplesIT {
   private static String masked(String text) {
     String same =
         text.replaceAll(
-                "\"(ms|at|timestamp|lastContactMs|activeTasks|version|logBytes|freeBytes)\":[0-9.]+",
+                "\"(ms|at|timestamp|lastContactMs|activeTasks|version|(?:log|free|other)Bytes)\":[0-9.]+",
                 "\"$1\":0")
             .replaceAll("\\b[0-9a-f]{64}\\b", "HASH")
             .replaceAll("\\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\\b", "ID")

@@ -90,6 +90,21 @@ A recovery covers every claim, because any of them may be the newest.
 {{- end -}}
 
 {{/*
+Rejects an upgrade of an existing StatefulSet ("live") that would delete half of its PVCs or more during a backfill. A kept
+file is on a majority of the copies, but that majority may include a master that is gone.
+*/}}
+{{- define "replog.checkBackfill" -}}
+{{- $now := dig "spec" "replicas" 0 .live | int -}}
+{{- $removed := sub $now (include "replog.secondary.replicas" .) -}}
+{{- if and (eq (include "replog.whenScaled" .root) "Delete") (gt $removed 0) (ge (mul 2 $removed) $now) -}}
+{{- $record := lookup "v1" "ConfigMap" .root.Release.Namespace (include "replog.record" .root) -}}
+{{- if dig "metadata" "annotations" "replog.io/backfill" "" $record -}}
+{{- fail (printf "secondaries.replicaCount: the active master still fetches kept files, and with persistence.retention.whenScaled=Delete this upgrade would delete %d of the %d PVCs that have them. Repeat it when `replog status` shows no backfill, or set paused=true to stop the release" $removed $now) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
 How a secondary's container runs during a recovery. The chosen one starts its node only after `replog recover` has changed
 the data directory. The others run, so that this command can compare their logs and fetch their kept files. No secondary is
 ready without a master, so the pods have no readiness probe.

@@ -4,6 +4,7 @@
 {{- include "replog.checkSecret" (dict "live" $live "root" .) -}}
 {{- $present := dict "live" $live "root" . -}}
 {{- include "replog.checkStop" $present -}}
+{{- include "replog.checkBackfill" $present -}}
 {{- /* last, because its advice can delete the StatefulSet that the other checks need */ -}}
 {{- include "replog.checkClaims" $present -}}
 {{- $recovers := include "replog.recoverFrom" . -}}

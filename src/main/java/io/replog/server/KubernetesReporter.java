@@ -9,6 +9,7 @@ import io.replog.config.NodeSettings;
 import io.replog.core.NodeRole;
 import io.replog.node.MasterNode;
 import io.replog.node.api.ClusterView;
+import io.replog.node.api.CompactionApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,17 +28,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells Kubernetes what a master knows: Events, which master leads, which authorities clients must
- * trust, and which other nodes are silent, so that the Services drop a dead machine at once. It
- * also tells the master on which machines the nodes run. It has its own thread, and no append waits
- * for it.
+ * Tells Kubernetes what a master knows: Events, which master leads, whether it runs a backfill,
+ * which authorities clients must trust, and which other nodes are silent, so that the Services drop
+ * a dead machine at once. It also tells the master on which machines the nodes run. It has its own
+ * thread, and no append waits for it.
  */
 final class KubernetesReporter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KubernetesReporter.class);
   private static final Duration TICK = Duration.ofMillis(100);
   private static final Duration REFRESH = Duration.ofSeconds(2);
 
-  /** Repairs labels and authorities that somebody else has changed. */
+  /** Repairs labels, annotations and authorities that somebody else has changed. */
   private static final Duration REPUBLISH = Duration.ofSeconds(10);
 
   private static final Duration NO_MASTER_AFTER = Duration.ofSeconds(30);
@@ -69,6 +70,7 @@ final class KubernetesReporter implements AutoCloseable {
   private long standbyAtNanos = refreshedAtNanos;
   private long publishedAtNanos = refreshedAtNanos - REPUBLISH.toNanos();
   private boolean wasLeading;
+  private boolean wasBackfilling;
 
   /** With several masters, the node id is the name of the pod. A single master may not label. */
   private boolean isNamedAfterPod;
@@ -144,19 +146,22 @@ final class KubernetesReporter implements AutoCloseable {
 
   private void publish() {
     boolean leads = node.cluster().role() == NodeRole.MASTER;
+    CompactionApi.Status compaction = node.compaction();
+    boolean isBackfilling = leads && compaction != null && compaction.backfill() != null;
     boolean isNew =
         !isNamedAfterPod && masters.stream().anyMatch(pod -> pod.name().equals(node.id()));
     isNamedAfterPod |= isNew;
     if (!isNew
         && leads == wasLeading
+        && isBackfilling == wasBackfilling
         && System.nanoTime() - publishedAtNanos < REPUBLISH.toNanos()) {
       return;
     }
     if (isNamedAfterPod) {
       attempt("role labels", () -> labelRoles(leads));
     }
-    if (leads && (!wasLeading || failing.contains("cluster record"))) {
-      attempt("cluster record", objects::protectRecord);
+    if (leads) {
+      attempt("cluster record", () -> objects.annotateRecord(isBackfilling));
     }
     if (leads && settings.trust().scheme().equals("https")) {
       attempt(
@@ -164,6 +169,7 @@ final class KubernetesReporter implements AutoCloseable {
           () -> objects.publishAuthorities(names.clientService() + "-trust", authorities.get()));
     }
     wasLeading = leads;
+    wasBackfilling = isBackfilling;
     publishedAtNanos = System.nanoTime();
   }
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The values {@code paused} and {@code recover.from}, and zero secondaries. */
@@ -132,6 +133,27 @@ class ChartPauseTest {
 
       cluster.runMaster(Map.of(), "");
       assertThatCode(() -> cluster.upgrade(Map.of("paused", true))).doesNotThrowAnyException();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 0", "2, 0", "2, 1", "3, 1", "4, 2"})
+  void aBackfillKeepsMoreThanHalfOfTheClaims(int now, int wanted) throws IOException {
+    Map<String, ?> deletes = with(STANDBYS, "persistence.retention.whenScaled", "Delete");
+    Map<String, ?> fewer = with(deletes, "secondaries.replicaCount", wanted);
+    try (ClusterStub cluster = new ClusterStub(with(deletes, "secondaries.replicaCount", now))) {
+      assertThat(cluster.upgrade(fewer).at("spec.replicas")).isEqualTo(wanted);
+
+      cluster.runBackfill();
+      assertThatThrownBy(() -> cluster.upgrade(fewer))
+          .hasMessageContaining("would delete %d of the %d PVCs", now - wanted, now);
+      for (var harmless :
+          List.of(
+              with(fewer, "secondaries.replicaCount", now / 2 + 1),
+              with(fewer, "persistence.retention.whenScaled", "Retain"),
+              with(fewer, "paused", true))) {
+        assertThatCode(() -> cluster.upgrade(harmless)).doesNotThrowAnyException();
+      }
     }
   }
 

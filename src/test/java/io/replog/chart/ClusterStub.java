@@ -167,6 +167,14 @@ final class ClusterStub implements AutoCloseable {
         Map.of("kind", "ConfigMap", "apiVersion", "v1", "data", data));
   }
 
+  /** Adds the cluster record of a master that still fetches kept files. */
+  void runBackfill() {
+    Map<String, ?> metadata = Map.of("annotations", Map.of("replog.io/backfill", "running"));
+    responses.put(
+        "/api/v1" + NAMESPACE + "/configmaps/replog-cluster",
+        Map.of("kind", "ConfigMap", "apiVersion", "v1", "metadata", metadata));
+  }
+
   /**
    * Does what {@code kubectl scale} does.
    *

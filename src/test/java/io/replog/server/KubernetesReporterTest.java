@@ -2,12 +2,14 @@ package io.replog.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonObject;
 import io.replog.Records;
 import io.replog.cluster.kubernetes.ApiServerStub;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
 import io.replog.config.Property;
 import io.replog.config.Settings;
+import io.replog.node.MasterNode;
 import io.replog.sim.NewMasters;
 import java.time.Duration;
 import java.util.List;
@@ -55,6 +57,25 @@ class KubernetesReporterTest {
   void aSingleMasterPatchesNoPod() {
     assertThat(markedWithoutTwoSecondaries("not-its-id", "sec-0", "sec-2")).isEmpty();
     assertThat(api.requests()).noneMatch(request -> request.startsWith("PATCH"));
+  }
+
+  @Test
+  void theRecordShowsOnlyTheBackfillOfTheActiveMaster() {
+    api.put("record", new JsonObject());
+    assertThat(recordAfterReportOf(NewMasters.inBackfill())).contains("replog.io/backfill");
+    assertThat(recordAfterReportOf(NewMasters.afterTakeover(true)))
+        .doesNotContain("replog.io/backfill");
+  }
+
+  private String recordAfterReportOf(MasterNode node) {
+    JsonObject before = api.configMap("record");
+    try (var reporter = new KubernetesReporter(node, settings(LONG), () -> "")) {
+      reporter.start();
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> !before.equals(api.configMap("record")));
+    }
+    return api.configMap("record").toString();
   }
 
   private List<String> markedWithoutTwoSecondaries(String ownPod, String... ready) {

@@ -34,6 +34,13 @@ public final class NewMasters {
     return (MasterNode) second.node();
   }
 
+  /** Returns {@code master-1}, which leads without any kept file. */
+  public static MasterNode inBackfill() {
+    BackfillRun run = new BackfillRun();
+    run.compacted(2);
+    return (MasterNode) run.loseAllMasters().node();
+  }
+
   /** Returns {@code master-0}, which has not heard these of its four secondaries for 10 s. */
   public static MasterNode withSilent(String... secondaries) {
     Scenario run = new Scenario(1, 4);

@@ -42,6 +42,7 @@ public final class ClusterObjects {
   public record Event(boolean isWarning, String reason, String message) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterObjects.class);
+  private static final String BACKFILL = "replog.io/backfill";
 
   private final KubernetesApi api;
   private final NodeSettings.Kubernetes settings;
@@ -135,16 +136,24 @@ public final class ClusterObjects {
   }
 
   /**
-   * Adds the annotations against pruning to a cluster record that an earlier release has written.
+   * Notes in the cluster record whether the active master runs a backfill, because the chart then
+   * refuses to delete the secondaries' PVCs. Also adds the annotations against pruning to a record
+   * that an earlier release has written.
    */
-  public void protectRecord() throws IOException {
+  public void annotateRecord(boolean isBackfilling) throws IOException {
     Answer present = api.configMap(settings.record());
     if (present instanceof Answer.Missing) {
       return;
     } // a new record gets them
     JsonObject record = found(present);
     JsonObject annotated = record.deepCopy();
-    KubernetesRecords.protectFromPruning(annotated.getAsJsonObject("metadata"));
+    JsonObject metadata = annotated.getAsJsonObject("metadata");
+    KubernetesRecords.protectFromPruning(metadata);
+    if (isBackfilling) {
+      metadata.getAsJsonObject("annotations").addProperty(BACKFILL, "running");
+    } else {
+      metadata.getAsJsonObject("annotations").remove(BACKFILL);
+    }
     if (!annotated.equals(record)) {
       found(api.replaceConfigMap(annotated));
     }

@@ -52,6 +52,8 @@ class BenchTest {
   private volatile long stallAt = -1;
   private volatile long stallMs;
   private volatile String mode = "READ_WRITE";
+  private volatile String role = "MASTER";
+  private volatile String active = "null";
   private volatile String events = "";
   private volatile boolean endsConnections;
   private HttpServer server;
@@ -85,8 +87,8 @@ class BenchTest {
   }
 
   private String cluster() {
-    return "{\"node\":\"m\",\"role\":\"MASTER\",\"mode\":\"%s\",\"lastSequence\":%d}"
-        .formatted(mode, appends.get());
+    return "{\"node\":\"m\",\"role\":\"%s\",\"mode\":\"%s\",\"active\":%s,\"lastSequence\":%d}"
+        .formatted(role, mode, active, appends.get());
   }
 
   /** Sends each byte of the events as a chunk, and leaves the stream open. */
@@ -316,6 +318,22 @@ class BenchTest {
     assertThat(bench(" -w 1 --plot " + directory.resolve("file.svg"))).isEqualTo(2);
     assertThat(err.toString()).contains("omit -w, -j and --rate");
     assertThat(appends).hasValue(0);
+  }
+
+  @Test
+  void appendsThroughAStandbyThatKnowsTheActiveMaster() {
+    role = "STANDBY";
+    mode = "READ_ONLY";
+    assertThat(bench(" --count 5")).isEqualTo(1);
+    assertThat(err.toString()).contains("does not accept appends now");
+
+    active = "{\"node\":\"other\",\"url\":\"http://127.0.0.1:1\"}";
+    assertThat(bench(" --count 5 --followers 1")).isEqualTo(1);
+    assertThat(err.toString()).contains("--followers needs the active master", "127.0.0.1:1");
+    assertThat(appends).hasValue(0);
+
+    assertThat(bench(" --count 5")).isZero();
+    assertThat(appends).hasValue(5);
   }
 
   @Test

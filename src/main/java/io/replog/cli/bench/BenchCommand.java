@@ -236,13 +236,21 @@ public final class BenchCommand extends ReplogCommand {
   }
 
   /**
-   * Fails if the node does not accept appends, and prints the URL of the active master if known.
+   * Fails if the node does not accept appends, and prints the URL of the active master if known. A
+   * standby forwards appends, but does not know the last entry that followers must get.
    */
-  private static void checkMaster(BenchLoad load) throws ClientException {
+  private void checkMaster(BenchLoad load) throws ClientException {
     try (ReplogClient client = new ReplogClient(load.url(), load.credentials())) {
       ClusterView view = client.cluster();
       ClusterView.Active active = view.active();
-      if (!"READ_WRITE".equals(view.mode())) {
+      if (view.role().equals("STANDBY") && active != null) {
+        if (followers > 0) {
+          throw new CommandFailedException(
+              "%s is a standby, and --followers needs the active master, which is at --url %s"
+                  .formatted(
+                      load.url(), TerminalWriter.escapeLineFeeds(String.valueOf(active.url()))));
+        }
+      } else if (!"READ_WRITE".equals(view.mode())) {
         throw new CommandFailedException(
             "%s does not accept appends now%s%s"
                 .formatted(

@@ -65,8 +65,11 @@ class TightReturnIT {
     Processes.delete(master.data());
     // an attempt outlasts the test, so the master cannot fetch its files between two attempts
     master.process().setVariable("REPLOG_REQUEST_TIMEOUT", "5m");
-    tight.start();
-    tight.awaitLive();
+    // Both secondaries start anew, and so know of no master. Otherwise a quickly started master
+    // would copy the log and the catalog as a standby, before it becomes a candidate.
+    cluster.secondary(1).process().stop();
+    cluster.secondaries().forEach(TestNode::start);
+    cluster.secondaries().forEach(TestNode::awaitLive);
     master.start();
     master.awaitLive();
 

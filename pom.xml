@@ -38,6 +38,7 @@
     <micrometer.version>1.16.10</micrometer.version>
     <reactor.version>3.8.7</reactor.version>
     <logback.version>1.6.8</logback.version>
+    <slf4j.version>2.0.19</slf4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <commons-lang3.version>3.22.0</commons-lang3.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -136,6 +137,14 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-core</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <!-- Logback requires this version -->
+      <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>slf4j-bom</artifactId>
+        <version>${slf4j.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>org.apache.commons</groupId>

@@ -14,10 +14,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -44,10 +44,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -95,10 +95,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -117,10 +117,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -139,10 +139,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -155,10 +155,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -171,10 +171,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -207,10 +207,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -232,10 +232,10 @@ metadata:
   name: replog-headless
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -260,10 +260,10 @@ metadata:
   name: replog-read
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -284,10 +284,10 @@ metadata:
   name: replog
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -310,10 +310,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -334,7 +334,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "2fb64e3068"
+        replog.io/template: "07eabcc3d2"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -386,7 +386,7 @@ spec:
               app.kubernetes.io/instance: replog
       containers:
         - name: replog
-          image: "replog:0.11.0"
+          image: "replog:0.12.0"
           imagePullPolicy: IfNotPresent
           args: [master]
           env:
@@ -500,10 +500,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.11.0
+    helm.sh/chart: replog-0.12.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -568,7 +568,7 @@ spec:
               app.kubernetes.io/instance: replog
       containers:
         - name: replog
-          image: "replog:0.11.0"
+          image: "replog:0.12.0"
           imagePullPolicy: IfNotPresent
           args: [secondary]
           env:

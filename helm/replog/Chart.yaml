@@ -2,9 +2,9 @@ apiVersion: v2
 name: replog
 description: An ordered, replicated, durable log behind a plain HTTP API, where every append says how many copies it wants
 type: application
-version: 0.11.0
+version: 0.12.0
 # the release of the program, and the image's tag unless image.tag says otherwise
-appVersion: "0.11.0"
+appVersion: "0.12.0"
 # 1.28 is the first release with the label apps.kubernetes.io/pod-index. 1.20.0 is the version that some builds of
 # helm assume for `helm template` and `helm lint`, which have no cluster.
 kubeVersion: ">=1.28.0-0 || 1.20.0"

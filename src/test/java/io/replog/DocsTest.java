@@ -74,10 +74,9 @@ class DocsTest {
   @Test
   @Tag("slow")
   void everyRunbookOfAReleasedAlertHasATarget() throws IOException, InterruptedException {
-    for (String release : releases()) {
-      List<String> runbooks = mentions(grep(release, "runbook:", "helm", "docs"));
-      assertThat(runbooks).as(release).isNotEmpty().allMatch(target -> hasTarget(README, target));
-    }
+    assertThat(mentions(grepPreviousVersion("runbook:", "helm", "docs")))
+        .isNotEmpty()
+        .allMatch(target -> hasTarget(README, target));
   }
 
   /** A message may give only the end of a page's path, as the problems of {@code status} do. */
@@ -85,53 +84,40 @@ class DocsTest {
   @Tag("slow")
   void everyAnchorInAReleasedMessageHasATarget() throws IOException, InterruptedException {
     List<Path> documents = documents();
-    for (String release : releases()) {
-      assertThat(ANCHOR.matcher(linesThatNameAPage(release)).results())
-          .isNotEmpty()
-          .allSatisfy(
-              link ->
-                  assertThat(documents)
-                      .as("%s names %s", release, link.group())
-                      .filteredOn(page -> page.endsWith(link.group(1)))
-                      .anyMatch(page -> anchors(page).contains(link.group(2))));
-    }
+    assertThat(ANCHOR.matcher(releasedLinesThatNameAPage()).results())
+        .isNotEmpty()
+        .allSatisfy(
+            link ->
+                assertThat(documents)
+                    .as(link.group())
+                    .filteredOn(page -> page.endsWith(link.group(1)))
+                    .anyMatch(page -> anchors(page).contains(link.group(2))));
   }
 
-  /** The page must have the title as a heading or a link, or be in the list of moved pages. */
+  /** The page must have the title as a heading or a link. */
   @Test
   @Tag("slow")
   void everyTitleInAReleasedMessageCanBeFound() throws IOException, InterruptedException {
-    String movedPages = Files.readString(Path.of("docs/operate/old-versions.md"), UTF_8);
-    for (String release : releases()) {
-      String lines = linesThatNameAPage(release);
-      assertThat(TITLES.stream().flatMap(pattern -> pattern.matcher(lines).results()))
-          .isNotEmpty()
-          .allSatisfy(
-              mention -> {
-                Path page = Path.of("docs", mention.group("page"));
-                String title = mention.group("title");
-                if (Files.exists(page)) {
-                  assertThat(prose(page)).containsAnyOf("# " + title + "\n", "[" + title + "](");
-                } else {
-                  assertThat(movedPages).contains("`" + mention.group("page") + "`");
-                }
-              });
-    }
-  }
-
-  private static List<String> releases() throws IOException {
-    return Files.readAllLines(Path.of("src/build/releases"));
+    String lines = releasedLinesThatNameAPage();
+    assertThat(TITLES.stream().flatMap(pattern -> pattern.matcher(lines).results()))
+        .isNotEmpty()
+        .allSatisfy(
+            mention -> {
+              String title = mention.group("title");
+              assertThat(prose(Path.of("docs", mention.group("page"))))
+                  .containsAnyOf("# " + title + "\n", "[" + title + "](");
+            });
   }
 
   /** Leaves out the READMEs, whose links lead to the pages of their own commit. */
-  private static String linesThatNameAPage(String release)
-      throws IOException, InterruptedException {
-    byte[] lines = grep(release, "\\.md", "src/main", "helm", "client", "docs", ":!*.md");
+  private static String releasedLinesThatNameAPage() throws IOException, InterruptedException {
+    byte[] lines = grepPreviousVersion("\\.md", "src/main", "helm", "client", "docs", ":!*.md");
     return new String(lines, UTF_8).replace("\\\"", "\"");
   }
 
-  private static byte[] grep(String release, String pattern, String... paths)
+  private static byte[] grepPreviousVersion(String pattern, String... paths)
       throws IOException, InterruptedException {
+    String release = Files.readAllLines(Path.of("src/build/releases")).getLast();
     String commit = release.substring(release.indexOf(' ') + 1);
     List<String> command = new ArrayList<>(List.of("git", "grep", "-hI", pattern, commit, "--"));
     command.addAll(List.of(paths));

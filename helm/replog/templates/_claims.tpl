@@ -91,7 +91,7 @@ existing StatefulSet ("live") nor an unbound claim. The message advises deleting
 {{- with $change -}}
 {{- $cause = printf "persistence.%s: cannot change %s to %s: Kubernetes does not change the claims of a StatefulSet." .name .from .to -}}
 {{- $keep := ternary "repeat the present annotations" (printf "add --set persistence.%s=%s" .name (trimAll "\"" .from)) (eq .name "annotations") -}}
-{{- $cause = printf "%s To keep the disks as they are, as after a failed rollback, %s. \"Change the disks\" in docs/operations.md has the steps for a change." $cause $keep -}}
+{{- $cause = printf "%s To keep the disks as they are, as after a failed rollback, %s. \"Change the disks\" in docs/operate/kubernetes.md has the steps for a change." $cause $keep -}}
 {{- if or $diskDiffers (eq .name "annotations") }}{{ fail $cause }}{{ end -}}
 {{- $count := ternary "autoscaling.minReplicas" "replicaCount" $root.Values.secondaries.autoscaling.enabled -}}
 {{- if gt $running (include "replog.secondary.running" (dict "live" dict "root" $root) | int) -}}

@@ -94,7 +94,7 @@ class DocsTest {
                     .anyMatch(page -> anchors(page).contains(link.group(2))));
   }
 
-  /** The page must have the title as a heading or a link. */
+  /** The page must have the title as a heading. If the page is gone, upgrades.md must link it. */
   @Test
   @Tag("slow")
   void everyTitleInAReleasedMessageCanBeFound() throws IOException, InterruptedException {
@@ -104,8 +104,13 @@ class DocsTest {
         .allSatisfy(
             mention -> {
               String title = mention.group("title");
-              assertThat(prose(Path.of("docs", mention.group("page"))))
-                  .containsAnyOf("# " + title + "\n", "[" + title + "](");
+              Path page = Path.of("docs", mention.group("page"));
+              if (Files.exists(page)) {
+                assertThat(prose(page)).containsAnyOf("# " + title + "\n", "[" + title + "](");
+              } else {
+                assertThat(prose(Path.of("docs/operate/upgrades.md")))
+                    .contains("`" + mention.group("page") + "`", "[" + title + "](");
+              }
             });
   }
 

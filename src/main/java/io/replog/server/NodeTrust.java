@@ -384,7 +384,8 @@ final class NodeTrust {
           node.data().resolve(NEEDS_TOKENS),
           tokens,
           "tokens",
-          ", or set replog.auth.allow-anonymous (docs/operations.md, \"Turning tokens off\")");
+          ", or set replog.auth.allow-anonymous (docs/operate/security.md, \"Turning tokens"
+              + " off\")");
     }
     if (isInPod) {
       return;

@@ -209,7 +209,7 @@ class ChartUpgradeTest {
     try (ClusterStub cluster = new ClusterStub(Map.of())) {
       assertThatThrownBy(() -> cluster.upgrade(Map.of("persistence.size", "2Gi")))
           .hasMessageContaining("persistence.size: cannot change \"1Gi\" to \"2Gi\"")
-          .hasMessageContaining("docs/operations.md");
+          .hasMessageContaining("docs/operate/kubernetes.md");
       assertThatThrownBy(() -> cluster.upgrade(Map.of("persistence.storageClassName", "fast")))
           .hasMessageContaining("persistence.storageClassName: cannot change \"\" to \"fast\"");
       assertThatThrownBy(() -> cluster.upgrade(Map.of("persistence.annotations.a", "b")))

@@ -90,7 +90,7 @@ public final class EquivocationProofs {
     }
     LOG.error(
         "a node has lied node={} liar={} epoch={} what={} file={}: no node obeys it any more"
-            + " (docs/operations.md)",
+            + " (docs/operate/troubleshooting.md#a-node-was-caught-lying)",
         node,
         proof.node(),
         proof.epoch(),

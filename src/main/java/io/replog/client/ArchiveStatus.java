@@ -1,7 +1,5 @@
 package io.replog.client;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -11,38 +9,23 @@ import org.jspecify.annotations.Nullable;
  * @param lagMs how long the oldest committed entry that the archive lacks has waited
  * @param lastError why the last attempt to write the archive failed, or which entries it lacks;
  *     null if all is well
+ * @param gaps the entries that the archive lacks, unless an operator has accepted their loss
  */
 public record ArchiveStatus(
     String url,
     @Nullable Long firstSequence,
     @Nullable Long archivedSequence,
     @Nullable Long lagMs,
-    @Nullable String lastError) {
+    @Nullable String lastError,
+    List<AtRisk.Range> gaps) {
 
-  /** Reads the archive's gaps from a response. */
-  static List<AtRisk.Range> gapsIn(String response) {
-    try {
-      Json archive = response.isEmpty() ? null : Json.read(response).object("archive");
-      return archive == null ? List.of() : AtRisk.ranges(archive.objects("gaps"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Reads the member {@code archive} of a response. Returns null if there is none. */
-  static @Nullable ArchiveStatus in(String response) {
-    try {
-      Json archive = response.isEmpty() ? null : Json.read(response).object("archive");
-      return archive == null
-          ? null
-          : new ArchiveStatus(
-              String.valueOf(archive.text("url")),
-              archive.number("firstSequence"),
-              archive.number("archivedSequence"),
-              archive.number("lagMs"),
-              archive.text("lastError"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  static ArchiveStatus of(Json json) {
+    return new ArchiveStatus(
+        json.text("url", ""),
+        json.number("firstSequence"),
+        json.number("archivedSequence"),
+        json.number("lagMs"),
+        json.text("lastError"),
+        AtRisk.ranges(json.objects("gaps")));
   }
 }

@@ -1,7 +1,5 @@
 package io.replog.client;
 
-import static java.util.Objects.requireNonNullElse;
-
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,15 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param awaitedBy what cannot go on before the master has them, as a text for users; or null
  */
 public record BackfillStatus(long bytes, boolean hasSource, @Nullable String awaitedBy) {
-  /** Returns the status in a view; null unless that node runs a backfill. */
-  public static @Nullable BackfillStatus of(ClusterView view) {
-    Json compaction = view.member("compaction");
-    Json backfill = compaction == null ? null : compaction.object("backfill");
-    return backfill == null
-        ? null
-        : new BackfillStatus(
-            requireNonNullElse(backfill.number("bytes"), 0L),
-            Boolean.TRUE.equals(backfill.bool("hasSource")),
-            backfill.text("awaitedBy"));
+  static BackfillStatus of(Json json) {
+    return new BackfillStatus(
+        json.number("bytes", 0), json.isTrue("hasSource"), json.text("awaitedBy"));
   }
 }

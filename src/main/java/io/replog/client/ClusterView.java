@@ -1,10 +1,7 @@
 package io.replog.client;
 
-import static java.util.Objects.requireNonNullElse;
-
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +12,20 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the secondaries
  * @param masters the other master-capable nodes
  * @param atRisk what the loss of each node would cost; empty unless the node is the active master
- * @param json the unparsed response
+ * @param seats the secondaries that have a seat in the committed configuration
+ * @param droppedSecondaries the id and URL of each secondary that this master lists, but has
+ *     dropped
+ * @param conditions those of this node, and on a master or standby also those of the nodes that it
+ *     hears
+ * @param problems the active master lists those of the cluster, and every node lists its own
+ * @param discovery null unless the node is a master or standby that Kubernetes runs
+ * @param streams null if the node has no streams
+ * @param compaction null if compaction has never been on
+ * @param expiringCertificate null unless this node needs a new certificate
+ * @param clockOffsetMs by how much the active master's wall clock is ahead of the timestamps of new
+ *     entries; null unless that master has answered, and they differ by over 10 s
+ * @param delayMs the artificial delay of every entry; null without one
+ * @param json the unparsed response, for printing
  */
 public record ClusterView(
     @Nullable String clusterId,
@@ -33,6 +43,18 @@ public record ClusterView(
     List<NodeView> nodes,
     List<NodeView> masters,
     List<AtRisk> atRisk,
+    List<String> seats,
+    List<NodeView> droppedSecondaries,
+    List<Condition> conditions,
+    List<ClusterProblem> problems,
+    @Nullable Discovery discovery,
+    @Nullable StorageStatus storage,
+    @Nullable StreamsStatus streams,
+    @Nullable CompactionStatus compaction,
+    @Nullable ArchiveStatus archive,
+    @Nullable ExpiringCertificate expiringCertificate,
+    @Nullable Long clockOffsetMs,
+    @Nullable Long delayMs,
     String json) {
 
   /** The active master. */
@@ -56,27 +78,18 @@ public record ClusterView(
   /**
    * Why a node that answers cannot do its work.
    *
-   * @param condition the kind, such as {@code DISK_STALLED}; later releases may add kinds
+   * @param condition the kind, such as {@code DISK_STALLED}; later versions may add kinds
    * @param sinceMs milliseconds for which the node has had the condition
    * @param detail the measurement, as a text for users
    */
   public record Condition(String node, String condition, long sinceMs, String detail) {}
 
   /**
-   * Returns the conditions of this node, and on a master or standby also those of the nodes that it
-   * hears. Nodes of release 0.5.0 or earlier report none.
+   * What a node knows from the Kubernetes API.
+   *
+   * @param machines the machine of each node by its id
    */
-  public List<Condition> conditions() {
-    return parsed().objects("conditions").stream()
-        .map(
-            one ->
-                new Condition(
-                    requireNonNullElse(one.text("node"), "?"),
-                    requireNonNullElse(one.text("condition"), "?"),
-                    requireNonNullElse(one.number("sinceMs"), 0L),
-                    requireNonNullElse(one.text("detail"), "")))
-        .toList();
-  }
+  public record Discovery(Map<String, String> machines) {}
 
   /**
    * A node's certificate or its authority, with less than a tenth of its validity left.
@@ -85,65 +98,6 @@ public record ClusterView(
    */
   public record ExpiringCertificate(String subject, String notAfter) {}
 
-  /**
-   * Returns null unless this node needs a new certificate. Release 0.6.0 and earlier report none.
-   */
-  public @Nullable ExpiringCertificate expiringCertificate() {
-    Json found = member("expiringCertificate");
-    return found == null
-        ? null
-        : new ExpiringCertificate(
-            requireNonNullElse(found.text("subject"), "?"),
-            requireNonNullElse(found.text("notAfter"), "?"));
-  }
-
-  /**
-   * Returns by how many milliseconds the active master's wall clock is ahead of the timestamps of
-   * new entries; null unless that master has answered, and they differ by over 10 s.
-   */
-  public @Nullable Long clockOffsetMs() {
-    return parsed().number("clockOffsetMs");
-  }
-
-  /**
-   * Returns the id and URL of each secondary that this master lists, but has dropped. Release 0.7.0
-   * and earlier report none.
-   */
-  public List<NodeView> droppedSecondaries() {
-    return parsed().objects("droppedSecondaries").stream().map(ClusterView::nodeView).toList();
-  }
-
-  /** Returns the state of the archive; null if the response names none. */
-  public @Nullable ArchiveStatus archive() {
-    return ArchiveStatus.in(json);
-  }
-
-  /** Returns the entries that the archive lacks, unless an operator has accepted their loss. */
-  public List<AtRisk.Range> archiveGaps() {
-    return ArchiveStatus.gapsIn(json);
-  }
-
-  /** Returns whether the committed configuration has a seat for this secondary. */
-  public boolean hasSeat(String secondary) {
-    Json configuration = member("configuration");
-    return configuration != null
-        && configuration.objects("seats").stream()
-            .anyMatch(seat -> secondary.equals(seat.text("node")));
-  }
-
-  /** Returns an object in the response; null if there is none with this name. */
-  @Nullable Json member(String name) {
-    return parsed().object(name);
-  }
-
-  private Json parsed() {
-    try {
-      return Json.read(json.isEmpty() ? "{}" : json);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   /** Parses the response. Returns null if a required member is missing. */
   static @Nullable ClusterView of(Json answer, String json) {
     String node = answer.text("node");
@@ -151,8 +105,7 @@ public record ClusterView(
     if (node == null || role == null) {
       return null;
     }
-    Json active = answer.object("active");
-    Json quorum = answer.object("quorum");
+    Json configuration = answer.object("configuration");
     return new ClusterView(
         answer.text("clusterId"),
         node,
@@ -164,21 +117,49 @@ public record ClusterView(
         answer.number("firstSequence"),
         answer.number("lastSequence"),
         answer.number("committedSequence"),
-        active == null ? null : new Active(active.text("node"), active.url("url")),
-        quorum == null
-            ? null
-            : new Quorum(
-                quorum.number("copies"), quorum.number("majority"), quorum.number("available")),
-        answer.objects("nodes").stream().map(ClusterView::nodeView).toList(),
-        answer.objects("masters").stream().map(ClusterView::nodeView).toList(),
-        answer.objects("atRisk").stream().map(part -> AtRisk.of(part, "")).toList(),
+        answer.object("active", one -> new Active(one.text("node"), one.url("url"))),
+        answer.object(
+            "quorum",
+            one ->
+                new Quorum(one.number("copies"), one.number("majority"), one.number("available"))),
+        answer.objects("nodes", ClusterView::nodeView),
+        answer.objects("masters", ClusterView::nodeView),
+        answer.objects("atRisk", part -> AtRisk.of(part, "")),
+        configuration == null
+            ? List.of()
+            : configuration.objects("seats", seat -> seat.text("node", "?")),
+        answer.objects("droppedSecondaries", ClusterView::nodeView),
+        answer.objects("conditions", ClusterView::condition),
+        answer.objects("problems", ClusterProblem::of),
+        answer.object("discovery", ClusterView::discovery),
+        answer.object("storage", StorageStatus::of),
+        answer.object("streams", StreamsStatus::of),
+        answer.object("compaction", CompactionStatus::of),
+        answer.object("archive", ArchiveStatus::of),
+        answer.object(
+            "expiringCertificate",
+            one -> new ExpiringCertificate(one.text("subject", "?"), one.text("notAfter", "?"))),
+        answer.number("clockOffsetMs"),
+        answer.number("delayMs"),
         json);
   }
 
+  private static Condition condition(Json one) {
+    return new Condition(
+        one.text("node", "?"),
+        one.text("condition", "?"),
+        one.number("sinceMs", 0),
+        one.text("detail", ""));
+  }
+
+  private static Discovery discovery(Json one) {
+    Json machines = one.object("machines");
+    return new Discovery(machines == null ? Map.of() : machines.membersExcept());
+  }
+
   private static NodeView nodeView(Json node) {
-    String name = node.text("node");
     return new NodeView(
-        name == null ? "?" : name,
+        node.text("node", "?"),
         node.text("role"),
         node.url("url"),
         node.text("status"),

@@ -1,9 +1,5 @@
 package io.replog.client;
 
-import static java.util.Objects.requireNonNullElse;
-
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param lostFiles kept files that an operator has given up
  * @param erasedBefore see {@link ErasureStatus}
  * @param erasureWaitsFor null unless an erasure runs
+ * @param backfill null unless the node runs a backfill
  */
 public record CompactionStatus(
     @Nullable String state,
@@ -26,31 +23,20 @@ public record CompactionStatus(
     long missingFiles,
     long lostFiles,
     long erasedBefore,
-    @Nullable String erasureWaitsFor) {
+    @Nullable String erasureWaitsFor,
+    @Nullable BackfillStatus backfill) {
 
-  /** Returns the status in a view; null if compaction has never been on. */
-  public static @Nullable CompactionStatus of(ClusterView view) {
-    Json json;
-    try {
-      json = view.json().isEmpty() ? null : Json.read(view.json()).object("compaction");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return json == null
-        ? null
-        : new CompactionStatus(
-            json.text("state"),
-            number(json, "boundary"),
-            number(json, "liveBytes"),
-            number(json, "deadBytes"),
-            json.text("heldBy"),
-            number(json, "missingFiles"),
-            number(json, "lostFiles"),
-            number(json, "erasedBefore"),
-            json.text("erasureWaitsFor"));
-  }
-
-  private static long number(Json object, String name) {
-    return requireNonNullElse(object.number(name), 0L);
+  static CompactionStatus of(Json json) {
+    return new CompactionStatus(
+        json.text("state"),
+        json.number("boundary", 0),
+        json.number("liveBytes", 0),
+        json.number("deadBytes", 0),
+        json.text("heldBy"),
+        json.number("missingFiles", 0),
+        json.number("lostFiles", 0),
+        json.number("erasedBefore", 0),
+        json.text("erasureWaitsFor"),
+        json.object("backfill", BackfillStatus::of));
   }
 }

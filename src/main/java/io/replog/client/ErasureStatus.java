@@ -1,7 +1,5 @@
 package io.replog.client;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param checked the nodes that have reported the last complete erasure to the master
  * @param unchecked the other known nodes, such as departed standbys
  * @param archive the archive's URL, or null
+ * @param archiveKeepsVersions whether the archive's bucket keeps deleted objects as old versions
  * @param json the node's response
  */
 public record ErasureStatus(
@@ -23,16 +22,8 @@ public record ErasureStatus(
     List<String> checked,
     List<String> unchecked,
     @Nullable String archive,
+    boolean archiveKeepsVersions,
     String json) {
-  /** Returns whether the archive's bucket keeps the deleted objects as old versions. */
-  public boolean archiveKeepsVersions() {
-    try {
-      return !json.isEmpty() && Boolean.TRUE.equals(Json.read(json).bool("archiveKeepsVersions"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   static @Nullable ErasureStatus of(Json json, String text) {
     Long sequence = json.number("sequence");
     Long erasedBefore = json.number("erasedBefore");
@@ -45,6 +36,7 @@ public record ErasureStatus(
             json.texts("checked"),
             json.texts("unchecked"),
             json.text("archive"),
+            json.isTrue("archiveKeepsVersions"),
             text);
   }
 }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param dropRate the fraction of messages between nodes that are lost, 0 to 1
  * @param partitionedFrom the ids of the nodes that this node cannot communicate with
  * @param diskFull whether writes fail because the disk is full
+ * @param fsyncDelay how much longer each fsync takes
  */
 public record Faults(
     @Nullable Duration delay,
@@ -22,9 +23,10 @@ public record Faults(
     @Nullable Boolean errorAfterWrite,
     @Nullable Double dropRate,
     @Nullable Set<String> partitionedFrom,
-    @Nullable Boolean diskFull) {
+    @Nullable Boolean diskFull,
+    @Nullable Duration fsyncDelay) {
   /** Resets all faults to the settings with which the node was started. */
-  public static final Faults INITIAL = new Faults(null, null, null, null, null, null);
+  public static final Faults INITIAL = new Faults(null, null, null, null, null, null, null);
 
   public Faults {
     partitionedFrom = partitionedFrom == null ? null : Set.copyOf(partitionedFrom);
@@ -32,30 +34,39 @@ public record Faults(
 
   /** Returns a copy with this latency. */
   public Faults withDelay(Duration length) {
-    return new Faults(length, errorRate, errorAfterWrite, dropRate, partitionedFrom, diskFull);
+    return new Faults(
+        length, errorRate, errorAfterWrite, dropRate, partitionedFrom, diskFull, fsyncDelay);
   }
 
   /** Returns a copy with this fraction of failed deliveries. */
   public Faults withErrors(double share, boolean after) {
-    return new Faults(delay, share, after, dropRate, partitionedFrom, diskFull);
+    return new Faults(delay, share, after, dropRate, partitionedFrom, diskFull, fsyncDelay);
   }
 
   /** Returns a copy with this fraction of lost messages. */
   public Faults withDrop(double share) {
-    return new Faults(delay, errorRate, errorAfterWrite, share, partitionedFrom, diskFull);
+    return new Faults(
+        delay, errorRate, errorAfterWrite, share, partitionedFrom, diskFull, fsyncDelay);
   }
 
   /** Returns a copy with a partition between this node and these nodes. */
   public Faults withPartitionedFrom(Set<String> nodes) {
-    return new Faults(delay, errorRate, errorAfterWrite, dropRate, nodes, diskFull);
+    return new Faults(delay, errorRate, errorAfterWrite, dropRate, nodes, diskFull, fsyncDelay);
   }
 
   /** Returns a copy with a full disk, or without one. */
   public Faults withDiskFull(boolean isFull) {
-    return new Faults(delay, errorRate, errorAfterWrite, dropRate, partitionedFrom, isFull);
+    return new Faults(
+        delay, errorRate, errorAfterWrite, dropRate, partitionedFrom, isFull, fsyncDelay);
   }
 
-  String json(Duration fsyncDelay) {
+  /** Returns a copy with this delay of each fsync. */
+  public Faults withFsyncDelay(Duration length) {
+    return new Faults(
+        delay, errorRate, errorAfterWrite, dropRate, partitionedFrom, diskFull, length);
+  }
+
+  String json() {
     return Json.write(
         out -> {
           if (delay != null) {
@@ -80,7 +91,7 @@ public record Faults(
           if (diskFull != null) {
             out.writeBooleanField("diskFull", diskFull);
           }
-          if (!fsyncDelay.isZero()) {
+          if (fsyncDelay != null) {
             out.writeNumberField("fsyncDelayMs", fsyncDelay.toMillis());
           }
         });

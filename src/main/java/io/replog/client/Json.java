@@ -10,12 +10,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON object from a response. The getters return null for a member that is missing, null or of
- * another type, so the client also works with newer and older nodes.
+ * another type, so the client also works with nodes of another version.
  */
 record Json(Map<?, ?> members) {
 
@@ -97,6 +98,10 @@ record Json(Map<?, ?> members) {
     return members.get(name) instanceof String text ? text : null;
   }
 
+  String text(String name, String otherwise) {
+    return members.get(name) instanceof String text ? text : otherwise;
+  }
+
   /** Returns the URL of a node. Returns null if the text is not a URL. */
   @Nullable String url(String name) {
     String text = text(name);
@@ -114,6 +119,15 @@ record Json(Map<?, ?> members) {
         : null;
   }
 
+  long number(String name, long otherwise) {
+    Long number = number(name);
+    return number == null ? otherwise : number;
+  }
+
+  boolean isTrue(String name) {
+    return Boolean.TRUE.equals(bool(name));
+  }
+
   @Nullable Double fraction(String name) {
     return members.get(name) instanceof Number number ? number.doubleValue() : null;
   }
@@ -124,6 +138,17 @@ record Json(Map<?, ?> members) {
 
   @Nullable Json object(String name) {
     return members.get(name) instanceof Map<?, ?> object ? new Json(object) : null;
+  }
+
+  /** Converts an object. Returns null if the member is not an object. */
+  <T> @Nullable T object(String name, Function<Json, T> reader) {
+    Json object = object(name);
+    return object == null ? null : reader.apply(object);
+  }
+
+  /** Converts the objects of an array. Returns an empty list if the member is not an array. */
+  <T> List<T> objects(String name, Function<Json, T> reader) {
+    return objects(name).stream().map(reader).toList();
   }
 
   /** Returns the objects of an array. Returns an empty list if the member is not an array. */

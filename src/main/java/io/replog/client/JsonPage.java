@@ -40,6 +40,11 @@ record JsonPage(String name, String from, int status, Json head, @Nullable Strea
     }
   }
 
+  /** Returns null for a skip, which leases nothing. */
+  @Nullable String lease() {
+    return head.text("lease");
+  }
+
   /** Returns why there is no page. */
   Problem problem() {
     return new Problem(

@@ -1,15 +1,14 @@
 package io.replog.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.client.Retries.Kind;
 import io.replog.json.JsonValues;
 import java.net.http.HttpRequest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The lease of one claimed page, which a {@link Worker} renews, fails or releases. A master before
- * release 0.5.0 names no lease, and then gets none of these requests.
- */
+/** The lease of one claimed page, which a {@link Worker} renews, fails or releases. */
 final class Lease {
   /** A lease also ends by itself, so its worker need not wait for a takeover to end it. */
   private static final Duration PATIENCE_TO_END = Duration.ofSeconds(2);
@@ -20,13 +19,13 @@ final class Lease {
   private final Retries retries;
   private final String reader;
   private final String stream;
-  private final @Nullable String id;
+  private final String id;
 
   Lease(Retries retries, String reader, JsonPage claimed) {
     this.retries = retries;
     this.reader = reader;
     this.stream = claimed.name();
-    this.id = claimed.head().text("lease");
+    this.id = requireNonNull(claimed.lease());
   }
 
   static HttpRequest.Builder request(
@@ -70,9 +69,6 @@ final class Lease {
   /** Returns false for 409. These requests write no entry, so they are repeated like reads. */
   private boolean send(Retries.Call call, String action, JsonValues.Content details)
       throws ClientException {
-    if (id == null) {
-      return true;
-    }
     JsonValues.Content members =
         out -> {
           out.writeStringField("action", action);

@@ -31,7 +31,7 @@ public final class LogReader {
 
   /**
    * Returns a reader that passes over the stream entries that compaction has removed. It never
-   * passes over a message. Nodes up to release 0.3.0 reject its requests with status 400.
+   * passes over a message.
    */
   public LogReader sparse() {
     return new LogReader(client, retries, new ReadFilter(true, filter.show()));
@@ -39,8 +39,7 @@ public final class LogReader {
 
   /**
    * Returns a reader that leaves out the entries of streams and of compaction, and passes over
-   * holes. Limits count only messages. Nodes before release 0.6.0 reject its requests with status
-   * 400.
+   * holes. Limits count only messages.
    */
   public LogReader showMessages() {
     return new LogReader(client, retries, new ReadFilter(filter.isSparse(), "messages"));
@@ -48,8 +47,7 @@ public final class LogReader {
 
   /**
    * Returns a reader of all entries. It differs from the default only in {@link #copyTo}, on a node
-   * with {@code replog.messages.show}. Nodes before release 0.6.0 reject its requests with status
-   * 400.
+   * with {@code replog.messages.show}.
    */
   public LogReader showEntries() {
     return new LogReader(client, retries, new ReadFilter(filter.isSparse(), "entries"));

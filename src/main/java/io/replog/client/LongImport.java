@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the entries of an import in Base64 if they are too long as JSON. The frame of a fork can
  * have 16 MiB of control characters, and JSON takes six bytes for each. Shorter imports stay JSON,
- * which release 0.3.0 takes too.
+ * because Base64 adds a third to plain text.
  */
 final class LongImport {
   /** The node's limit, less room for the options. */

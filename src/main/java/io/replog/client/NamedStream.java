@@ -178,7 +178,7 @@ public final class NamedStream {
               409,
               "conflict",
               "The stream exists without its caps",
-              "a node before release 0.4.0 or a proxy has ignored them; delete the stream",
+              "a proxy has removed their headers; delete the stream",
               Map.of()));
     }
   }
@@ -270,19 +270,6 @@ public final class NamedStream {
   /** Ends the stream for good, and returns its last offset. Its data stays readable. */
   public String closeStream() throws ClientException {
     return send(Kind.REPEATABLE_WRITE, "POST", path, NO_BODY, CLOSED, "true").page.nextOffset();
-  }
-
-  /**
-   * Ends the stream for good, like {@link #closeStream}. A handle has no resource to release.
-   *
-   * @deprecated Spring calls a bean's {@code close()} when the application stops, which ends the
-   *     stream. Make the client the bean, or declare {@code @Bean(destroyMethod = "")}. To end the
-   *     stream, call {@link #closeStream}.
-   */
-  @Deprecated(since = "0.8.0")
-  @SuppressWarnings("InlineMeSuggester") // that annotation would be a new dependency
-  public String close() throws ClientException {
-    return closeStream();
   }
 
   public void delete() throws ClientException {

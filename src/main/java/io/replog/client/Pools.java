@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the pools of workers, and repairs work that is stuck. Only a master or a standby answers; a
- * master before release 0.5.0 answers 404. This class is thread-safe.
+ * Shows the pools of workers, and repairs work that is stuck. Only a master or a standby answers.
+ * This class is thread-safe.
  */
 public final class Pools {
   private final Retries retries;

@@ -3,8 +3,7 @@ package io.replog.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link LogReader} leaves out. Older nodes reject these parameters, so a request has them
- * only if the caller has asked for them.
+ * What a {@link LogReader} leaves out.
  *
  * @param show {@code entries} or {@code messages}; null: the default of the node
  */

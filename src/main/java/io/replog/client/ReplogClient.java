@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplogClient implements AutoCloseable {
   private static final String JSON = "application/json";
-  private static final int ATTEMPTS_BY_ID = 10;
 
   private final CurrentCredentials credentials;
   private final Transport transport;
@@ -439,22 +438,7 @@ public final class ReplogClient implements AutoCloseable {
    */
   public ClusterView clusterOf(String other) throws ClientException {
     String path = "/nodes/" + URLEncoder.encode(other, StandardCharsets.UTF_8) + "/cluster";
-    for (int attempt = 1; ; attempt++) {
-      try {
-        return get(path, ClusterView::of);
-      } catch (ProblemException e) {
-        // up to release 0.8.0, a node does not know its own id
-        if (e.status() != 404 || attempt == ATTEMPTS_BY_ID) {
-          throw e;
-        }
-      }
-      if (attempt % 2 == 0) { // the connection may stay with that node
-        ClusterView view = cluster();
-        if (view.node().equals(other)) {
-          return view;
-        }
-      }
-    }
+    return get(path, ClusterView::of);
   }
 
   /** Lets the master compare the logs of all nodes. */
@@ -598,18 +582,9 @@ public final class ReplogClient implements AutoCloseable {
    * @throws ProblemException with status 404 if faults are not enabled on the node
    */
   public void setFaults(Faults faults) throws ClientException {
-    setFaults(faults, Duration.ZERO);
-  }
-
-  /**
-   * Like {@link #setFaults(Faults)}, and each fsync takes this much longer. Nodes before release
-   * 0.6.0 accept only zero.
-   */
-  public void setFaults(Faults faults, Duration fsyncDelay) throws ClientException {
     ownNode.send(
         Kind.SINGLE_WRITE,
-        node ->
-            node.body(node.expect(200, request(node, "PUT", "/faults", faults.json(fsyncDelay)))));
+        node -> node.body(node.expect(200, request(node, "PUT", "/faults", faults.json()))));
   }
 
   /** Removes all artificial faults. */

@@ -1,7 +1,5 @@
 package io.replog.client;
 
-import static java.util.Objects.requireNonNullElse;
-
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param logBytes the size of the log's segments
  * @param keptBytes the size of the kept files of compaction
+ * @param otherBytes what files other than replog's take of the disk; 0 if unknown
  * @param freeBytes null if the node's file system does not tell
  * @param oldest null unless the node is the active master
  * @param leftBehind empty unless the node is the active master
@@ -17,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record StorageStatus(
     long logBytes,
     long keptBytes,
+    long otherBytes,
     @Nullable Long freeBytes,
     @Nullable Oldest oldest,
     List<LeftBehind> leftBehind) {
@@ -37,31 +37,24 @@ public record StorageStatus(
    */
   public record Oldest(long sequence, String reason, String heldBy, String remedy, boolean stuck) {}
 
-  /** Returns the status in a view; null for a node of release 0.4.0 or earlier. */
-  public static @Nullable StorageStatus of(ClusterView view) {
-    Json storage = view.member("storage");
-    if (storage == null) {
-      return null;
-    }
-    Json oldest = storage.object("oldest");
+  static StorageStatus of(Json json) {
     return new StorageStatus(
-        requireNonNullElse(storage.number("logBytes"), 0L),
-        requireNonNullElse(storage.number("keptBytes"), 0L),
-        storage.number("freeBytes"),
-        oldest == null
-            ? null
-            : new Oldest(
-                requireNonNullElse(oldest.number("sequence"), 0L),
-                requireNonNullElse(oldest.text("reason"), ""),
-                requireNonNullElse(oldest.text("heldBy"), ""),
-                requireNonNullElse(oldest.text("remedy"), ""),
-                Boolean.TRUE.equals(oldest.bool("stuck"))),
-        storage.objects("leftBehind").stream()
-            .map(
-                one ->
-                    new LeftBehind(
-                        requireNonNullElse(one.text("node"), ""),
-                        requireNonNullElse(one.number("bytesToCopy"), 0L)))
-            .toList());
+        json.number("logBytes", 0),
+        json.number("keptBytes", 0),
+        json.number("otherBytes", 0),
+        json.number("freeBytes"),
+        json.object("oldest", StorageStatus::oldest),
+        json.objects(
+            "leftBehind",
+            one -> new LeftBehind(one.text("node", ""), one.number("bytesToCopy", 0))));
+  }
+
+  private static Oldest oldest(Json json) {
+    return new Oldest(
+        json.number("sequence", 0),
+        json.text("reason", ""),
+        json.text("heldBy", ""),
+        json.text("remedy", ""),
+        json.isTrue("stuck"));
   }
 }

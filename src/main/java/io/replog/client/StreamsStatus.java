@@ -1,73 +1,42 @@
 package io.replog.client;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The size of a node's table of named streams. Only the active master knows what holds retention.
  *
+ * @param producerBytes the part of the memory that producers and keys take
  * @param heldBy the stream that keeps retention from trimming the log; null if none does
  * @param heldFrom the oldest sequence that this stream needs; 0 without one
+ * @param lowDisks the node's own, and for the active master also its secondaries'
  */
 public record StreamsStatus(
-    long count, long memoryBytes, long memoryLimitBytes, @Nullable String heldBy, long heldFrom) {
-
-  /** Returns the status in a view; null if the node has no streams. */
-  public static @Nullable StreamsStatus of(ClusterView view) {
-    Json streams = streams(view);
-    if (streams == null) {
-      return null;
-    }
-    Json hold = streams.object("retentionHeldBy");
-    return new StreamsStatus(
-        number(streams, "count"),
-        number(streams, "memoryBytes"),
-        number(streams, "memoryLimitBytes"),
-        hold == null ? null : hold.text("stream"),
-        hold == null ? 0 : number(hold, "sequence"));
-  }
-
-  /**
-   * Returns the part of {@link #memoryBytes} that producers and keys take in a view; 0 from a node
-   * before 0.10.0.
-   */
-  public static long producerBytes(ClusterView view) {
-    Json streams = streams(view);
-    return streams == null ? 0 : number(streams, "producerBytes");
-  }
+    long count,
+    long memoryBytes,
+    long producerBytes,
+    long memoryLimitBytes,
+    @Nullable String heldBy,
+    long heldFrom,
+    List<LowDisk> lowDisks) {
 
   /** A node whose disk is near the reserve that it keeps for deletions of streams, or within it. */
   public record LowDisk(String node, long freeBytes, long reserveBytes) {}
 
-  /**
-   * Returns the low disks in a view: the node's own, and for the active master its secondaries'.
-   */
-  public static List<LowDisk> lowDisks(ClusterView view) {
-    Json streams = streams(view);
-    return streams == null
-        ? List.of()
-        : streams.objects("lowDisks").stream()
-            .map(
-                disk ->
-                    new LowDisk(
-                        String.valueOf(disk.text("node")),
-                        number(disk, "freeBytes"),
-                        number(disk, "reserveBytes")))
-            .toList();
+  static StreamsStatus of(Json json) {
+    Json hold = json.object("retentionHeldBy");
+    return new StreamsStatus(
+        json.number("count", 0),
+        json.number("memoryBytes", 0),
+        json.number("producerBytes", 0),
+        json.number("memoryLimitBytes", 0),
+        hold == null ? null : hold.text("stream"),
+        hold == null ? 0 : hold.number("sequence", 0),
+        json.objects("lowDisks", StreamsStatus::lowDisk));
   }
 
-  private static @Nullable Json streams(ClusterView view) {
-    try {
-      return view.json().isEmpty() ? null : Json.read(view.json()).object("streams");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private static long number(Json object, String name) {
-    Long value = object.number(name);
-    return value == null ? 0 : value;
+  private static LowDisk lowDisk(Json json) {
+    return new LowDisk(
+        json.text("node", "?"), json.number("freeBytes", 0), json.number("reserveBytes", 0));
   }
 }

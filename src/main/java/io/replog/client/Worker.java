@@ -160,9 +160,14 @@ public final class Worker {
       throw node.errorFrom(response);
     }
     String body = JsonPage.body(node, response);
-    return response.statusCode() == 204
-        ? Optional.empty()
-        : Optional.of(JsonPage.parse(node, response, body));
+    if (response.statusCode() == 204) {
+      return Optional.empty();
+    }
+    JsonPage claimed = JsonPage.parse(node, response, body);
+    if (claimed.lease() == null) {
+      throw node.badAnswer(response, "a claimed page names no lease");
+    }
+    return Optional.of(claimed);
   }
 
   private Result work(JsonPage claimed, ScheduledExecutorService timers) throws ClientException {

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 
 /**
  * Finds the machines whose loss a cluster would not survive. The active master lists them as
- * problems, and {@code replog status} looks for them beside a master of release 0.10.0 or earlier.
+ * problems, and {@code replog status} looks for them while no master leads.
  *
  * @param machines the machine of each node by its id, as far as it is known
  */

@@ -385,14 +385,14 @@ class BackupCommandsTest {
   void exportDoesNotOverwriteOtherFiles() throws IOException {
     for (String foreign : List.of("my notes", "{\"a\":1}", "{\"sequences\":")) {
       Files.writeString(file, foreign);
-      assertThat(replog("export", "--output", file.toString())).isEqualTo(1);
+      assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
       assertThat(Files.readString(file)).isEqualTo(foreign);
     }
     assertThat(err.toString()).contains(file + " exists and is not an export");
     assertThat(node.requests()).isEmpty();
     // an incomplete export is not truncated either if the cluster does not respond
     Files.writeString(file, "{\"sequence\":1,");
-    assertThat(replog("export", "--output", file.toString())).isNotZero();
+    assertThat(replog("export", "--file", file.toString())).isNotZero();
     assertThat(Files.readString(file)).isEqualTo("{\"sequence\":1,");
   }
 

@@ -209,7 +209,7 @@ public class CommandsTest {
     "status --url a:1 --ca-file ca.pem, use --url https://a:1",
     "verify x --url http://a:1, --url",
     "status --sing, --sing",
-    "export --output json, --file ./json",
+    "export --output json, --output",
     "statsu, did you mean status",
     "client x, x",
     "bench --clients 0, --clients",
@@ -328,20 +328,16 @@ public class CommandsTest {
   }
 
   @Test
-  void showSaysWhichReleaseTheNodeNeeds() {
-    String unknown =
-        "{\"status\":400,\"detail\":\"unknown parameter \\\"show\\\"; allowed are from\"}";
-    node.answers(400, PROBLEM, unknown);
+  void showReachesTheNode() {
+    String refused = "{\"status\":400,\"detail\":\"refused\"}";
+    node.answers(400, PROBLEM, refused);
     assertThat(asking("read", "--show", "entries", "--output", "json")).isEqualTo(1);
     assertThat(node.requests().getLast().line()).isEqualTo("GET /messages?show=entries");
 
-    node.answers(200, JSON, "{\"node\":\"m\",\"role\":\"MASTER\"}").answers(400, PROBLEM, unknown);
+    node.answers(200, JSON, "{\"node\":\"m\",\"role\":\"MASTER\"}").answers(400, PROBLEM, refused);
     assertThat(asking("tail", "--show", "messages")).isEqualTo(1);
     assertThat(node.requests().getLast().line())
         .isEqualTo("GET /messages?concern=majority&show=messages");
-    assertThat(err.toString().lines())
-        .hasSize(2)
-        .allMatch(line -> line.contains("for --show, the node needs release 0.6.0"));
   }
 
   @Test

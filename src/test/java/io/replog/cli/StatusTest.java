@@ -80,37 +80,6 @@ class StatusTest {
   }
 
   @Test
-  void statusNamesAnExpiringCertificateOnce() {
-    node.answers(
-        200,
-        JSON,
-        """
-        {"node":"master-0","role":"MASTER","storage":{"logBytes":0,"keptBytes":0},
-         "expiringCertificate":{"subject":"CN=a\\nb","notAfter":"2027-03-01T12:00:00Z"}}\
-        """);
-    assertThat(replog("status")).isZero();
-    assertThat(out.toString().lines())
-        .filteredOn(line -> line.contains("certificate"))
-        .singleElement()
-        .asString()
-        .contains(
-            "master-0 needs a new certificate: CN=a", "valid only until 2027-03-01T12:00:00Z");
-  }
-
-  @Test
-  void statusNamesALimitThatIsNearlyReachedOnce() {
-    node.answers(
-        200,
-        JSON,
-        """
-        {"node":"master-0","role":"MASTER","storage":{"logBytes":0,"keptBytes":0},
-         "nearLimits":[{"limit":"followers","usedPercent":93}]}\
-        """);
-    assertThat(replog("status")).isZero();
-    assertThat(out.toString()).containsOnlyOnce("master-0 uses 93 % of its limit of followers.");
-  }
-
-  @Test
   void statusSaysWhatAMasterStillFetchesAndWhatWaitsForIt() {
     node.answers(
         200,
@@ -118,13 +87,15 @@ class StatusTest {
         """
         {"clusterId":"c1","node":"master-0","role":"MASTER","mode":"READ_WRITE","epoch":1,
          "compaction":{"state":"on","boundary":9,"missingFiles":2,"lostFiles":0,
-          "backfill":{"bytes":3145728,"hasSource":true,"awaitedBy":"the removal of secondary-1"}}}\
+          "backfill":{"bytes":3145728,"hasSource":true,"awaitedBy":"the removal of secondary-1"}},
+         "problems":[{"kind":"BACKFILL_WAITS","nodes":["master-0"],
+          "cause":"the removal of secondary-1 waits for them"}]}\
         """);
     assertThat(replog("status")).isZero();
     assertThat(out.toString())
         .contains(
             "Backfill: master-0 still fetches 3.0 MiB of kept files",
-            "Warning: the removal of secondary-1 waits for them");
+            "Cause: the removal of secondary-1 waits for them");
   }
 
   @Test
@@ -152,7 +123,6 @@ class StatusTest {
             "Compaction waits: secondary-1 is absent.",
             "Kept files: 2 still to fetch",
             "Low disk: secondary-1 has 3 MiB free, and keeps 2 MiB",
-            "Enlarge the disk, or delete the oldest streams",
             "the stream chat" + '\\' + "u000a42 needs the log from entry 5 on");
   }
 
@@ -163,7 +133,7 @@ class StatusTest {
             JSON,
             """
             {"node":"master-0","role":"MASTER","mode":"READ_WRITE","lastSequence":9,"nodes":[
-             {"node":"new","status":"HEALTHY"},{"node":"old","status":"HEALTHY"},
+             {"node":"new","status":"HEALTHY"},
              {"node":"hung","status":"HEALTHY"},{"node":"down","status":"UNHEALTHY"}],
              "storage":{"logBytes":157286400,"keptBytes":1536,"freeBytes":21474836480,
               "leftBehind":[{"node":"down","bytesToCopy":3072}],"oldest":{
@@ -174,7 +144,6 @@ class StatusTest {
             200,
             JSON,
             "{\"node\":\"new\",\"role\":\"SECONDARY\",\"storage\":{\"logBytes\":1023}}")
-        .answersTo("/nodes/old/cluster", 200, JSON, "{\"node\":\"old\",\"role\":\"SECONDARY\"}")
         .answersTo("/nodes/hung/cluster", 502, "application/problem+json", "{\"status\":502}");
     assertThat(replog("status")).isZero();
     assertThat(out.toString().lines().dropWhile(line -> !line.startsWith("Disk")))
@@ -214,7 +183,7 @@ class StatusTest {
   }
 
   @Test
-  void besideOlderNodesStatusPrintsEachConditionAndOneRemedy() {
+  void conditionsThatNoProblemNamesShareOneRemedy() {
     node.answers(
             200,
             JSON,
@@ -247,9 +216,8 @@ class StatusTest {
             "  Remedy: see docs/operate/troubleshooting.md#a-node-is-sick.");
   }
 
-  @ParameterizedTest
-  @CsvSource({"problems, 2", "unknown, 0"})
-  void statusJoinsTheListsOfProblemsUnlessTheMasterIsOlder(String field, int problems) {
+  @Test
+  void statusJoinsTheListsOfProblems() {
     String problem =
         """
         {"kind":"%s","severity":"%s","nodes":["s"],"summary":"%s","cause":"a\\nb",
@@ -260,9 +228,9 @@ class StatusTest {
             JSON,
             """
             {"node":"m","role":"MASTER","nodes":[{"node":"s","status":"HEALTHY"}],
-             "storage":{"logBytes":0},"%s":[%s]}\
+             "storage":{"logBytes":0},"problems":[%s]}\
             """
-                .formatted(field, problem.formatted("LATER", "WARNING", "by the master")))
+                .formatted(problem.formatted("LATER", "WARNING", "by the master")))
         .answersTo(
             "/nodes/s/cluster",
             200,
@@ -274,7 +242,6 @@ class StatusTest {
     assertThat(replog("status")).isZero();
     List<String> lines =
         Stream.of("its own", "by the master")
-            .limit(problems)
             .flatMap(
                 summary ->
                     Stream.of(
@@ -305,9 +272,8 @@ class StatusTest {
         .contains("Problem: " + summary + ".", "m0 gets no response from http://m1:8080");
   }
 
-  /** The lists are those of release 0.10.0, which has no problems about machines. */
   @Test
-  void whatAListHasStandsOnceAndTheRestStaysAWarning() {
+  void whatAListHasStandsOnce() {
     String problem =
         """
         {"kind":"%s","severity":"WARNING","nodes":%s,"summary":"%s","cause":"%s","remedy":"%s"}\
@@ -322,9 +288,9 @@ class StatusTest {
          "conditions":[{"node":"m","condition":"DISK_SLOW","sinceMs":0,"detail":"300 ms"}],
          "expiringCertificate":{"subject":"CN=m","notAfter":"2027-03-01T12:00:00Z"},
          "nearLimits":[{"limit":"followers","usedPercent":93}],
-         "compaction":{"state":"on","boundary":9,"heldBy":"s is old; upgrade it"},
-         "storage":{"logBytes":0,"oldest":{"sequence":1,"reason":"COMPACTION","heldBy":"s is old",
-          "remedy":"upgrade it","stuck":true}},"problems":[%s,%s,%s,%s]}\
+         "compaction":{"state":"on","boundary":9,"heldBy":"s is slow; replace it now"},
+         "storage":{"logBytes":0,"oldest":{"sequence":1,"reason":"COMPACTION","heldBy":"s is slow",
+          "remedy":"replace it now","stuck":true}},"problems":[%s,%s,%s,%s,%s]}\
         """
             .formatted(
                 problem.formatted("NODE_SICK", "[\"m\"]", "m: disk slow", "slow", "more IOPS"),
@@ -332,19 +298,49 @@ class StatusTest {
                     "COMPACTION_WAITS",
                     "[]",
                     "Compaction waits",
-                    "s is old; upgrade it",
+                    "s is slow; replace it now",
                     "remove it"),
+                problem.formatted(
+                    "SHARED_MACHINE", "[]", "One machine", "x holds 2 of 2", "add one"),
                 problem.formatted("LIMIT_NEAR", "[\"m\"]", "m nears it", "93 %", "raise it"),
                 problem.formatted(
                     "CERTIFICATE_EXPIRES", "[\"m\"]", "expiry", "CN=m", "replace it")));
     assertThat(replog("status")).isZero();
     for (String once :
-        List.of("CN=m", "93 %", "Compaction waits", "upgrade it", "IOPS", "holds 2 of 2")) {
+        List.of("CN=m", "93 %", "Compaction waits", "replace it now", "IOPS", "holds 2 of 2")) {
       assertThat(out.toString()).containsOnlyOnce(once);
     }
     assertThat(out.toString())
         .contains("m has had DISK_SLOW", "Compaction: on", "The oldest entry");
-    assertThat(out.toString().lines()).filteredOn(line -> line.contains("Remedy")).hasSize(4);
+    assertThat(out.toString().lines()).filteredOn(line -> line.contains("Remedy")).hasSize(5);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "x, y, x, x, y, 'the machine x holds 2 of 3 copies (a, b)'",
+    "x, x, x, y, z, 'all masters run on the machine x (m, n)'",
+    "x, y, x, y, z,"
+  })
+  void whileNoMasterLeadsStatusFindsSharedMachinesItself(
+      String m, String n, String a, String b, String c, String warning) {
+    node.answers(
+            200,
+            JSON,
+            """
+            {"node":"m","role":"STANDBY","quorum":{"copies":3,"majority":2},"masters":[{"node":"n"}],
+             "nodes":[{"node":"a","voting":true},{"node":"b","voting":true},{"node":"c","voting":true}],
+             "discovery":{"machines":{"m":"%s","n":"%s","a":"%s","b":"%s","c":"%s"}}}\
+            """
+                .formatted(m, n, a, b, c))
+        .answersTo("/nodes/n/cluster", 502, "application/problem+json", "{\"status\":502}");
+    assertThat(replog("status")).isZero();
+    var warnings =
+        assertThat(out.toString().lines()).filteredOn(line -> line.startsWith("Warning"));
+    if (warning == null) {
+      warnings.isEmpty();
+    } else {
+      warnings.singleElement().asString().contains(warning);
+    }
   }
 
   @Test
@@ -402,7 +398,7 @@ class StatusTest {
   @ParameterizedTest
   @CsvSource({
     "NODE_SILENT, the archive does not have all kept files yet, true",
-    "NODE_SILENT, s-10 runs a release without compaction, true",
+    "NODE_SILENT, s-10 is absent, true",
     "NODE_SILENT, s-1 is absent, false",
     "DISKS_LOST, s-1 does not have all kept files yet, false",
     "NODE_SILENT, the master has no majority, false",
@@ -480,7 +476,11 @@ class StatusTest {
             "master-1  MASTER   HEALTHY       9    -      2  -      http://m1:8080",
             "master-2  STANDBY  UNHEALTHY     -    -      -  -      http://m2:8080",
             "master-0 believes that it leads (epoch 1) and accepts no appends, but master-1 leads"
-                + " since epoch 2.");
+                + " since epoch 2.",
+            "Problem: master-2 does not answer.",
+            "  Cause: master-0 gets no response from http://m2:8080.",
+            "  Remedy: start that node. If it runs, open the firewall to its port.",
+            "  See docs/operate/troubleshooting.md#a-node-cannot-reach-the-master");
   }
 
   @Test
@@ -532,13 +532,9 @@ class StatusTest {
         .contains("master-0  MASTER   HEALTHY     3    -      1  -      http://m0:8080");
   }
 
-  @ParameterizedTest
-  @CsvSource({"1, 3", "2, 4"})
-  void statusFindsAReleasedMasterThatDoesNotKnowItsOwnId(int refusals, int requests) {
+  @Test
+  void statusAsksAnActiveMasterThatTheStandbyDoesNotListOnce() {
     node.answers(200, JSON, "{\"node\":\"m1\",\"role\":\"STANDBY\",\"active\":{\"node\":\"m0\"}}");
-    for (int i = 0; i < refusals; i++) {
-      node.answers(404, "application/problem+json", "{\"node\":\"m0\"}");
-    }
     node.answers(
         200,
         JSON,
@@ -549,9 +545,8 @@ class StatusTest {
     assertThat(out.toString())
         .contains("m0 leads")
         .containsPattern("m1 +STANDBY .* http://m1:8080");
-    assertThat(node.requests()).hasSize(requests);
-    assertThat(node.requests().getLast().line())
-        .isEqualTo(refusals == 1 ? "GET /nodes/m0/cluster" : "GET /cluster");
+    assertThat(node.requests()).hasSize(2);
+    assertThat(node.requests().getLast().line()).isEqualTo("GET /nodes/m0/cluster");
   }
 
   @Test

@@ -8,12 +8,12 @@ import org.junit.jupiter.api.Test;
 class FaultsJsonTest {
   @Test
   void theDelayOfFsyncsIsSentInMilliseconds() {
-    assertThat(Faults.INITIAL.json(Duration.ofMinutes(10))).contains("\"fsyncDelayMs\":600000");
+    assertThat(Faults.INITIAL.withFsyncDelay(Duration.ofMinutes(10)).json())
+        .contains("\"fsyncDelayMs\":600000");
   }
 
   @Test
-  void nodesOfEarlierReleasesGetNoUnknownMember() {
-    assertThat(new Faults(null, null, null, null, null, true).json(Duration.ZERO))
-        .isEqualTo("{\"diskFull\":true}");
+  void aFaultWithoutAValueIsLeftOut() {
+    assertThat(Faults.INITIAL.withDiskFull(true).json()).isEqualTo("{\"diskFull\":true}");
   }
 }

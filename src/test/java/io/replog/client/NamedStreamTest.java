@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.client.NamedStream.AppendOptions;
+import java.lang.reflect.Method;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -129,13 +130,18 @@ class NamedStreamTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
-  void bothNamesEndTheStream() throws ClientException {
-    node.answers(204, TYPE, "", END).answers(204, TYPE, "", END);
-    assertThat(List.of(stream.closeStream(), stream.close())).containsOnly("9");
-    assertThat(node.requests())
-        .map(one -> one.header("Stream-closed"))
-        .containsExactly("true", "true");
+  void closeStreamEndsTheStream() throws ClientException {
+    node.answers(204, TYPE, "", END);
+    assertThat(stream.closeStream()).isEqualTo("9");
+    assertThat(node.requests()).map(one -> one.header("Stream-closed")).containsExactly("true");
+  }
+
+  /** Spring calls a bean's method of either name when the application stops. */
+  @Test
+  void springFindsNoMethodThatEndsTheStream() {
+    assertThat(NamedStream.class.getMethods())
+        .extracting(Method::getName)
+        .doesNotContain("close", "shutdown");
   }
 
   @Test

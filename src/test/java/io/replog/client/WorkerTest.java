@@ -16,6 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -25,7 +26,7 @@ class WorkerTest {
   private static final String PROBLEM = "application/problem+json";
   private static final String LEASES = "/v1/leases/r/o/a b";
   private static final String POSITION = "/v1/readers/r/o/a b";
-  private static final String LEASED = "\"lease\":\"L\",\"messages\":[1]";
+  private static final String LEASED = "\"messages\":[1]";
 
   /** The stub accepts any lease, and a short one makes renewals frequent. */
   private static final Worker.Options SHORT_LEASE =
@@ -36,11 +37,16 @@ class WorkerTest {
 
   private final List<String> warnings = new CopyOnWriteArrayList<>();
 
+  @BeforeEach
+  void acceptLeaseRequests() {
+    node.answersTo(LEASES, 204, JSON, "");
+  }
+
   private StubNode leases(int status, String data) {
     return node.answers(
         200,
         JSON,
-        "{\"name\":\"o/a b\",\"from\":\"1\",\"next\":\"2\",\"status\":%d,%s}"
+        "{\"name\":\"o/a b\",\"from\":\"1\",\"next\":\"2\",\"lease\":\"L\",\"status\":%d,%s}"
             .formatted(status, data));
   }
 
@@ -98,7 +104,6 @@ class WorkerTest {
 
   @Test
   void anInterruptEndsTheWorkerIfItIsTheDirectCauseOfAFailure() {
-    node.answersTo(LEASES, 204, JSON, "");
     leases(200, LEASED);
     leases(200, LEASED).answers(400, PROBLEM, "{}");
     var direct = new IllegalStateException(new InterruptedException());
@@ -124,7 +129,20 @@ class WorkerTest {
 
     assertThatThrownBy(() -> work(_ -> Result.DONE))
         .hasMessage("The stream o/a b cannot be read at 1");
-    assertThat(node.requests()).hasSize(2);
+    assertThat(node.requests()).hasSize(3);
+    assertThat(node.requests().getLast().body()).contains("\"action\":\"fail\"");
+  }
+
+  @Test
+  void aPageWithoutALeaseIsNoAnswerOfANode() {
+    node.answers(
+        200,
+        JSON,
+        "{\"name\":\"o/a\",\"from\":\"1\",\"next\":\"2\",\"status\":200,\"messages\":[1]}");
+
+    assertThatThrownBy(() -> work(_ -> Result.DONE))
+        .isInstanceOf(BadAnswerException.class)
+        .hasMessageContaining("names no lease");
   }
 
   @Test
@@ -176,7 +194,7 @@ class WorkerTest {
 
   @Test
   void aSlowHandlerKeepsItsLease() throws ClientException {
-    leases(200, LEASED).answersTo(LEASES, 204, JSON, "").answersTo(POSITION, 204, JSON, "");
+    leases(200, LEASED).answersTo(POSITION, 204, JSON, "");
 
     worker(
             SHORT_LEASE,
@@ -204,7 +222,7 @@ class WorkerTest {
   }
 
   @Test
-  void aRenewalThatAnOldMasterRefusesStopsNoWork() throws ClientException {
+  void aRenewalThatFailsStopsNoWork() throws ClientException {
     leases(200, LEASED).answersTo(LEASES, 404, PROBLEM, "{}").answersTo(POSITION, 204, JSON, "");
 
     worker(
@@ -221,7 +239,7 @@ class WorkerTest {
 
   @Test
   void theTimeLimitIsAFailure() throws ClientException {
-    leases(200, LEASED).answersTo(LEASES, 204, JSON, "");
+    leases(200, LEASED);
 
     worker(
             Worker.Options.DEFAULT.withTimeLimit(Duration.ofMillis(1)),
@@ -234,7 +252,7 @@ class WorkerTest {
 
   @Test
   void workReportsFailuresWithThePauseOfALeaseAndEndsWhenTheHandlerThrows() {
-    leases(200, LEASED).answersTo(LEASES, 204, JSON, "");
+    leases(200, LEASED);
     leases(200, LEASED);
 
     assertThatThrownBy(
@@ -254,8 +272,8 @@ class WorkerTest {
 
   @Test
   void aWorkerGoesOnAfterAnExceptionAHoleAndAPositionWithoutRoom() throws ClientException {
-    leases(200, LEASED).answersTo(LEASES, 204, JSON, "");
-    leases(410, "\"lease\":\"L\",\"detail\":\"trimmed\"");
+    leases(200, LEASED);
+    leases(410, "\"detail\":\"trimmed\"");
     leases(200, LEASED).answers(409, PROBLEM, "{\"detail\":\"100 readers\"}");
     leases(200, LEASED).answers(204, JSON, "");
 
@@ -298,7 +316,7 @@ class WorkerTest {
 
   @Test
   void afterTheGracePeriodADrainStopsTheHandlerAndReleasesThePage() throws Exception {
-    leases(200, LEASED).answersTo(LEASES, 204, JSON, "");
+    leases(200, LEASED);
     var begun = new CompletableFuture<Claim>();
     Worker worker =
         worker(

@@ -107,7 +107,7 @@ public record SecurityFiles(Path directory) {
     DurableFiles.replace(authorityFile(), authorityPem(secretFile()));
   }
 
-  /** Releases up to 0.6.0 did not fsync these files. */
+  /** A power cut can have emptied files that a version up to 0.6.0 has stored without an fsync. */
   private void refuseEmptySecrets() throws IOException {
     List<String> empty = new ArrayList<>();
     for (Path file : List.of(secretFile(), tokenFile(), tokensFile())) {

@@ -71,7 +71,7 @@ public final class ExportCommand extends ReplogCommand {
   private @Nullable Long from;
 
   @Option(
-      names = {"--file", "--output"},
+      names = "--file",
       paramLabel = "FILE|-",
       description = "The file to write. Default: the standard output.")
   private String output = STANDARD_OUTPUT;
@@ -82,13 +82,6 @@ public final class ExportCommand extends ReplogCommand {
   public Integer call() throws ClientException {
     if (from != null && from < 1) {
       throw usageError("--from starts at 1");
-    }
-    if (output.equals("json") || output.equals("text")) {
-      throw usageError(
-          "--output names the file of an export, which is always JSON; for a file named %1$s, give"
-                  .formatted(output)
-              + " --file ./"
-              + output);
     }
     PrintWriter err = err();
     try (ReplogClient client = node.client()) {
@@ -243,7 +236,7 @@ public final class ExportCommand extends ReplogCommand {
     ClusterView view = client.cluster();
     try {
       long wanted = last != null ? last.sequence() + 1 : Objects.requireNonNullElse(from, 1L);
-      CompactionStatus status = CompactionStatus.of(view);
+      CompactionStatus status = view.compaction();
       CompactedExport compacted;
       try {
         compacted = CompactedExport.of(client, sink, err());

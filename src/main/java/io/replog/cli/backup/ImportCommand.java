@@ -250,7 +250,7 @@ public final class ImportCommand extends ReplogCommand {
   private long compare(ReplogClient client, ImportSource source) throws ClientException {
     ClusterView view = client.cluster();
     boolean isTrimmed = view.firstSequence() != null && view.firstSequence() > 1;
-    CompactionStatus compaction = CompactionStatus.of(view);
+    CompactionStatus compaction = view.compaction();
     if (compaction != null && compaction.boundary() > 1 && client.keptFiles() != null) {
       throw new CommandFailedException("the cluster is not empty: its log has been compacted");
     }

@@ -56,7 +56,7 @@ public final class AtRiskCommand extends ReplogCommand {
                     out.printf(
                         "%s lacks %d kept file%s.%n",
                         TerminalWriter.escapeLineFeeds(id), count, count == 1 ? "" : "s"));
-        printArchive(atRisk.archive(), atRisk.archiveGaps(), true, out);
+        printArchive(atRisk.archive(), true, out);
       }
     }
     return ExitCodes.DONE;
@@ -70,16 +70,13 @@ public final class AtRiskCommand extends ReplogCommand {
     return "If %s were lost now, %s.".formatted(nodes, outcome);
   }
 
-  static void printArchive(
-      @Nullable ArchiveStatus archive,
-      List<AtRisk.Range> gaps,
-      boolean withError,
-      PrintWriter out) {
+  static void printArchive(@Nullable ArchiveStatus archive, boolean withError, PrintWriter out) {
     if (archive == null) {
       return;
     }
     Long last = archive.archivedSequence();
     Long lagMs = archive.lagMs();
+    List<AtRisk.Range> gaps = archive.gaps();
     String lacking =
         gaps.stream()
             .map(gap -> gap.from() == gap.to() ? "" + gap.from() : gap.from() + " to " + gap.to())

@@ -1,13 +1,9 @@
 package io.replog.cli.client;
 
-import com.fasterxml.jackson.core.JsonParser;
 import io.replog.cli.terminal.TerminalWriter;
+import io.replog.client.ClusterProblem;
 import io.replog.client.ClusterView;
-import io.replog.json.JsonFactories;
-import io.replog.json.JsonValues;
-import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -17,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The problems that the nodes list, for one run of {@code replog status}. The other lines ask this
@@ -25,64 +20,28 @@ import org.jspecify.annotations.Nullable;
  * lists in the same way.
  */
 final class ProblemLines {
-  private record Problem(
-      String kind,
-      boolean isCritical,
-      List<String> nodes,
-      String summary,
-      String cause,
-      String remedy,
-      String runbook) {
-    static Problem of(Map<?, ?> json) {
-      return new Problem(
-          String.valueOf(json.get("kind")),
-          "CRITICAL".equals(json.get("severity")),
-          json.get("nodes") instanceof List<?> nodes
-              ? nodes.stream().map(String::valueOf).toList()
-              : List.of(),
-          String.valueOf(json.get("summary")),
-          String.valueOf(json.get("cause")),
-          String.valueOf(json.get("remedy")),
-          String.valueOf(json.get("runbook")));
-    }
-
-    boolean covers(Problem other) {
-      return kind.equals(other.kind) && nodes.containsAll(other.nodes);
-    }
-
-    /** Returns what is equal if several nodes each have this problem. */
-    Object likeness() {
-      return nodes.size() == 1
-          ? List.of(kind, isCritical, summary.replace(nodes.getFirst(), ""), remedy)
-          : this;
-    }
-  }
-
   /** These holds name no node, but their only remedy is to start the missing ones. */
   private static final List<String> HOLDS_WITHOUT_MAJORITY =
       List.of("later entries are not committed", "the master has no majority");
 
-  private final List<Problem> problems = new ArrayList<>();
+  private final List<ClusterProblem> problems = new ArrayList<>();
   private final List<String> said = new ArrayList<>();
 
   /**
-   * Joins the lists. The result is empty beside a master of release 0.9.0 or earlier.
+   * Joins the lists.
    *
    * @param views the nodes' own views
    * @param asked the view of the node that the command has called
    * @param best the view of the active master, if it has answered
    */
   ProblemLines(Collection<ClusterView> views, ClusterView asked, ClusterView best) {
-    if (!listsProblems(best)) {
-      return;
-    }
-    problems.addAll(problemsOf(best));
+    problems.addAll(best.problems());
     boolean isLed = best.role().equals("MASTER");
     for (ClusterView view : views) {
       problems.addAll(
-          problemsOf(view).stream()
+          view.problems().stream()
               .filter(one -> !isLed || one.nodes().equals(List.of(view.node())))
-              .filter(one -> problems.stream().noneMatch(known -> known.covers(one)))
+              .filter(one -> problems.stream().noneMatch(known -> covers(known, one)))
               .toList());
     }
     for (ClusterView.NodeView master : asked.masters()) {
@@ -96,9 +55,19 @@ final class ProblemLines {
     problems.forEach(one -> said.add(one.cause() + "; " + one.remedy()));
   }
 
-  /** Returns false for a node of release 0.9.0 or earlier. */
-  static boolean listsProblems(ClusterView view) {
-    return member(view, "problems") != null;
+  private static boolean covers(ClusterProblem one, ClusterProblem other) {
+    return one.kind().equals(other.kind()) && one.nodes().containsAll(other.nodes());
+  }
+
+  /** Returns what is equal if several nodes each have this problem. */
+  private static Object likeness(ClusterProblem one) {
+    return one.nodes().size() == 1
+        ? List.of(
+            one.kind(),
+            one.isCritical(),
+            one.summary().replace(one.nodes().getFirst(), ""),
+            one.remedy())
+        : one;
   }
 
   /** Returns whether a problem of this kind names all these nodes. */
@@ -135,12 +104,13 @@ final class ProblemLines {
 
   void print(PrintWriter out) {
     Map<String, String> summariesByRemedy = new HashMap<>();
-    for (List<Problem> same :
+    for (List<ClusterProblem> same :
         problems.stream()
             .collect(
-                Collectors.groupingBy(Problem::likeness, LinkedHashMap::new, Collectors.toList()))
+                Collectors.groupingBy(
+                    ProblemLines::likeness, LinkedHashMap::new, Collectors.toList()))
             .values()) {
-      Problem first = same.getFirst();
+      ClusterProblem first = same.getFirst();
       String others =
           same.stream()
               .skip(1)
@@ -151,7 +121,7 @@ final class ProblemLines {
           "Problem: %s%s."
               .formatted(first.summary(), others.isEmpty() ? "" : " (also " + others + ")"));
       boolean differ = same.stream().anyMatch(one -> !one.cause().equals(first.cause()));
-      for (Problem one : differ ? same : List.of(first)) {
+      for (ClusterProblem one : differ ? same : List.of(first)) {
         String node = String.join(", ", one.nodes());
         println(
             out,
@@ -169,9 +139,9 @@ final class ProblemLines {
   }
 
   /** No node lists a master that only this command has failed to reach. */
-  private static Problem unreached(ClusterView asked, ClusterView.NodeView master) {
+  private static ClusterProblem unreached(ClusterView asked, ClusterView.NodeView master) {
     boolean leads = isActive(asked, master);
-    return new Problem(
+    return new ClusterProblem(
         "NODE_SILENT",
         leads,
         List.of(master.node()),
@@ -179,7 +149,7 @@ final class ProblemLines {
             ? asked.node() + " cannot reach " + master.node()
             : master.node() + " does not answer",
         "%s gets no response from %s".formatted(asked.node(), master.url()),
-        member(asked, "discovery") == null
+        asked.discovery() == null
             ? "start that node. If it runs, open the firewall to its port"
             : "run 'kubectl describe pod NAME' for that node. If it runs, check the"
                 + " NetworkPolicies",
@@ -188,27 +158,6 @@ final class ProblemLines {
 
   private static boolean isActive(ClusterView view, ClusterView.NodeView master) {
     return view.active() != null && master.node().equals(view.active().node());
-  }
-
-  private static List<Problem> problemsOf(ClusterView view) {
-    return objects(view, "problems").stream().map(Problem::of).toList();
-  }
-
-  /** Returns the objects in an array of the status. */
-  static List<Map<?, ?>> objects(ClusterView view, String name) {
-    return member(view, name) instanceof List<?> all
-        ? all.stream().filter(Map.class::isInstance).<Map<?, ?>>map(Map.class::cast).toList()
-        : List.of();
-  }
-
-  /** Returns a member of the status that the client library does not read. */
-  static @Nullable Object member(ClusterView view, String name) {
-    try (JsonParser json = JsonFactories.LOCAL.createParser(view.json())) {
-      json.nextToken();
-      return JsonValues.readObject(json).get(name);
-    } catch (IOException e) {
-      throw new UncheckedIOException("the client has parsed this text before", e);
-    }
   }
 
   /** Prints text of the nodes as one line. */

@@ -8,7 +8,6 @@ import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.LogReader;
-import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import java.io.PrintWriter;
@@ -96,8 +95,6 @@ public final class ReadCommand extends ReplogCommand {
               }
             });
       }
-    } catch (ProblemException e) {
-      throw start.unlessShowIsUnknown(e);
     } finally {
       out.flush();
     }

@@ -88,11 +88,11 @@ public final class RemoveSecondaryCommand extends ReplogCommand {
       boolean isLeaving =
           view.nodes().stream()
               .anyMatch(other -> other.node().equals(id) && "LEAVING".equals(other.state()));
-      if (!isLeaving && !view.hasSeat(id)) {
+      if (!isLeaving && !view.seats().contains(id)) {
         return null;
       }
-      CompactionStatus compaction = CompactionStatus.of(view);
-      BackfillStatus backfill = BackfillStatus.of(view);
+      CompactionStatus compaction = view.compaction();
+      BackfillStatus backfill = compaction == null ? null : compaction.backfill();
       return compaction != null
               && compaction.missingFiles() > 0
               && (backfill == null || backfill.awaitedBy() != null)

@@ -1,9 +1,7 @@
 package io.replog.cli.client;
 
-import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.LogReader;
-import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
 import io.replog.config.SettingType;
 import io.replog.config.Show;
@@ -47,7 +45,7 @@ final class StartOptions {
       paramLabel = "entries|messages",
       description =
           "messages: leave out the entries of streams and of compaction, and pass over those that"
-              + " compaction has removed; entries: print them too. The node needs release 0.6.0.")
+              + " compaction has removed; entries: print them too.")
   private @Nullable Show show;
 
   LogReader reader(ReplogClient client) {
@@ -57,17 +55,6 @@ final class StartOptions {
       case ENTRIES -> log.showEntries();
       case MESSAGES -> log.showMessages();
     };
-  }
-
-  /** Returns the failure of a read, unless the cause is that the node lacks {@code --show}. */
-  ProblemException unlessShowIsUnknown(ProblemException failure) {
-    if (show != null
-        && failure.problem().status() == 400
-        && String.valueOf(failure.problem().detail()).startsWith("unknown parameter")) {
-      throw new CommandFailedException(
-          "for --show, the node needs release 0.6.0 or later; upgrade it, or leave out --show");
-    }
-    return failure;
   }
 
   /** Returns the number of last messages; null if the user gave none. */

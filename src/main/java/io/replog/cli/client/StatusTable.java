@@ -8,7 +8,6 @@ import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.CompactionStatus;
 import io.replog.client.ReplogClient;
-import io.replog.client.StorageStatus;
 import io.replog.client.StreamsStatus;
 import io.replog.client.StreamsStatus.LowDisk;
 import java.io.PrintWriter;
@@ -157,46 +156,41 @@ final class StatusTable {
       leading = leading(now == null ? view : now, otherMasters(client, view));
     }
     printSplitBrain(leading, out);
-    UnlistedWarnings.ofPods(best, listed).forEach(line -> ProblemLines.println(out, line));
+    SharedMachines.warnings(best).forEach(line -> ProblemLines.println(out, line));
     printAtRisk(best.atRisk(), out);
     AtRiskCommand.printArchive(
-        best.archive(),
-        best.archiveGaps(),
-        !listed.has("ARCHIVE_FAILS") && !listed.has("ARCHIVE_HAS_GAP"),
-        out);
-    printStreams(StreamsStatus.of(best), StreamsStatus.producerBytes(best), listed, out);
-    printCompaction(CompactionStatus.of(best), listed, out);
-    BackfillLines.print(answers, listed, out);
+        best.archive(), !listed.has("ARCHIVE_FAILS") && !listed.has("ARCHIVE_HAS_GAP"), out);
+    printStreams(best.streams(), listed, out);
+    printCompaction(best.compaction(), listed, out);
+    BackfillLines.print(answers, out);
     Map<String, LowDisk> lowDisks = new TreeMap<>(NodeNames.ORDER);
     answers.stream()
-        .flatMap(one -> StreamsStatus.lowDisks(one).stream())
+        .map(ClusterView::streams)
+        .filter(Objects::nonNull)
+        .flatMap(streams -> streams.lowDisks().stream())
         .forEach(disk -> lowDisks.put(disk.node(), disk));
-    lowDisks.values().forEach(disk -> printLowDisk(disk, listed, out));
+    lowDisks.values().forEach(disk -> printLowDisk(disk, out));
     StorageLines.print(views, best, listed, wantsRemedy, out);
-    UnlistedWarnings.ofNodes(views, listed).forEach(line -> ProblemLines.println(out, line));
     for (ClusterView one : views) {
-      if (ProblemLines.member(one, "delayMs") instanceof Number delay) {
+      if (one.delayMs() != null) {
         ProblemLines.println(
             out,
             "%s delays every entry by %d ms (DELAY_MS, --delay, or a fault)."
-                .formatted(one.node(), delay.longValue()));
+                .formatted(one.node(), one.delayMs()));
       }
     }
     listed.print(out);
   }
 
-  /** Returns each node's own view once. A release before 0.5.0 has nothing to add to the table. */
+  /** Returns each node's own view once. */
   private static Collection<ClusterView> withSecondaries(
       ReplogClient client, List<ClusterView> answers, ClusterView asked, ClusterView best) {
     Map<String, ClusterView> byNode = new TreeMap<>(NodeNames.ORDER);
     answers.forEach(view -> byNode.put(view.node(), view));
-    if (StorageStatus.of(best) != null) {
-      // a secondary knows no other secondary, but forwards the request through the master
-      ClusterView lister =
-          asked.nodes().isEmpty() && ProblemLines.listsProblems(best) ? best : asked;
-      viewsOf(client, lister.nodes().stream().filter(node -> "HEALTHY".equals(node.status())))
-          .forEach(view -> byNode.put(view.node(), view));
-    }
+    // a secondary knows no other secondary, but forwards the request through the master
+    ClusterView lister = asked.nodes().isEmpty() ? best : asked;
+    viewsOf(client, lister.nodes().stream().filter(node -> "HEALTHY".equals(node.status())))
+        .forEach(view -> byNode.put(view.node(), view));
     return byNode.values();
   }
 
@@ -253,25 +247,23 @@ final class StatusTable {
     }
   }
 
-  private static void printLowDisk(LowDisk disk, ProblemLines listed, PrintWriter out) {
+  private static void printLowDisk(LowDisk disk, PrintWriter out) {
     out.printf(
-        "Low disk: %s has %d MiB free, and keeps %d MiB for deletions of streams.%s%n",
+        "Low disk: %s has %d MiB free, and keeps %d MiB for deletions of streams.%n",
         TerminalWriter.escapeLine(out, disk.node()),
         disk.freeBytes() >> 20,
-        disk.reserveBytes() >> 20,
-        listed.has("DISK_SPACE")
-            ? ""
-            : listed.once(" Enlarge the disk, or delete the oldest streams and trim the log."));
+        disk.reserveBytes() >> 20);
   }
 
   private static void printStreams(
-      @Nullable StreamsStatus streams, long producerBytes, ProblemLines listed, PrintWriter out) {
+      @Nullable StreamsStatus streams, ProblemLines listed, PrintWriter out) {
     if (streams == null) {
       return;
     }
     out.printf(
         "Streams: %d, using %d %% of replog.streams.memory.%n",
         streams.count(), 100 * streams.memoryBytes() / Math.max(1, streams.memoryLimitBytes()));
+    long producerBytes = streams.producerBytes();
     if (producerBytes > 0) {
       out.printf(
           "Producers and keys: %d %% of the streams' memory.%s%n",

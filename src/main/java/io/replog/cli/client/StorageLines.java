@@ -9,7 +9,6 @@ import java.io.PrintWriter;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 
 /** Prints the lines of {@code replog status} that explain the disks. */
 final class StorageLines {
@@ -38,7 +37,7 @@ final class StorageLines {
       boolean wantsRemedy,
       PrintWriter out) {
     views.forEach(view -> printDisk(view, wantsRemedy, out));
-    StorageStatus led = StorageStatus.of(best);
+    StorageStatus led = best.storage();
     if (led == null) {
       return;
     }
@@ -72,12 +71,12 @@ final class StorageLines {
   }
 
   private static void printDisk(ClusterView view, boolean wantsRemedy, PrintWriter out) {
-    StorageStatus disk = StorageStatus.of(view);
+    StorageStatus disk = view.storage();
     if (disk == null) {
       return;
     }
     println(out, "Disk of %s: %s.".formatted(view.node(), sizes(disk)));
-    long other = otherBytes(view);
+    long other = disk.otherBytes();
     if (other > 0 && (wantsRemedy || isShortOfSpace(view))) {
       println(
           out,
@@ -87,22 +86,16 @@ final class StorageLines {
   }
 
   private static boolean isFilledByOthers(ClusterView view) {
-    StorageStatus disk = StorageStatus.of(view);
-    return disk != null && otherBytes(view) > disk.logBytes() + disk.keptBytes();
-  }
-
-  private static long otherBytes(ClusterView view) {
-    return ProblemLines.member(view, "storage") instanceof Map<?, ?> storage
-            && storage.get("otherBytes") instanceof Number bytes
-        ? bytes.longValue()
-        : 0;
+    StorageStatus disk = view.storage();
+    return disk != null && disk.otherBytes() > disk.logBytes() + disk.keptBytes();
   }
 
   /** Space is also short if the node's data fills four fifths of the room that it can have. */
   private static boolean isShortOfSpace(ClusterView view) {
-    StorageStatus disk = StorageStatus.of(view);
+    StorageStatus disk = view.storage();
+    StreamsStatus streams = view.streams();
     return "DISK_FULL".equals(view.modeReason())
-        || !StreamsStatus.lowDisks(view).isEmpty()
+        || (streams != null && !streams.lowDisks().isEmpty())
         || (disk != null
             && disk.freeBytes() != null
             && disk.freeBytes()

@@ -9,7 +9,6 @@ import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.LogReader;
 import io.replog.client.LogRecord;
-import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
 import io.replog.client.TailListener;
 import java.io.PrintWriter;
@@ -66,8 +65,6 @@ public final class TailCommand extends ReplogCommand {
       } else {
         log.tailSince(since, concern.name(), printer);
       }
-    } catch (ProblemException e) {
-      throw start.unlessShowIsUnknown(e);
     }
     return ExitCodes.DONE;
   }

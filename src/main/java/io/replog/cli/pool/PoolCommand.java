@@ -42,7 +42,7 @@ public final class PoolCommand extends ReplogCommand {
   static final class ListPools extends PoolSubcommand {
     @Override
     void run(ReplogClient client) throws ClientException {
-      Answer<List<Pool>> pools = needingPools(() -> client.pools().list());
+      Answer<List<Pool>> pools = client.pools().list();
       print(
           pools.json(),
           () -> {
@@ -73,7 +73,7 @@ public final class PoolCommand extends ReplogCommand {
 
     @Override
     void run(ReplogClient client) throws ClientException {
-      Answer<Pool> pool = needingPools(() -> client.pools().show(reader, prefix));
+      Answer<Pool> pool = client.pools().show(reader, prefix);
       print(
           pool.json(),
           () -> {
@@ -115,12 +115,12 @@ public final class PoolCommand extends ReplogCommand {
       String position = from == null ? stored : from;
       var warning = Readers.warningIfUnknown(client, reader, name);
       boolean mayBeGood =
-          needingPools(() -> client.pools().show(reader, prefixFor(name))).value().behind().stream()
+          client.pools().show(reader, prefixFor(name)).value().behind().stream()
               .anyMatch(
                   one -> one.name().equals(name) && one.error() != null && !one.failedAlone());
       Answer<Pools.Skipped> skipped;
       try {
-        skipped = needingPools(() -> client.pools().skip(reader, name, position));
+        skipped = client.pools().skip(reader, name, position);
       } catch (ClientException e) {
         if (!e.isOutcomeUnknown()) {
           throw e;

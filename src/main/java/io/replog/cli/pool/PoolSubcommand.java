@@ -1,13 +1,11 @@
 package io.replog.cli.pool;
 
 import io.replog.cli.access.ConnectionOptions;
-import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.ClientException;
 import io.replog.client.Limits;
-import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,23 +32,6 @@ abstract class PoolSubcommand extends ReplogCommand {
   }
 
   abstract void run(ReplogClient client) throws ClientException;
-
-  interface Request<T> {
-    T send() throws ClientException;
-  }
-
-  /** Sends a request that only an old master answers with 404, and names that cause. */
-  static <T> T needingPools(Request<T> request) throws ClientException {
-    try {
-      return request.send();
-    } catch (ProblemException e) {
-      if (e.problem().status() != 404) {
-        throw e;
-      }
-      throw new CommandFailedException(
-          "the master does not know this request (404); it needs release 0.5.0 or later");
-    }
-  }
 
   /**
    * Returns the longest prefix whose pool has a stream. A name may have {@code *}, a prefix not.

@@ -140,7 +140,7 @@ abstract class RepairCommand extends PoolSubcommand {
     @Override
     void repair(ReplogClient client) throws ClientException {
       String prefix = isPrefix() ? target : prefixFor(target);
-      Pool pool = needingPools(() -> client.pools().show(reader, prefix)).value();
+      Pool pool = client.pools().show(reader, prefix).value();
       List<Pool.Behind> failing =
           pool.behind().stream().filter(one -> one.error() != null || isPaused(one)).toList();
       isEveryStream = pool.failing() > failing.size();

@@ -10,7 +10,6 @@ import io.replog.client.Pool;
 import io.replog.client.Pools;
 import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
-import io.replog.client.StreamsStatus;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Comparator;
@@ -22,14 +21,14 @@ public final class StuckWork {
   private static final Duration LONG_WAIT = Duration.ofMinutes(1);
   private static final int MAX_POOLS = 5;
 
-  /** The token may not see pools, the master has none yet, or the node is a secondary. */
-  private static final Set<Integer> NOT_AVAILABLE = Set.of(401, 403, 404, 421);
+  /** The token may not see pools, or the node is a secondary. */
+  private static final Set<Integer> NOT_AVAILABLE = Set.of(401, 403, 421);
 
   private StuckWork() {}
 
   /** Prints nothing if no work waits. A failure costs one line, and not the whole status. */
   public static void print(ReplogClient client, ClusterView view, PrintWriter to) {
-    if (StreamsStatus.of(view) == null || view.role().equals("SECONDARY")) {
+    if (view.streams() == null || view.role().equals("SECONDARY")) {
       return;
     }
     PrintWriter out = TerminalWriter.escaping(to);

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * pool whose workers are dead.
  */
 final class UnclaimedWork {
-  /** A master up to 0.9.0 scans its whole table for every thousand. */
+  /** The limit keeps the status quick in a cluster with many streams. */
   private static final int MAX_SEARCHED = 5000;
 
   private static final int MAX_READERS = 5;

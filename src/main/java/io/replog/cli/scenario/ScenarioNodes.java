@@ -39,8 +39,6 @@ final class ScenarioNodes implements AutoCloseable {
   /** Injected faults by node id. */
   private final Map<String, Faults> broken = new LinkedHashMap<>();
 
-  private final Map<String, Duration> fsyncDelays = new LinkedHashMap<>();
-
   ScenarioNodes(ScenarioCluster cluster, Credentials credentials) {
     this.cluster = cluster;
     this.credentials = credentials;
@@ -134,14 +132,11 @@ final class ScenarioNodes implements AutoCloseable {
           case Step.Errors errors -> before.withErrors(errors.share(), errors.after());
           case Step.Drop drop -> before.withDrop(drop.share());
           case Step.DiskFull() -> before.withDiskFull(true);
-          case Step.FsyncDelay delay -> {
-            fsyncDelays.put(member.id(), delay.length());
-            yield before;
-          }
+          case Step.FsyncDelay delay -> before.withFsyncDelay(delay.length());
           case Step.Partition partition -> before.withPartitionedFrom(cutFrom(member, partition));
         };
     broken.put(member.id(), after); // before the request, because its response may be lost
-    queryClient(member).setFaults(after, fsyncDelays.getOrDefault(member.id(), Duration.ZERO));
+    queryClient(member).setFaults(after);
   }
 
   private Set<String> cutFrom(ScenarioCluster.Member member, Step.Partition partition)
@@ -168,7 +163,6 @@ final class ScenarioNodes implements AutoCloseable {
   /** Called when a node's process was replaced; the new process has no faults. */
   void forgetFaults(String id) {
     broken.remove(id);
-    fsyncDelays.remove(id);
   }
 
   /**

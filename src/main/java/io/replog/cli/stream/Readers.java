@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 
 /** What the commands that move readers tell their users: a mistyped name, and the next command. */
 public final class Readers {
-  /** For each prefix. A master up to 0.9.0 scans its whole table for every thousand. */
+  /** The limit for each prefix keeps a command quick in a cluster with many streams. */
   private static final int MAX_SEARCHED = 5000;
 
   private static final int MAX_NAMED = 5;
@@ -52,7 +52,7 @@ public final class Readers {
     try {
       client.pools().list().value().forEach(pool -> known.add(pool.reader()));
     } catch (ProblemException e) {
-      if (!Set.of(403, 404).contains(e.problem().status())) { // of a master before 0.5.0
+      if (e.problem().status() != 403) { // the token may not see pools
         throw e;
       }
     }

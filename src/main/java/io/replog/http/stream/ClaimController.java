@@ -7,8 +7,6 @@ import io.micronaut.http.annotation.Consumes;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Post;
 import io.replog.http.access.RequestAuthenticator;
-import io.replog.http.problem.Problem;
-import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
@@ -20,9 +18,6 @@ import java.util.concurrent.CompletableFuture;
 /** Serves {@code POST /v1/claims/READER} on the active master, and forwards it on a standby. */
 @Controller
 final class ClaimController {
-  private static final Problem TOO_OLD =
-      new Problem(Kind.NOT_ACTIVE, "the active master runs a release without claims; upgrade it");
-
   /** Claims wait, so they get only a part of the places for forwarded requests. */
   private final Permits forwarded = new Permits(192);
 
@@ -55,9 +50,6 @@ final class ClaimController {
       throw new ProblemException(
           forwarded.exceeded("forwarded claims (the active master takes more)"));
     }
-    return routing
-        .forward(request)
-        .whenComplete((_, _) -> forwarded.release())
-        .thenApply(response -> response.code() == 404 ? TOO_OLD.response() : response);
+    return routing.forward(request).whenComplete((_, _) -> forwarded.release());
   }
 }

@@ -57,7 +57,7 @@ class PoolCommandTest {
 
   @Test
   void statusWorksWhereThePoolsAreOutOfReach() {
-    for (int refusal : new int[] {403, 404, 421}) {
+    for (int refusal : new int[] {403, 421}) {
       node.answersTo("/v1/pools", refusal, PROBLEM, "{}");
       assertThat(status("MASTER")).doesNotContain("pool");
     }

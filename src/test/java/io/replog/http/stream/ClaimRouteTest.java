@@ -141,8 +141,6 @@ class ClaimRouteTest {
     try (Api standby = Api.start()) {
       follow(standby, NodeRole.SECONDARY, "");
       assertThat(claim(standby, ORDERS).join().problem()).isEqualTo("not-master");
-      follow(standby, NodeRole.STANDBY, "/released"); // answers 404
-      assertThat(claim(standby, ORDERS).join().body()).contains("503", "a release without claims");
 
       follow(standby, NodeRole.STANDBY, "");
       var claims = Stream.generate(() -> claim(standby, ORDERS)).limit(193).toList();

@@ -87,7 +87,7 @@ class BackupIT {
   }
 
   private Processes.Finished export(TestCluster from, Path file) {
-    return run("export", "--url", url(from), "--output", file.toString());
+    return run("export", "--url", url(from), "--file", file.toString());
   }
 
   private Processes.Finished load(TestCluster to, Path file) {

@@ -25,7 +25,7 @@ public record ReleasedStreamClient(URI url) implements Callable<List<String>> {
         producer.send("3".getBytes(UTF_8)).get();
       }
       @SuppressWarnings("deprecation") // the releases have no other name for it
-      String end = stream.close();
+      String end = stream.closeStream();
       stream.readLast(1, page -> seen.add("last " + page.text()));
       stream.work("worker", page -> seen.add("worked " + page.text()));
       seen.add("stored " + stream.position("worker").equals(end));

@@ -163,16 +163,12 @@ stop_cluster() {
   step 'cluster down' "$adapter" down
 }
 
-# Loads an image that has the jar of a release.
-load_release() { # VERSION TAG
-  JAVA_HOME=$JAVA25_HOME src/build/released-jars "$1" || return
-  mkdir -p target/released-image && cp "target/released/$1.jar" target/released-image/previous.jar || return
+# Loads an image that has the jar of the last release.
+prepare_released-image() {
+  JAVA_HOME=$JAVA25_HOME src/build/released-jars "$last_release" || return
+  mkdir -p target/released-image && cp "target/released/$last_release.jar" target/released-image/previous.jar || return
   printf 'FROM %s\nCOPY previous.jar /opt/replog/replog.jar\n' $image >target/released-image/Dockerfile
-  timeout 900 "$adapter" build target/released-image "replog:$2" && timeout 600 "$adapter" load "replog:$2"
+  timeout 900 "$adapter" build target/released-image replog:released && timeout 600 "$adapter" load replog:released
 }
 
-prepare_released-image() { load_release "$last_release" released; }
-
 prepare_metrics() { timeout 1200 "$adapter" metrics; }
-
-prepare_image-0.6.0() { load_release 0.6.0 0.6.0; }

@@ -33,6 +33,7 @@ STEPS: dict[Step, list[Step]] = {
     pods.secure: [basic.install],
     production.released: [],
     production.upgrade: [production.released],
+    production.rollback: [production.upgrade],
     machines.rescue: [production.upgrade],  # a single master, so it precedes production
     production.production: [production.upgrade],
     disks.compaction: [production.production],
@@ -67,8 +68,8 @@ STEPS: dict[Step, list[Step]] = {
 PARTS: dict[str, list[Step]] = {
     "basic": [basic.install, basic.helm_test, basic.readme, basic.image, basic.rights, basic.policy, basic.acceptance,
               basic.master_claim, basic.scale, basic.intact],
-    "production": [production.released, production.upgrade, production.production, production.active_pod, production.pause,
-                   production.rollout],
+    "production": [production.released, production.upgrade, production.rollback, production.production, production.active_pod,
+                   production.pause, production.rollout],
     "pods": [pods.tail, pods.master_pod, pods.secondary_pod, pods.lost_claim, pods.lost_majority, pods.rotate_secret, pods.api_down,
              pods.chaos, pods.reinstall, basic.intact, pods.secure],
     "machines": [machines.rescue, machines.drain, machines.cut_link, machines.lost_node, machines.no_leader],

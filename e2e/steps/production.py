@@ -5,7 +5,7 @@ import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from .cluster import LOAD, LOAD_POD, MASTER, PRODUCTION, SECONDARIES, Cluster, Failed, settings, until
+from .cluster import CHART, LOAD, LOAD_POD, MASTER, PRODUCTION, SECONDARIES, Cluster, Failed, image_values, settings, until
 from .load import Load
 from .shared import archive_values, check_kept_files, compact, cordoned, new_namespace, other_machines, released_chart
 
@@ -28,7 +28,18 @@ def released(cluster: Cluster, load: Load) -> None:
 
 
 def upgrade(cluster: Cluster, load: Load) -> str:
-    """helm upgrade of every pod to this chart and image under load: never two secondaries down at once; log, stream and tokens hold"""
+    """helm upgrade --reuse-values of every pod to this chart and image under load; log, stream and tokens hold"""
+    return replace_pods(cluster, load, load.image, "upgrade", str(CHART), "--reuse-values", *settings(image_values(load.image)))
+
+
+def rollback(cluster: Cluster, load: Load) -> str:
+    """helm rollback of every pod to the chart and image of the last release under load, and the upgrade again"""
+    replace_pods(cluster, load, ":".join(cluster.released_image.values()), "rollback")
+    return upgrade(cluster, load)
+
+
+def replace_pods(cluster: Cluster, load: Load, image: str, *helm: str) -> str:
+    """Runs a command of Helm after which every node must have the image. Two secondaries must never be down at once."""
     load.ensure()
     fewest, ended = [2], threading.Event()
 
@@ -41,7 +52,7 @@ def upgrade(cluster: Cluster, load: Load) -> str:
     watching = threading.Thread(target=watch, daemon=True)
     watching.start()
     try:
-        cluster.install("upgrade", master__podAnnotations__round="second", secondaries__podAnnotations__round="second")
+        cluster.helm(*helm)
         cluster.kubectl("rollout", "status", SECONDARIES, "--timeout=240s", seconds=250)
         cluster.kubectl("rollout", "status", MASTER, "--timeout=120s", seconds=130)
         load.more()
@@ -52,8 +63,8 @@ def upgrade(cluster: Cluster, load: Load) -> str:
     if fewest[0] < 1:
         raise Failed("two secondaries were down at once")
     load.more()
-    until("the earlier record is protected from Argo CD", 30, lambda: "argocd.argoproj.io/sync-options" in cluster.get(
-        "configmap", "replog-cluster")["metadata"]["annotations"])
+    if (images := {pod["spec"]["containers"][0]["image"] for pod in cluster.pods("master") + cluster.pods("secondary")}) != {image}:
+        raise Failed(f"the pods run {images} instead of {image}")
     return f"{load.check()} answered appends"
 
 

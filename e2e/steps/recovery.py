@@ -4,53 +4,36 @@ import argparse
 import json
 import os
 import re
-import tempfile
 
-from .cluster import CHART, LOAD_POD, MASTER, SECONDARIES, Broken, Cluster, Failed, Skipped, image_values, run, settings, until
+from .cluster import LOAD_POD, MASTER, PRODUCTION, SECONDARIES, Cluster, Failed, Skipped, run, until
 from .load import Load
-from .shared import delete_namespace, new_namespace, new_release, other_machines, released_chart
+from .shared import delete_namespace, new_namespace, new_release, other_machines
 
 
 def recover_secondary(cluster: Cluster, load: Load) -> str:
-    """release 0.6.0 is scaled to zero, and left without seats; the lines of docs/operate/recovery.md recover the newest claim"""
+    """the masters are gone, and the secondaries' claims differ; the lines of docs/operate/recovery.md recover the newest claim"""
     other_machines(cluster)
-    new_namespace(cluster, load)
-    cluster.values = {**cluster.given, **image_values(cluster.options.image_0_6_0)}
-    with tempfile.TemporaryDirectory() as directory:
-        chart = released_chart(directory, "0.6.0")
-        cluster.helm("install", chart, "--values", f"{chart}/values-production.yaml", *settings(cluster.values))
-    cluster.kubectl("rollout", "status", MASTER, "--timeout=300s", seconds=310)
-    load.ensure()
+    new_release(cluster, load, "--values", PRODUCTION)
     cluster.await_settled()
     load.more()
     before = cluster.view()["clusterId"]
-    try:
-        cluster.helm("upgrade", str(CHART), "--reuse-values", "--set", "paused=true")
-        raise Broken("the chart has paused masters of 0.6.0")
-    except Failed as refusal:
-        if "runs a version before 0.7.0" not in str(refusal):
-            raise
-    for count in (2, 0):  # so that the claims differ
-        cluster.kubectl("scale", SECONDARIES, f"--replicas={count}")
-        until(f"{count} secondaries are left", 120, lambda: len(cluster.pods("secondary")) == len(cluster.view()["configuration"]["seats"]) == count)
-        load.more()
+    cluster.kubectl("scale", SECONDARIES, "--replicas=2")  # so that the claims differ
+    until("2 secondaries are left", 120, lambda: len(cluster.pods("secondary")) == len(cluster.view()["configuration"]["seats"]) == 2)
+    load.more()
     cluster.kubectl("scale", MASTER, "--replicas=0")
     until("no master is left", 90, lambda: not cluster.pods("master"))
-    answered = load.answered()
     cluster.kubectl("delete", "pod", LOAD_POD)
     load.begun = False
     cluster.kubectl("scale", SECONDARIES, "--replicas=3")
-    cluster.kubectl("scale", MASTER, "--replicas=2")
 
     def entries(pod: str) -> list[str]:
         return list(json.loads(cluster.replog(pod, "read", "--concern", "local", "--output", "json"))["messages"])
 
     claims = [until(f"secondary-{n} answers", 180, lambda: entries(f"replog-secondary-{n}")) for n in range(3)]
     newest = max(claims, key=len)
-    if len(claims[2]) >= len(newest) or len(newest) >= answered[-1][2]:
-        raise Failed(f"the claims have {list(map(len, claims))} of {answered[-1][2]} entries")
-    image = "paused=false," + ",".join(map("=".join, image_values(load.image).items()))
-    report = cluster.paste("operate/recovery.md", "recover-report", 600, **{"n=0": "n=2", "paused=false": image})
+    if len(claims[2]) >= len(newest):
+        raise Failed(f"the claims have {list(map(len, claims))} entries")
+    report = cluster.paste("operate/recovery.md", "recover-report", 600, **{"n=0": "n=2"})
     chosen = re.search(r"The newest copy among the nodes that respond: secondary-([01])\n", report)
     if not chosen:
         raise Failed(f"the report:\n{report}")

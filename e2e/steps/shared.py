@@ -38,10 +38,9 @@ def new_release(cluster: Cluster, load: Load, *arguments: str, archives: bool = 
     load.ensure(by_name=True)
 
 
-def released_chart(directory: str, version: str = "") -> str:
-    """Unpacks the chart of a release, by default of the last one, into the directory, and returns its path."""
-    releases = (ROOT / "src" / "build" / "releases").read_text().split()
-    commit = releases[releases.index(version) + 1 if version else -1]
+def released_chart(directory: str) -> str:
+    """Unpacks the chart of the last release into the directory, and returns its path."""
+    commit = (ROOT / "src" / "build" / "releases").read_text().split()[-1]
     run("git", "-C", str(ROOT), "archive", "--prefix=replog/", "-o", f"{directory}/chart.tar", f"{commit}:helm/replog")
     run("tar", "-xf", f"{directory}/chart.tar", "-C", directory)
     return f"{directory}/replog"

@@ -179,8 +179,7 @@ retention:
   absentAfter: ""
 
 compaction:
-  # -- Free the disk space of deleted streams, even behind older live data. Once this has been on, the cluster cannot
-  # return to 0.3.0: upgrade first, and switch it on separately
+  # -- Free the disk space of deleted streams, even behind older live data.
   enabled: false
 
 messages:

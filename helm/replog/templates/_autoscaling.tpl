@@ -3,11 +3,6 @@
 {{- mulf (toString . | trimSuffix "m") (ternary 1 1000 (toString . | hasSuffix "m")) | ceil | int64 -}}
 {{- end -}}
 
-{{/* The values of the masters' autoscaler as JSON, with the defaults that --reuse-values from a chart before 0.9.0 lacks. */}}
-{{- define "replog.master.autoscaling" -}}
-{{- merge dict (.Values.master.autoscaling | default dict) (dict "maxReplicas" 6 "targetCPU" "600m") | toJson -}}
-{{- end -}}
-
 {{/* The target of the secondaries' autoscaler, in thousandths of a processor. */}}
 {{- define "replog.secondary.target" -}}
 {{- $request := include "replog.millicores" (((.Values.secondaries.resources).requests).cpu | default ((.Values.secondaries.resources).limits).cpu | default 0) -}}
@@ -43,7 +38,7 @@ scaleDown:
 
 {{/* Rejects values with which the masters' autoscaler cannot work. */}}
 {{- define "replog.checkAutoscaling" -}}
-{{- $values := include "replog.master.autoscaling" . | fromJson -}}
+{{- $values := .Values.master.autoscaling | default dict -}}
 {{- $least := int .Values.master.replicaCount -}}
 {{- if $values.enabled -}}
 {{- if lt $least 2 -}}

@@ -48,9 +48,6 @@ a node, no other token, and not the secret that signs the tokens of users.
 {{- end }}
 {{- end -}}
 
-{{/* The seconds for which the job waits for an erasure. */}}
-{{- define "replog.eraseWait" -}}{{ int ((.Values.erase).waitSeconds | default 108000) }}{{- end -}}
-
 {{/*
 The age in seconds that the last complete erasure never reaches while the schedule works. The schedule's longest pause is
 rounded up to a day, a week, a month or a year. A job may then wait, and the alert allows an hour more.
@@ -68,5 +65,5 @@ rounded up to a day, a week, a month or a year. A job may then wait, and the ale
 {{- $days = ternary 1 7 (eq (index $fields 4) "*") -}}
 {{- end -}}
 {{- end -}}
-{{- add (mul $days 86400) (include "replog.eraseWait" .) 3600 -}}
+{{- add (mul $days 86400) .Values.erase.waitSeconds 3600 -}}
 {{- end -}}

@@ -393,20 +393,11 @@ subPathExpr selects the key file by the node's id, so a pod sees only its own ke
 {{- end -}}
 {{- end -}}
 
-{{/*
-The defaults comply with the restricted Pod Security Standard. After --reuse-values from a chart before 0.3.0, the values
-lack these defaults, as they lack the other new values below; so this template repeats them.
-*/}}
+{{/* The defaults comply with the restricted Pod Security Standard. A field that is null is left out. */}}
 {{- define "replog.podSecurityContext" -}}
 {{- $context := dict -}}
-{{- $archive := .Values.archive | default dict -}}
-{{- $retention := .Values.retention | default dict -}}
-{{- if not (and (hasKey $archive "addressingStyle") (hasKey $archive "caConfigMap") (hasKey ($archive.verify | default dict) "newest") (hasKey $retention "bytes") (hasKey $retention "age")) -}}
-{{- $context = dict "runAsNonRoot" true "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
-{{- end -}}
 {{- range $name, $value := .Values.podSecurityContext -}}
-{{- $_ := set $context $name $value -}}
-{{- if kindIs "invalid" $value }}{{ $_ := unset $context $name }}{{ end -}}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $context $name $value }}{{ end -}}
 {{- end -}}
 {{- if .Values.openShift }}{{ $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}{{ end -}}
 {{- toYaml $context -}}
@@ -494,18 +485,16 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 - name: REPLOG_RETENTION_ABSENT_AFTER
   value: {{ quote . }}
 {{- end }}
-{{- /* A Service balances only new connections. A version before 0.9.0 would warn of an unknown setting. */}}
-{{- $setsAge := not (regexMatch ":0\\.[1-8]\\.[0-9]+$" (include "replog.image" .)) }}
+{{- /* A Service balances only new connections. */}}
+{{- $setsAge := true }}
 {{- range .Values.extraEnv }}{{ $setsAge = and $setsAge (ne .name "REPLOG_HTTP_MAX_CONNECTION_AGE") }}{{ end }}
 {{- if $setsAge }}
 - name: REPLOG_HTTP_MAX_CONNECTION_AGE
   value: 2m
 {{- end }}
-{{- /* kubectl shows the exit code 143 as an error. A version before 0.11.0 would warn of an unknown setting. */}}
-{{- if not (regexMatch ":0\\.([1-9]|10)\\.[0-9]+$" (include "replog.image" .)) }}
+{{- /* kubectl shows the exit code 143 as an error. replog.checkVersion looks for this variable. */}}
 - name: REPLOG_KUBERNETES_EXIT_ZERO
   value: "true"
-{{- end }}
 {{- with .Values.http.origins }}
 - name: REPLOG_HTTP_ORIGINS
   value: {{ join "," . | quote }}

@@ -55,14 +55,14 @@ A recovery covers every claim, because any of them may be the newest.
 {{- if .Values.paused }}Retain{{ else }}{{ .Values.persistence.retention.whenScaled }}{{ end -}}
 {{- end -}}
 
-{{/* The pods of the release's masters that have not ended, as JSON. */}}
-{{- define "replog.master.livePods" -}}
-{{- $labels := set (include "replog.selectorLabels" . | fromYaml) "app.kubernetes.io/component" "master" -}}
+{{/* The pods of one of the release's components that have not ended, as JSON. */}}
+{{- define "replog.livePods" -}}
+{{- $labels := set (include "replog.selectorLabels" .root | fromYaml) "app.kubernetes.io/component" .component -}}
 {{- $pods := list -}}
-{{- range $pod := (lookup "v1" "Pod" .Release.Namespace "").items -}}
-{{- $isMaster := not (has (dig "status" "phase" "" $pod) (list "Failed" "Succeeded")) -}}
-{{- range $name, $value := $labels }}{{ $isMaster = and $isMaster (eq (dig "metadata" "labels" $name "" $pod) (toString $value)) }}{{ end -}}
-{{- if $isMaster }}{{ $pods = append $pods $pod }}{{ end -}}
+{{- range $pod := (lookup "v1" "Pod" .root.Release.Namespace "").items -}}
+{{- $matches := not (has (dig "status" "phase" "" $pod) (list "Failed" "Succeeded")) -}}
+{{- range $name, $value := $labels }}{{ $matches = and $matches (eq (dig "metadata" "labels" $name "" $pod) (toString $value)) }}{{ end -}}
+{{- if $matches }}{{ $pods = append $pods $pod }}{{ end -}}
 {{- end -}}
 {{- toJson $pods -}}
 {{- end -}}
@@ -78,22 +78,14 @@ A recovery covers every claim, because any of them may be the newest.
 {{- if and $root.Values.paused (include "replog.recoverFrom" $root) -}}
 {{- fail "recover.from: a recovery needs running secondaries; set paused=false" -}}
 {{- end -}}
-{{- $toZero := and (eq (include "replog.secondary.replicas" .) "0") (eq (include "replog.whenScaled" $root) "Retain") (dig "spec" "replicas" 0 .live) -}}
-{{- if and .live (or $toZero (include "replog.stopped" $root)) -}}
+{{- if and .live (include "replog.stopped" $root) -}}
 {{- $record := (lookup "v1" "ConfigMap" $root.Release.Namespace (include "replog.record" $root)).data | default dict -}}
-{{- range $pod := include "replog.master.livePods" $root | fromJsonArray -}}
-{{- $isEphemeral := false }}{{ $isReady := include "replog.isReady" $pod }}{{ $knowsPause := false -}}
+{{- range $pod := include "replog.livePods" (dict "root" $root "component" "master") | fromJsonArray -}}
+{{- $isEphemeral := false -}}
 {{- range $pod.spec.volumes }}{{ $isEphemeral = or $isEphemeral (and (eq .name "data") (not .persistentVolumeClaim)) }}{{ end -}}
-{{- range $container := $pod.spec.containers }}{{ range .env -}}
-{{- $knowsPause = or $knowsPause (and (eq .name "REPLOG_KUBERNETES_EPHEMERAL_DISK") (not (regexMatch ":0\\.[1-6]\\.[0-9]+$" $container.image))) -}}
-{{- end }}{{ end -}}
-{{- /* whatever its image is called, an earlier master notes no seats in the record */ -}}
-{{- $isEarlier := or (not $knowsPause) (and $isReady (not (hasKey $record "seats"))) -}}
-{{- if and $isEarlier (or $root.Values.paused (and $toZero $isEphemeral)) -}}
-{{- fail (printf "%s: the master %s runs a version before 0.7.0, which takes the votes of secondaries that are scaled to zero. Upgrade to this chart and its image first, and repeat this command once the earlier masters' pods are gone" (ternary "paused" "secondaries.replicaCount" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
-{{- end -}}
-{{- $isAlone := ternary (not (dig "spec" "replicas" 0 $.live)) (eq (dig "seats" "unknown" $record) "") $isEarlier -}}
-{{- if and (include "replog.stopped" $root) $isEphemeral $isReady $isAlone -}}
+{{- /* the record may be gone, or the master may not have noted the seats yet */ -}}
+{{- $isAlone := ternary (empty $record.seats) (or $root.Values.paused (not (dig "spec" "replicas" 0 $.live))) (hasKey $record "seats") -}}
+{{- if and $isEphemeral (include "replog.isReady" $pod) $isAlone -}}
 {{- fail (printf "%s: no secondary has a vote, so the log would end with the pod %s. Add a secondary first, and wait until `replog status` shows it voting" (ternary "paused" "recover.from" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
 {{- end -}}
 {{- end -}}
@@ -103,7 +95,7 @@ A recovery covers every claim, because any of them may be the newest.
 {{/*
 Rejects an upgrade of an existing StatefulSet ("live") that would delete half of its PVCs or more during a backfill. A kept
 file is on a majority of the copies, but that majority may include a master that is gone. Each master notes its
-backfill in the cluster record under its node id; an active master of 0.10.0 writes only replog.io/backfill. An unready
+backfill in the cluster record under its node id. An unready
 master may not know yet what it lacks, and a terminating one takes its files with it.
 */}}
 {{- define "replog.checkBackfill" -}}
@@ -112,7 +104,7 @@ master may not know yet what it lacks, and a terminating one takes its files wit
 {{- if and (eq (include "replog.whenScaled" .root) "Delete") (gt $removed 0) (ge (mul 2 $removed) $now) -}}
 {{- $record := lookup "v1" "ConfigMap" .root.Release.Namespace (include "replog.record" .root) -}}
 {{- $notes := dig "metadata" "annotations" dict $record -}}
-{{- $pods := include "replog.master.livePods" .root | fromJsonArray -}}
+{{- $pods := include "replog.livePods" (dict "root" .root "component" "master") | fromJsonArray -}}
 {{- $why := "" -}}
 {{- if not $pods -}}
 {{- $masters := lookup "apps/v1" "Deployment" .root.Release.Namespace (printf "%s-master" (include "replog.fullname" .root)) -}}
@@ -131,7 +123,6 @@ master may not know yet what it lacks, and a terminating one takes its files wit
 {{- $why = printf "the master %s still fetches kept files" $pod.metadata.name -}}
 {{- end -}}
 {{- end -}}
-{{- if and (not $why) (get $notes "replog.io/backfill") }}{{ $why = "the active master still fetches kept files" }}{{ end -}}
 {{- if $why -}}
 {{- fail (printf "secondaries.replicaCount: %s, and with persistence.retention.whenScaled=Delete this upgrade would delete %d of the %d PVCs, which may have the only copies of old data. Repeat it when all masters are ready and `replog status` shows no backfill. Or keep the PVCs with whenScaled=Retain, or set paused=true to stop the release" $why $removed $now) -}}
 {{- end -}}

@@ -19,7 +19,7 @@ spec:
       # one more try, because the store may have been away
       backoffLimit: 1
       # a job that never ends would prevent all later ones
-      activeDeadlineSeconds: {{ int ($verify.deadlineSeconds | default 86400) }}
+      activeDeadlineSeconds: {{ int $verify.deadlineSeconds }}
       template:
         metadata:
           labels:

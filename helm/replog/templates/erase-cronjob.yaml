@@ -9,7 +9,7 @@
 {{- if not (or $erase.giveUpHistory (has ((.Values.archive).url | default "") (list "" "none"))) -}}
 {{- fail "erase.giveUpHistory: each erasure deletes the earlier restore points of the archive. Set this value to agree" -}}
 {{- end -}}
-{{- $wait := int (include "replog.eraseWait" .) -}}
+{{- $wait := int $erase.waitSeconds -}}
 apiVersion: batch/v1
 kind: CronJob
 metadata:

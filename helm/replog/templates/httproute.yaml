@@ -19,7 +19,6 @@ spec:
     - backendRefs:
         - name: {{ include "replog.fullname" $ | toYaml }}
           port: {{ int $.Values.service.port }}
-      {{- /* Values from before 0.4.0 lack the key. Their route stays as it is, because GKE rejects timeouts. */}}
       {{- with .timeout }}
       timeouts:
         request: {{ quote . }}

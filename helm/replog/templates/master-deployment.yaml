@@ -24,7 +24,7 @@ spec:
   {{- if or (not (.Values.master.autoscaling).enabled) .Release.IsUpgrade (include "replog.stopped" .) }}
   replicas: {{ include "replog.master.replicas" . }}
   {{- end }}
-  progressDeadlineSeconds: {{ int (.Values.master.progressDeadlineSeconds | default 14400) }}
+  progressDeadlineSeconds: {{ int .Values.master.progressDeadlineSeconds }}
   strategy:
     {{- if and $single (not $claim) }}
     # two pods must not share the node id: stop the old pod before the new one starts
@@ -125,8 +125,7 @@ spec:
         - name: replog
           image: {{ include "replog.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          {{- /* an image before 0.5.0 would ignore the variable and write, but it rejects the flag */}}
-          args: [master{{ if (.Values.archive).readOnly }}, --archive-read-only{{ end }}]
+          args: [master]
           env:
             {{- include "replog.env" . | nindent 12 }}
             - name: POD_IP

@@ -1,4 +1,4 @@
-{{- with include "replog.master.autoscaling" . | fromJson }}
+{{- with .Values.master.autoscaling }}
 {{- if and .enabled (not (include "replog.stopped" $)) }}
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

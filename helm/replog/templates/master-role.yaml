@@ -28,7 +28,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  {{- if and (gt (int .Values.master.replicaCount) 1) (ne (toString .Values.rbac.podStatus) "false") }}
+  {{- if and (gt (int .Values.master.replicaCount) 1) .Values.rbac.podStatus }}
   # labels the masters with their roles, and marks a silent node as not ready; the pods of a Deployment have no fixed names
   - apiGroups: [""]
     resources: [pods/status]

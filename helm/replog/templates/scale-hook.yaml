@@ -11,10 +11,6 @@ set. In that case this hook first takes the field from them. Helm 3 and Flux (he
 {{- $wanted := include "replog.secondary.replicas" (dict "live" $live "root" .) | int -}}
 {{- $conflicts := or (include "replog.conflicts" (list $live $wanted)) (include "replog.conflicts" (list $masters (include "replog.master.replicas" .))) -}}
 {{- if and $conflicts .Values.rbac.create -}}
-{{- /* The hook of an image before 0.7.0 scales to this number instead, and must not delete claims that the upgrade would keep. */ -}}
-{{- if ne (dig "spec" "persistentVolumeClaimRetentionPolicy" "whenScaled" "Retain" $live) (include "replog.whenScaled" .) -}}
-{{- $wanted = max $wanted (dig "spec" "replicas" 0 $live) -}}
-{{- end -}}
 {{- $name := printf "%s-scale" (include "replog.fullname" .) -}}
 apiVersion: v1
 kind: ServiceAccount
@@ -24,10 +20,6 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ include "replog.scaleHook" . }}
 rules:
-  - apiGroups: [apps]
-    resources: [statefulsets/scale]
-    resourceNames: [{{ $set }}]
-    verbs: [patch]
   - apiGroups: [apps]
     resources: [statefulsets, deployments]
     resourceNames: [{{ $set }}, {{ $deployment }}]

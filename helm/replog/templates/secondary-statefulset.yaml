@@ -1,3 +1,5 @@
+{{- include "replog.checkVersion" . -}}
+{{- include "replog.checkDefaults" . -}}
 {{- $live := dict -}}
 {{- if .Release.IsUpgrade }}{{ $live = lookup "apps/v1" "StatefulSet" .Release.Namespace (include "replog.secondary" .) }}{{ end -}}
 {{- include "replog.checkTokens" (dict "live" $live "root" .) -}}

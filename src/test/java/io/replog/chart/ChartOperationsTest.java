@@ -51,7 +51,7 @@ class ChartOperationsTest {
       value = {
         "{appends: text, level: debug} | text | debug",
         "{appends: off} | off |",
-        "null | |" // as with --reuse-values from an earlier chart
+        "null | |"
       })
   void everyNodeGetsTheSettingsOfItsLogOutput(String values, String appends, String level)
       throws IOException {
@@ -66,7 +66,7 @@ class ChartOperationsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"{show: messages}, messages", "null,"}) // null: as with --reuse-values
+  @CsvSource({"{show: messages}, messages", "null,"})
   void everyNodeGetsWhatItsListsShow(String values, String show) throws IOException {
     assertThat(objects("messages: " + values))
         .filteredOn(object -> object.has("spec.template"))
@@ -77,7 +77,7 @@ class ChartOperationsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"{producerAge: 10m}, 10m", "{},", "null,"}) // null: as with --reuse-values
+  @CsvSource({"{producerAge: 10m}, 10m", "{},", "null,"})
   void theNodesGetAnAgeOfProducersOnlyIfItIsSet(String values, String age) throws IOException {
     assertThat(objects("streams: " + values))
         .filteredOn(object -> object.has("spec.template"))
@@ -114,17 +114,6 @@ class ChartOperationsTest {
                     .containsOnlyKeys("runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"));
     assertThat(securityContexts(objects("podSecurityContext: null")))
         .containsExactly(Map.of(), Map.of());
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "archive: {verify: null}",
-        "archive: {addressingStyle: null, caConfigMap: null}, retention: null"
-      })
-  void theValuesOfAnEarlierChartGiveTheSameSecurityContext(String missing) throws IOException {
-    assertThat(securityContexts(objects("{%s, podSecurityContext: null}".formatted(missing))))
-        .isEqualTo(securityContexts(Chart.objects(Map.of())));
   }
 
   @Test
@@ -312,7 +301,6 @@ class ChartOperationsTest {
 
     assertThat(text)
         .contains("- restore", "s3://logs/orders", "AWS_ENDPOINT_URL_S3")
-        .contains("args: [master, --archive-read-only]")
         .doesNotContain("CronJob", "--to-sequence", "--era");
     assertThat(Chart.parsed(text))
         .filteredOn(object -> object.has("spec.template"))

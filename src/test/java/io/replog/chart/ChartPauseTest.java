@@ -90,42 +90,20 @@ class ChartPauseTest {
   }
 
   @Test
-  void aRecoveryDoesNotEndAnEarlierMasterThatGoesOnAlone() throws IOException {
+  void aStopDoesNotEndAMasterThatMayBeAlone() throws IOException {
     try (ClusterStub cluster = new ClusterStub(STANDBYS)) {
-      cluster.scale(0, "Update");
-      cluster.runMaster(with(STANDBYS, "image.tag", "0.6.0"), null);
-
-      assertThatThrownBy(() -> cluster.upgrade(with(STANDBYS, "recover.from", 0)))
-          .hasMessageContaining("recover.from: no secondary has a vote");
-    }
-  }
-
-  @Test
-  void theHookOfAnEarlierImageDeletesNoClaimThatTheUpgradeKeeps() throws IOException {
-    try (ClusterStub cluster =
-        new ClusterStub(Map.of("persistence.retention.whenScaled", "Delete"))) {
-      cluster.scale(4, "Apply");
-      cluster.upgrade(Map.of("paused", true));
-      assertThat(cluster.hookPod.text("spec.containers")).contains("replog-secondary, 4,");
-    }
-  }
-
-  @Test
-  void mastersOfAnEarlierReleaseGetNoZeroSecondaries() throws IOException {
-    try (ClusterStub cluster = new ClusterStub(STANDBYS)) {
-      cluster.runMaster(with(STANDBYS, "image.tag", "0.6.0"), SEATS);
+      cluster.runMaster(STANDBYS, null);
       assertThatThrownBy(() -> cluster.upgrade(PAUSED))
-          .hasMessageContaining("paused: the master replog-master-1 runs a version before 0.7.0");
-      assertThatThrownBy(() -> cluster.upgrade(with(STANDBYS, "secondaries.replicaCount", 0)))
-          .hasMessageContaining("secondaries.replicaCount: the master");
-      assertThatCode(() -> cluster.upgrade(with(STANDBYS, "recover.from", 1)))
-          .doesNotThrowAnyException();
+          .hasMessageContaining("paused: no secondary has a vote");
+      Map<String, ?> recovers = with(STANDBYS, "recover.from", 0);
+      assertThatCode(() -> cluster.upgrade(recovers)).doesNotThrowAnyException();
 
-      cluster.runMaster(with(STANDBYS, "image.tag", "pinned"), null);
-      assertThatThrownBy(() -> cluster.upgrade(PAUSED)).hasMessageContaining("before 0.7.0");
+      cluster.scale(0, "Update");
+      assertThatThrownBy(() -> cluster.upgrade(recovers))
+          .hasMessageContaining("recover.from: no secondary has a vote");
 
       cluster.runMaster(STANDBYS, SEATS);
-      assertThat(cluster.upgrade(PAUSED).at("spec.replicas")).isEqualTo(0);
+      assertThatCode(() -> cluster.upgrade(PAUSED)).doesNotThrowAnyException();
     }
   }
 
@@ -149,7 +127,8 @@ class ChartPauseTest {
     try (ClusterStub cluster = new ClusterStub(with(deletes, "secondaries.replicaCount", now))) {
       assertThat(cluster.upgrade(fewer).at("spec.replicas")).isEqualTo(wanted);
 
-      cluster.runBackfill("replog.io/backfill");
+      cluster.runMaster(deletes, SEATS);
+      cluster.runBackfill("backfill.replog.io/replog-master-1");
       assertThatThrownBy(() -> cluster.upgrade(fewer))
           .hasMessageContaining("would delete %d of the %d PVCs", now - wanted, now);
       for (var harmless :

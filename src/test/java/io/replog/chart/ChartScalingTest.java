@@ -224,24 +224,22 @@ class ChartScalingTest {
   }
 
   @Test
-  void everyNodeLimitsTheAgeOfConnectionsIfItsImageCan() {
+  void everyNodeLimitsTheAgeOfConnections() {
     assertThat(Chart.objects(Map.of()))
         .filteredOn(object -> object.has("spec.template"))
         .map(nodes -> ChartTest.env(nodes).get(AGE))
         .containsExactly("2m", "2m");
-    assertThat(Chart.text(Map.of("image.tag", "0.8.0"))).doesNotContain(AGE);
     var own = Chart.objects(Map.of("extraEnv[0].name", AGE, "extraEnv[0].value", "5m"));
     assertThat(ChartTest.env(masters(own))).containsEntry(AGE, "5m");
   }
 
   @Test
-  void aPodThatIsScaledAwayEndsWithZeroIfItsImageKnowsTheSetting() throws IOException {
+  void aPodThatIsScaledAwayEndsWithZero() {
     String setting = "REPLOG_KUBERNETES_EXIT_ZERO";
     var objects = Chart.objects(Map.of());
     assertThat(List.of(masters(objects), Chart.one(objects, "StatefulSet", "replog-secondary")))
         .map(nodes -> ChartTest.env(nodes).get(setting))
         .containsExactly("true", "true");
-    assertThat(Chart.text(Map.of("image.tag", "0.10.0"))).doesNotContain(setting);
   }
 
   private List<Manifest> objects(String values) throws IOException {

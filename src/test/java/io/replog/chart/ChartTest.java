@@ -1,13 +1,10 @@
 package io.replog.chart;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.marcnuri.helm.LintResult;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +13,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -358,22 +354,6 @@ class ChartTest {
 
   private static List<Manifest> objects(String valueSet) {
     return Chart.objects(Chart.HOME.resolve("ci").resolve(valueSet));
-  }
-
-  @Test
-  void newValuesMayBeMissing(@TempDir Path directory) throws IOException {
-    // `helm upgrade --reuse-values` does not add the defaults of a newer chart's values
-    Path values =
-        Files.writeString(
-            directory.resolve("values.yaml"),
-            """
-            {archive: null, restore: null, retention: null, podSecurityContext: null,
-             rbac: {podStatus: null},
-             ingress: null, httpRoute: null, commonLabels: null, affinity: null, extraVolumes: null,
-             extraVolumeMounts: null, persistence: {annotations: null}, http: {hosts: [a]}}
-            """,
-            UTF_8);
-    assertThat(Chart.objects(values)).hasSameSizeAs(Chart.objects(Map.of()));
   }
 
   @Test

@@ -25,14 +25,68 @@ import org.yaml.snakeyaml.Yaml;
 class ChartUpgradeTest {
   @TempDir private Path directory;
 
-  @ParameterizedTest
-  @ValueSource(strings = {"0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"})
-  void theValuesOfAReleaseRenderEveryObject(String release) throws IOException {
+  @Test
+  void theValuesOfTheLastReleaseRenderEveryObject() throws IOException {
     for (Path own : Chart.valueSets().toList()) {
-      assertThat(withReusedValues(release, own))
+      assertThat(withReusedValues(own))
           .as("%s", own)
           .map(ChartUpgradeTest::title)
           .isEqualTo(Chart.objects(own).stream().map(ChartUpgradeTest::title).toList());
+    }
+  }
+
+  /** Each upgrade with --reuse-values passes on the defaults of the first chart. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "master: {autoscaling: null}",
+        "master: {progressDeadlineSeconds: null}",
+        "archive: null",
+        "erase: null",
+        "rbac: {podStatus: null}",
+        "service: {externalTrafficPolicy: null}"
+      })
+  void valuesThatLackADefaultAreRefusedWithTheWayOut(String values) throws IOException {
+    Path file = Files.writeString(directory.resolve("values.yaml"), values);
+    assertThatThrownBy(() -> Chart.objects(file))
+        .hasMessageContainingAll("this value is missing", "--reset-then-reuse-values");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "replog:0.10.0, master, false, true",
+    "replog:0.10.0, secondary, false, true",
+    "registry:5000/replog:0.6.0@sha256:0a, master, true, true",
+    "replog:pinned, master, false, true",
+    "replog:pinned, master, true, false",
+    "replog:0.11.0, master, false, false",
+    "replog:0.10.0, test, false, false"
+  })
+  void theChartReplacesNoPodThatIsOlderThan011(
+      String image, String component, boolean isOfALaterChart, boolean isRefused)
+      throws IOException {
+    try (ClusterStub cluster = new ClusterStub(Map.of())) {
+      Manifest pod = cluster.runMaster(Map.of(), "secondary-0");
+      pod.part("metadata.labels").fields().put("app.kubernetes.io/component", component);
+      Manifest container = pod.parts("spec.containers").getFirst();
+      container.fields().put("image", image);
+      if (!isOfALaterChart) {
+        ((List<?>) container.at("env")).removeIf(one -> one.toString().contains("EXIT_ZERO"));
+      }
+      Map<String, ?> three = Map.of("secondaries.replicaCount", 3);
+
+      if (isRefused) {
+        for (Map<String, ?> values : List.of(three, Map.of("paused", true))) {
+          assertThatThrownBy(() -> cluster.upgrade(values))
+              .hasMessageContainingAll(
+                  "the pod replog-master-1 (image " + image + ") is older than 0.11.0",
+                  "upgrade to the chart and image of 0.11.0 first, or stop all nodes first",
+                  "0.6.0 and earlier must go through 0.11.0, because a pause can lose their log",
+                  "docs/operate/upgrades.md#older-clusters");
+        }
+        pod.fields().put("status", Map.of("phase", "Succeeded")); // the release is paused
+      }
+      assertThat(cluster.upgrade(three).at("spec.replicas")).isEqualTo(3);
     }
   }
 
@@ -50,42 +104,10 @@ class ChartUpgradeTest {
       assertThat((int) probe.at("periodSeconds") * (int) probe.at("failureThreshold"))
           .isGreaterThan(seconds);
     }
-    for (var objects :
-        List.of(fresh, withReusedValues("0.7.0", Chart.HOME.resolve("ci/standbys-values.yaml")))) {
-      assertThat(
-              (int)
-                  Chart.one(objects, "Deployment", "replog-master")
-                      .at("spec.progressDeadlineSeconds"))
-          .isGreaterThan(seconds);
-    }
-  }
-
-  /** GKE rejects a route with timeouts, and Envoy cuts live reads without them. */
-  @ParameterizedTest
-  @CsvSource({
-    "0.3.0, false",
-    "0.4.0, true",
-    "0.5.0, true",
-    "0.6.0, true",
-    "0.7.0, true",
-    "0.8.0, true",
-    "0.9.0, true",
-    "0.10.0, true"
-  })
-  void anUpgradeNeitherAddsNorRemovesTheTimeoutOfARoute(String release, boolean hasTimeout)
-      throws IOException {
-    var objects = withReusedValues(release, Chart.HOME.resolve("ci/gateway-values.yaml"));
-
-    Manifest rule = Chart.one(objects, "HTTPRoute", "replog").parts("spec.rules").getFirst();
-    assertThat(rule.has("timeouts")).isEqualTo(hasTimeout);
-  }
-
-  @Test
-  void reusedValuesGetTheDefaultsOfTheMastersAutoscaler() throws IOException {
-    Path own = Chart.HOME.resolve("ci/elastic-values.yaml");
     assertThat(
-            Chart.one(withReusedValues("0.8.0", own), "HorizontalPodAutoscaler", "replog-master"))
-        .isEqualTo(Chart.one(Chart.objects(own), "HorizontalPodAutoscaler", "replog-master"));
+            (int)
+                Chart.one(fresh, "Deployment", "replog-master").at("spec.progressDeadlineSeconds"))
+        .isGreaterThan(seconds);
   }
 
   @Test
@@ -221,8 +243,8 @@ class ChartUpgradeTest {
   }
 
   /** With --reuse-values, the defaults of the installed chart replace those of the new one. */
-  private List<Manifest> withReusedValues(String release, Path own) throws IOException {
-    Path released = Path.of("src/test/resources/released/values-" + release + ".yaml");
+  private List<Manifest> withReusedValues(Path own) throws IOException {
+    Path released = Path.of("src/test/resources/released/values-0.11.0.yaml");
     Object values = merged(load(released), load(own));
     Object unset = merged(nulled(load(Chart.HOME.resolve("values.yaml")), values), values);
     return Chart.objects(Files.writeString(directory.resolve("reused"), new Yaml().dump(unset)));

@@ -172,9 +172,10 @@ final class ClusterStub implements AutoCloseable {
   /** Adds a cluster record with this annotation of a master that still fetches kept files. */
   void runBackfill(String annotation) {
     Map<String, ?> metadata = Map.of("annotations", Map.of(annotation, "running"));
+    Map<String, ?> data = Map.of("seats", "secondary-0");
     responses.put(
         "/api/v1" + NAMESPACE + "/configmaps/replog-cluster",
-        Map.of("kind", "ConfigMap", "apiVersion", "v1", "metadata", metadata));
+        Map.of("kind", "ConfigMap", "apiVersion", "v1", "metadata", metadata, "data", data));
   }
 
   /**

@@ -60,22 +60,19 @@ class KubernetesReporterTest {
   }
 
   @Test
-  void theActiveMasterAlsoKeepsTheNoteOfVersion010() {
+  void theActiveMasterNotesItsBackfillUntilItEnds() {
     putRecord();
     assertThat(notesAfterReportOf(NewMasters.inBackfill()))
-        .containsOnly("replog.io/backfill", "backfill.replog.io/master-1");
+        .containsOnly("backfill.replog.io/master-1");
     assertThat(notesAfterReportOf(NewMasters.afterTakeover(true))).isEmpty();
   }
 
   @Test
   void aStandbyAddsItsOwnBackfillToTheNotesOfOthers() {
     api.master("master-1", "127.0.0.1");
-    putRecord("replog.io/backfill", "backfill.replog.io/clients-master-gone");
+    putRecord("backfill.replog.io/clients-master-gone");
     assertThat(notesAfterReportOf(NewMasters.standbyInBackfill()))
-        .containsOnly(
-            "replog.io/backfill",
-            "backfill.replog.io/clients-master-gone",
-            "backfill.replog.io/master-1");
+        .containsOnly("backfill.replog.io/clients-master-gone", "backfill.replog.io/master-1");
   }
 
   @Test

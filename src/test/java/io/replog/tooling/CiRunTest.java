@@ -38,7 +38,6 @@ class CiRunTest {
       [k8s-basic]
       needs = cluster
       [upgrades]
-      formerly = releases
       tests = upgrades.*
       """;
 
@@ -94,11 +93,6 @@ class CiRunTest {
         .isEqualTo("AIT#old,BIT\n");
     assertThat(ran(0, ".ci/run --resume --shard upgrades")).isEmpty();
     assertThat(ran(0, ".ci/run --resume upgrades")).endsWith("upgrades");
-  }
-
-  @Test
-  void aFormerNameRunsItsPart() throws Exception {
-    assertThat(ran(0, ".ci/run releases")).isEqualTo("jar releases upgrades");
   }
 
   @Test

@@ -43,7 +43,6 @@ public final class ClusterObjects {
   public record Event(boolean isWarning, String reason, String message) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterObjects.class);
-  private static final String BACKFILL = "replog.io/backfill";
   private static final String BACKFILL_OF = "backfill.replog.io/";
 
   private final KubernetesApi api;
@@ -141,8 +140,8 @@ public final class ClusterObjects {
    * Notes in the cluster record whether this master runs a backfill, because the chart then refuses
    * to delete the secondaries' PVCs.
    *
-   * <p>The active master also keeps the single note that version 0.10.0 and its chart know, and
-   * adds the annotations against pruning to a record that an earlier release has written.
+   * <p>The active master also adds the annotations against pruning to a stored record that lacks
+   * them.
    *
    * @param node this master's id. With several masters, that is the name of its pod
    * @param isGone accepts the ids of other masters whose notes may go
@@ -167,19 +166,14 @@ public final class ClusterObjects {
           .removeIf(
               key ->
                   key.startsWith(BACKFILL_OF) && isGone.test(key.substring(BACKFILL_OF.length())));
-      note(annotations, BACKFILL, isBackfilling);
     }
-    note(annotations, BACKFILL_OF + node, isBackfilling);
+    if (isBackfilling) {
+      annotations.addProperty(BACKFILL_OF + node, "running");
+    } else {
+      annotations.remove(BACKFILL_OF + node);
+    }
     if (!annotations.equals(before)) {
       found(api.replaceConfigMap(record));
-    }
-  }
-
-  private static void note(JsonObject annotations, String key, boolean isBackfilling) {
-    if (isBackfilling) {
-      annotations.addProperty(key, "running");
-    } else {
-      annotations.remove(key);
     }
   }
 

@@ -141,15 +141,6 @@ final class KubernetesApi {
         "PATCH", APPS, workload, List.of(), Map.of("metadata", Map.of("managedFields", managers)));
   }
 
-  Answer scale(String statefulSet, int replicas) {
-    return send(
-        "PATCH",
-        APPS,
-        "statefulsets/" + statefulSet + "/scale",
-        List.of(),
-        Map.of("spec", Map.of("replicas", replicas)));
-  }
-
   /** Calls the server directly, because the generic client cannot patch a subresource. */
   private Answer send(
       String method, String group, String path, List<Pair> query, @Nullable Map<String, ?> body) {

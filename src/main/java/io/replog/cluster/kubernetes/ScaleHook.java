@@ -8,23 +8,19 @@ import java.time.Duration;
 
 /**
  * The program of the chart's {@code scale-hook.yaml}, because the image has no kubectl: {@code
- * ScaleHook NAMESPACE STATEFUL_SET REPLICAS [DEPLOYMENT]}.
+ * ScaleHook NAMESPACE STATEFUL_SET REPLICAS DEPLOYMENT}.
  *
- * <p>With a Deployment, it scales nothing. It takes the field {@code replicas} of both workloads
- * from its managers, so that Helm can change it in one request with the policy for the claims. The
- * charts before 0.7.0 name no Deployment, and may only scale the StatefulSet.
+ * <p>It takes the field {@code replicas} of both workloads from its managers, so that Helm can
+ * change it in one request with the policy for the claims. It scales nothing, and ignores {@code
+ * REPLICAS}. That argument keeps its place, because chart and image may be one version apart.
  */
 public final class ScaleHook {
   private ScaleHook() {}
 
   public static void main(String[] args) throws IOException {
     var api = new KubernetesApi(args[0], null, Duration.ofSeconds(20));
-    if (args.length == 3) {
-      ClusterObjects.found(api.scale(args[1], Integer.parseInt(args[2])));
-    } else {
-      releaseReplicas(api, "statefulsets/" + args[1]);
-      releaseReplicas(api, "deployments/" + args[3]);
-    }
+    releaseReplicas(api, "statefulsets/" + args[1]);
+    releaseReplicas(api, "deployments/" + args[3]);
     System.exit(0); // the client's connection would keep the JVM alive
   }
 

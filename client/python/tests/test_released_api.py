@@ -27,8 +27,9 @@ def facts_of_class(name, kind):
         yield from (f"{name} has {member}" for member in vars(kind("text")))
     yield from (f"{name} has {member}" for member in getattr(kind, "__dataclass_fields__", ()))
     protocols = "__init__", "__iter__", "__aiter__", "__enter__", "__exit__", "__aenter__", "__aexit__"
+    is_made_by_client = name.endswith(("Follower", "Producer"))
     for member, value in inspect.getmembers(kind):
-        if member.startswith("_") and member not in protocols or (name.endswith("Follower") and member == "__init__"):
+        if member.startswith("_") and member not in protocols or (is_made_by_client and member == "__init__"):
             continue
         if isinstance(value, property):
             yield f"{name} has {member}"

@@ -26,19 +26,19 @@ class Blocking(Test):
         self.raised(ValueError, client.append, self.name, 1, key="")
         self.assertEqual(self.values(), [])
 
-    def test_what_release_0_5_0_stored_correctly_is_stored(self):
+    def test_what_keeps_its_meaning_is_stored(self):
         client = self.client()
         client.append(self.name, {1: "a", None: (2**70, "👋")}, create=True, key=b"bytes")
         client.append_all(self.name, (number for number in (1, 2)))
         self.assertEqual(self.values(), [{"1": "a", "null": [2**70, "👋"]}, 1, 2])
 
-    def test_append_all_takes_any_iterable_as_in_release_0_5_0(self):
+    def test_append_all_takes_any_iterable(self):
         client = self.client()
         for values in "ab", b"ab", {"key": 1}:
             client.append_all(self.name, values, create=True)
         self.assertEqual(self.values(), ["a", "b", 97, 98, "key"])
 
-    def test_what_meant_no_key_in_release_0_5_0_means_no_key(self):
+    def test_false_means_no_key(self):
         client = self.client()
         for _ in range(2):
             client.append(self.name, 1, key=False, create=True)

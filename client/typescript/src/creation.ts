@@ -23,7 +23,7 @@ export async function createStream(cluster: Cluster, name: string, settings: Str
   const request = { ...call, headers: { "Content-Type": contentType, "Stream-TTL": seconds(ttlMs), ...caps } };
   const { headers } = await cluster.send("PUT", `/v1/stream/${pathOf(name)}`, request, (answer) => ({ ...answer, offset: offsetOf(answer) }));
   if (Object.entries(caps).some(([cap, value]) => value && !headers.has(cap))) {
-    throw new ReplogError(`${name} exists without its caps: a node before 0.4.0 or a proxy has ignored them`, undefined, name);
+    throw new ReplogError(`${name} exists without its caps: a proxy has dropped their headers`, undefined, name);
   }
 }
 

@@ -231,9 +231,7 @@ class Attempt<T> {
   }
 
   async #tell(members: object, call: Call): Promise<void> {
-    const { lease } = this.#claimed;
-    if (!lease) return; // a master of 0.4.0 names none
-    const body = JSON.stringify({ ...members, lease });
+    const body = JSON.stringify({ ...members, lease: this.#claimed.lease });
     await this.#worker.cluster.send("POST", `/v1/leases/${this.#path}`, { ...call, headers: { "Content-Type": JSON_TYPE }, body }, requireNoContent);
   }
 

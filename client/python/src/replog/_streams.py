@@ -309,7 +309,7 @@ async def _create(cluster: Cluster, name: str, content_type: str, settings: Stre
     request.headers = {"Content-Type": content_type, **numbers}
     response = await cluster.send(request, _with_offset)
     if any(cap in numbers and cap not in response.headers for cap in caps):
-        raise ReplogError(f"{name} exists without its caps: a node before 0.4.0 or a proxy has ignored them", {}, name)
+        raise ReplogError(f"{name} exists without its caps: a proxy has dropped their headers", {}, name)
 
 
 async def _offset_after_append(cluster: Cluster, name: str, at: str, end: float) -> str:

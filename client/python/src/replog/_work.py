@@ -243,12 +243,10 @@ class _Attempt:
         await self.end_lease("fail", error=text[:1024].encode(errors="replace").decode())
 
     async def _tell(self, members: dict[str, str], **policy: Any) -> None:
-        if "lease" in self._claimed:  # a master of 0.4.0 names none
-            body = to_json({**members, "lease": self._claimed["lease"]})
-            path = f"/v1/leases/{self._path}"
-            headers = {"Content-Type": JSON}
-            request = Request("POST", path, {}, headers, body, lane=None, wraps_token_failure=True, **policy)
-            await self._cluster.send(request, no_content)
+        body = to_json({**members, "lease": self._claimed["lease"]})
+        path, headers = f"/v1/leases/{self._path}", {"Content-Type": JSON}
+        request = Request("POST", path, {}, headers, body, lane=None, wraps_token_failure=True, **policy)
+        await self._cluster.send(request, no_content)
 
     def _warn(self, text: str, cause: Exception | None = None) -> None:
         log.warning("%r: %s", self._claimed["name"], text, exc_info=cause)

@@ -232,7 +232,7 @@ test("a value that JSON would empty is refused", async () => {
   assert.deepEqual(await valuesOf(name), []);
 });
 
-test("what release 0.5.0 has stored correctly is still stored", async () => {
+test("what keeps its meaning in JSON is stored", async () => {
   class Order {
     id = 7;
     ship = () => {};

@@ -24,7 +24,8 @@ for (const release of releases) {
 
 function checkExports(declarations) {
   const exported = { ...replog, ...sign };
-  const prototypes = { Follower: Object.getPrototypeOf(new replog.Client().follow("a")) };
+  const client = new replog.Client();
+  const prototypes = { Follower: Object.getPrototypeOf(client.follow("a")), Producer: Object.getPrototypeOf(client.producer("a")) };
   for (const declaration of declarations) {
     const name = declaration.name?.text;
     if (ts.isVariableStatement(declaration)) {

@@ -547,13 +547,12 @@ class ClientPackagesIT {
         });
   }
 
-  /** A master of 0.4.0 names no lease. This one is behind a proxy that fails at first. */
   @Test
-  void aWorkerSendsAnOldMasterNoNewRequests() throws Exception {
+  void aWorkerOutlastsAProxyThatFailsAtFirstAndEndsAtA403() throws Exception {
     sideBySide(
         driver -> {
           String page =
-              "{'name':'old','from':'-1','status':200,'next':'1','closed':false,'attempt':1,'messages':['%s']}"
+              "{'name':'jobs','from':'-1','status':200,'next':'1','closed':false,'attempt':1,'lease':'a','messages':['%s']}"
                   .replace('\'', '"');
           List<String> requests = new CopyOnWriteArrayList<>();
           HttpServer master =
@@ -569,11 +568,11 @@ class ClientPackagesIT {
                   switch (count) {
                     case 1 -> exchange.sendResponseHeaders(502, -1);
                     case 2 -> exchange.sendResponseHeaders(429, -1);
-                    case 3, 4 -> {
+                    case 3, 5 -> {
                       exchange.sendResponseHeaders(200, body.length);
                       exchange.getResponseBody().write(body);
                     }
-                    case 5 -> exchange.sendResponseHeaders(204, -1);
+                    case 4, 6 -> exchange.sendResponseHeaders(204, -1);
                     default -> exchange.sendResponseHeaders(403, -1);
                   }
                 }
@@ -583,12 +582,12 @@ class ClientPackagesIT {
             Call work =
                 driver
                     .connect(Map.of("urls", "" + TestNode.url(master.getAddress().getPort())))
-                    .call("work", "r", "old");
+                    .call("work", "r", "jobs");
             assertThat(work.error("ReplogError").text("text")).contains("403");
             assertThat(work.values()).containsExactly("bad", "good");
             assertThat(requests)
                 .filteredOn(path -> !path.equals("/v1/claims/r"))
-                .containsExactly("/v1/readers/r/old");
+                .containsExactly("/v1/leases/r/jobs", "/v1/readers/r/jobs");
           } finally {
             master.stop(0);
           }

@@ -86,14 +86,9 @@ class ClientProducersIT {
     drivers.forEach(PackageDriver::close);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"this version", "0.9.0"})
-  void aClientStopsGrowingTheTableBesideLostResponsesAndATakeover(String version) throws Exception {
-    TestCluster.Plan plan = TestCluster.with(processes).masters(2).defaultTimeouts();
-    TestCluster cluster =
-        version.equals("0.9.0")
-            ? ReleasedJar.of(version, processes).start(plan)
-            : plan.make().start();
+  @Test
+  void aClientStopsGrowingTheTableBesideLostResponsesAndATakeover() throws Exception {
+    TestCluster cluster = TestCluster.with(processes).masters(2).defaultTimeouts().make().start();
     TestNode first = cluster.awaitActive();
     NodeApi api = first.api();
     inParallel(STREAMS, stream -> api.put(path("chat/" + stream), "").expect(201));
@@ -133,11 +128,11 @@ class ClientProducersIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"this version", "0.10.0"})
+  @ValueSource(strings = {"this version", "0.11.0"})
   void producersStoreEachValueOnceBesideLostResponsesAndATakeover(String version) throws Exception {
     TestCluster.Plan plan = TestCluster.with(processes).masters(2).defaultTimeouts();
     TestCluster cluster =
-        version.equals("0.10.0")
+        version.equals("0.11.0")
             ? ReleasedJar.of(version, processes).start(plan)
             : plan.make().start();
     TestNode first = cluster.awaitActive();

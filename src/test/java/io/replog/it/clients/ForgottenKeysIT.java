@@ -1,9 +1,7 @@
 package io.replog.it.clients;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.replog.cli.client.AppendCommand;
 import io.replog.client.Appended;
 import io.replog.client.Credentials;
 import io.replog.client.Failover;
@@ -16,11 +14,6 @@ import io.replog.it.harness.Processes;
 import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
-import io.replog.it.harness.Wait;
-import java.io.PipedInputStream;
-import java.io.PipedOutputStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -39,7 +32,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import picocli.CommandLine;
 
 /** Appends of the Java client wait while others push their keys out of the master's window. */
 @Tag("slow")
@@ -53,37 +45,6 @@ class ForgottenKeysIT {
 
   /** The client repeats nothing after its first 202 until the test completes {@code mayGoOn}. */
   private record Waiting(String text, CompletableFuture<Void> mayGoOn, Future<Appended> result) {}
-
-  @Test
-  void theCommandStoresALineOnceAtAMasterOfTheRelease() throws Exception {
-    TestCluster cluster = ReleasedJar.of("0.7.0", processes).start(plan());
-    StringWriter out = new StringWriter();
-    Future<Integer> exitCode;
-    try (PipedOutputStream pipe = new PipedOutputStream()) {
-      var command =
-          new CommandLine(new AppendCommand(new PipedInputStream(pipe)))
-              .setOut(new PrintWriter(out, true));
-      exitCode = begin(() -> command.execute("-", "--url", "" + cluster.master().url()));
-      pipe.write("line\n".repeat(12).getBytes(UTF_8));
-      Wait.until(
-          "12 lines are confirmed", TestNode.TO_START, () -> out.toString().lines().count() == 12);
-      cluster.secondary(1).process().pause();
-      pipe.write("once\n".getBytes(UTF_8));
-    }
-    Wait.until(
-        "the master has the line", TestNode.TO_START, () -> cluster.api().lastSequence() == 13);
-    fillWindow(cluster.master(), "majority");
-    Thread.sleep(7000);
-    assertThat(exitCode).isNotDone();
-    cluster.secondary(1).process().resume();
-
-    assertThat(exitCode.get()).isZero();
-    assertThat(cluster.api().messages()).containsOnlyOnce("once");
-    assertThat(out.toString().lines().toList().getLast())
-        .startsWith("13 ")
-        .contains("secondary-1")
-        .doesNotContain("earlier");
-  }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -101,7 +62,7 @@ class ForgottenKeysIT {
             .setting("REPLOG_UNHEALTHY", "60s")
             .setting("REPLOG_DEDUPLICATION", "content");
     TestCluster cluster =
-        isReleased ? ReleasedJar.of("0.7.0", processes).start(plan) : plan.make().start();
+        isReleased ? ReleasedJar.of("0.11.0", processes).start(plan) : plan.make().start();
     Limits limits = new Limits(Duration.ofSeconds(10), Duration.ofSeconds(10), Duration.ZERO, 1);
     try (ReplogClient client = new ReplogClient(cluster.master().url(), limits)) {
       cluster.secondaries().forEach(node -> node.process().pause());

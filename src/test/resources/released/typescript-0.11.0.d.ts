@@ -1,17 +1,30 @@
-// The public API of the TypeScript package in release 0.7.0, as tsc has declared it. Never change it.
-// signToken comes from "replog/sign", and Follower is only a type.
+// The public API of the TypeScript package in version 0.11.0, as tsc has declared it. Never change it.
+// signToken comes from "replog/sign", and Follower and Producer are only types.
 export interface AppendOptions extends CallOptions {
     at?: string;
     key?: string;
     create?: boolean;
     contentType?: string;
 }
-export interface CreateOptions extends CallOptions {
+export interface CreatingOptions extends Omit<AppendOptions, "create"> {
+    create?: boolean | StreamSettings;
+}
+export interface StreamSettings {
     contentType?: string;
     ttlMs?: number;
     maxAppends?: number;
     maxBytes?: number;
     maxAgeMs?: number;
+}
+export interface CreateOptions extends CallOptions, StreamSettings {
+}
+export interface ProducerOptions extends Pick<CreatingOptions, "create" | "contentType"> {
+    signal?: AbortSignal;
+}
+export interface Producer<T = unknown> {
+    send(value: T): Promise<void>;
+    flush({ signal }?: CallOptions): Promise<void>;
+    close(options?: CallOptions): Promise<void>;
 }
 export interface StreamInfo {
     name: string;
@@ -28,9 +41,10 @@ export interface MessageOptions extends CallOptions {
 export declare class Client {
     constructor(options?: ClientOptions);
     get url(): string;
-    create(name: string, { contentType, ttlMs, maxAppends, maxBytes, maxAgeMs, signal }?: CreateOptions): Promise<void>;
-    append(name: string, value: unknown, options?: AppendOptions): Promise<string>;
-    appendAll(name: string, values: Iterable<unknown>, options?: Omit<AppendOptions, "contentType">): Promise<string>;
+    create(name: string, options?: CreateOptions): Promise<void>;
+    append(name: string, value: unknown, options?: CreatingOptions): Promise<string>;
+    appendAll(name: string, values: Iterable<unknown>, options?: Omit<CreatingOptions, "contentType">): Promise<string>;
+    producer<T = unknown>(name: string, options?: ProducerOptions): Producer<T>;
     read<T = unknown>(name: string, options: CallOptions): Promise<Page<T>>;
     read<T = unknown>(name: string, offset?: string, options?: CallOptions): Promise<Page<T>>;
     listStreams(prefix?: string, { signal }?: CallOptions): AsyncGenerator<StreamInfo, void>;
@@ -58,6 +72,7 @@ export declare class ReplogError extends Error {
     readonly problem?: Problem | undefined;
     readonly stream?: string | undefined;
     name: string;
+    readonly stored?: number;
     constructor(message: string, problem?: Problem | undefined, stream?: string | undefined, options?: {
         cause?: unknown;
     });

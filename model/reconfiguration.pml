@@ -52,7 +52,6 @@
 #endif
 /* AFTER_SCALE_DOWN: start after a second master has removed a secondary from the configuration; needs at
    least 3 seats.
-   OLD_MASTERS: in any takeover, the candidate may count vacant seats, as versions up to 0.8.0 do.
    READABLE: keep the numbers of the nodes, for readable traces. The search has more states.
    LEMMA_OFF: do not report two candidates with a quorum in one epoch, only the consequences.
    MUT_...: break one rule. */
@@ -72,7 +71,7 @@
 #define N(c)                (COUNT(FILLED(c)) + VACANT(c))
 #define WRITE_QUORUM(c)     ((N(c) + 1) / 2)
 #define MAJORITY(c)         ((N(c) + 1) / 2 + 1)
-#define MEETS_WRITES(c)     (COUNT(FILLED(c)) + countsVacant * VACANT(c) - WRITE_QUORUM(c) + 1)
+#define MEETS_WRITES(c)     (COUNT(FILLED(c)) - WRITE_QUORUM(c) + 1)
 #ifdef MUT_TAKEOVER_BELOW_WRITE_QUORUM
 #define TAKEOVER_QUORUM(c)  MEETS_WRITES(c)
 #else
@@ -100,7 +99,6 @@ bool leads;              /* true while its master is active; the next epoch may 
 byte master;
 byte votes;              /* bit mask of the stores that voted for the candidate */
 bool incumbent;
-bool countsVacant;       /* whether the candidate has the takeover quorum of versions up to 0.8.0 */
 byte adopted;            /* length of the log that the master adopted */
 byte durable;            /* length of the durable part of the master's log */
 byte proposedAt;         /* length of the master's log when it proposed a configuration */
@@ -168,12 +166,6 @@ short firstCurrent, firstProposed;
 /* Any subset of the stores votes, with or without a seat, but no store in refusing. */
 inline requestVotes(m, refusing) {
   votes = 0;
-#ifdef OLD_MASTERS
-  if
-  :: countsVacant = true
-  :: countsVacant = false
-  fi;
-#endif
   do
   :: i < STORES && current[i] > 0 && !HAS(refusing, i) -> votes = votes | (1 << i); i++
   :: i < STORES -> i++
@@ -265,7 +257,7 @@ inline syncAndActivate() {
        ledIn[master] = epoch;
        if
        :: d_step {
-            true -> leads = true; votes = 0; incumbent = 0; countsVacant = 0; SENDS_FIRST;
+            true -> leads = true; votes = 0; incumbent = 0; SENDS_FIRST;
             if
             :: proposed[master] > 0 -> propose(1, VACANT(proposed[master]), FILLED(proposed[master]))
             :: else
@@ -291,7 +283,7 @@ inline checkRival() {
 }
 
 inline forgetVotes() {
-  master = 0; votes = 0; incumbent = 0; countsVacant = 0; best = 0; newest = 0; enough = 0
+  master = 0; votes = 0; incumbent = 0; best = 0; newest = 0; enough = 0
 }
 
 #ifdef LEMMA_OFF

@@ -1617,9 +1617,13 @@ paths:
       operationId: replicate
       summary: The replication link between nodes; entries by hand on a secondary that belongs to no cluster
       parameters:
+        - name: Replog-Version
+          in: header
+          description: The caller's version of replog. The response names the secondary's in the same header
+          schema: {type: string}
         - name: Replog-Features
           in: header
-          description: The extensions of the protocol that the caller knows. The response names the secondary's in the same header
+          description: A fixed list of words. A secondary refuses a link without all of them with 415, and names them in its response too
           schema: {type: string}
       requestBody:
         required: true
@@ -2175,6 +2179,17 @@ components:
       properties:
         clusterId: {type: [string, "null"]}
         node: {type: string}
+        version: {type: string, description: This node's version of replog. Absent on 0.11.0}
+        links:
+          type: array
+          description: The open links of a master to secondaries, or of a secondary to masters. Absent on 0.11.0
+          items:
+            type: object
+            required: [node]
+            properties:
+              node: {type: string}
+              version: {type: string, description: The peer's version of replog. Absent if the peer runs 0.11.0}
+            additionalProperties: false
         role: {type: string, enum: [MASTER, STANDBY, SECONDARY]}
         mode: {type: string, enum: [READ_WRITE, READ_ONLY]}
         modeReason: {type: string, enum: [NO_QUORUM, NOT_ACTIVE, DISK_FULL, DISK_FAILED, LOG_DAMAGED]}

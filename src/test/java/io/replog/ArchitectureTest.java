@@ -203,19 +203,6 @@ class ArchitectureTest {
                                   .matches("builder|rebuild|configure|enable|disable|set.*")
                               || call.getTarget().getFullName().contains("Factory.<init>"))));
 
-  /** The rules of a node ask {@code PeerRelease} what a peer can do. */
-  @ArchTest
-  static final ArchRule onlyReplicationKnowsFeatures =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage(ROOT + ".replication..")
-          .should()
-          .dependOnClassesThat(nameMatching(".*[.]PeerFeature"))
-          .orShould()
-          .accessTargetWhere(
-              describe(
-                  "reads a status for a release", access -> access.getName().equals("oldMaster")));
-
   /** The two exceptions are no live view: each remembers a choice among the replicators. */
   @ArchTest
   static final ArchRule onlyReplicatorsHoldsTheReplicators =

@@ -14,7 +14,7 @@ final class Envelope {
   private static final int MAGIC = 0x52504c41;
   static final int PLAIN = 1;
 
-  /** The same content. It stops earlier releases, which would restore a log without its files. */
+  /** The same content. It marks an archive whose log needs kept files. */
   static final int WITH_KEPT_FILES = 2;
 
   private Envelope() {}

@@ -282,8 +282,8 @@ final class KeptUploader {
   }
 
   /**
-   * After a recovery, a node may obey a keep that its shorter log lacks. An earlier release saves a
-   * keep without the fields that it does not know, so only the places are compared.
+   * After a recovery, a node may obey a keep that its shorter log lacks. A saved keep may lack
+   * fields that its entry has, so only the places are compared.
    */
   private boolean isInLog(CatalogEntry keep) {
     return log.frameAt(keep.sequence())

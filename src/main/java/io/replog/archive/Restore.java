@@ -63,10 +63,7 @@ public record Restore(
   /** The disk writes this much while the download goes on. */
   private static final int SYNC_BYTES = 32 << 20;
 
-  /**
-   * The end of the entries, their last offer or keep, and whether earlier releases would misread
-   * them.
-   */
+  /** The end of the entries, their last offer or keep, and whether they need format 2. */
   private record Scanned(LogStart end, @Nullable CatalogEntry newest, boolean needsFence) {}
 
   /** Fails unless a directory is missing, empty, or the result of an interrupted restore. */

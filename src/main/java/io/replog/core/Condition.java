@@ -7,7 +7,7 @@ package io.replog.core;
  * @param detail the measurement, as a text for users
  */
 public record Condition(String node, Kind condition, long sinceMs, String detail) {
-  /** The end of the detail of a disk that has only reached its reserve, in all releases. */
+  /** The end of the detail of a disk that has only reached its reserve. */
   public static final String AT_RESERVE = "for deletions of streams";
 
   /** The names are part of the HTTP API and of the protocol between nodes. */

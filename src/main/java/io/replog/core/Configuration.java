@@ -52,11 +52,6 @@ public record Configuration(long epoch, long version, List<Seat> seats)
     return Math.max(filled - writeQuorum() + 1, writeQuorum());
   }
 
-  /** The takeover quorum of releases up to 0.8.0, which count vacant seats too. Never smaller. */
-  public int earlierTakeoverQuorum() {
-    return seats.size() - writeQuorum() + 1;
-  }
-
   /** Returns the seat of a node. */
   public Optional<Seat> seat(String node) {
     return seats.stream().filter(seat -> seat.node().equals(node)).findFirst();

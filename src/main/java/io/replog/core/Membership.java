@@ -53,24 +53,9 @@ public record Membership(Configuration committed, @Nullable Configuration propos
     return inEach(c -> count(c, store) >= c.takeoverQuorum());
   }
 
-  /**
-   * Returns whether vacant seats keep a standby of a release up to 0.8.0 from taking over, but no
-   * later one. A standby that then reports that it could take over has shown its release.
-   */
-  public boolean barsEarlierReleases() {
-    return takeoverQuorum(_ -> true) && !earlierTakeoverQuorum(_ -> true);
-  }
-
-  /**
-   * Like {@link #takeoverQuorum}, for a master that relies on a standby: the stores are enough for
-   * every release that can take over with these seats.
-   */
-  public boolean successorQuorum(Predicate<UUID> store) {
-    return barsEarlierReleases() ? takeoverQuorum(store) : earlierTakeoverQuorum(store);
-  }
-
-  private boolean earlierTakeoverQuorum(Predicate<UUID> store) {
-    return inEach(c -> count(c, store) >= c.earlierTakeoverQuorum());
+  /** Returns whether a configuration in force has a seat without a store. */
+  public boolean hasVacantSeat() {
+    return !inEach(c -> count(c, _ -> true) == c.seats().size());
   }
 
   /**

@@ -34,10 +34,10 @@ public record NodeState(
     long incumbentEpoch,
     Membership membership,
     int format) {
-  /** The format that every release opens. */
+  /** The format of a node that has never used compaction. */
   public static final int FIRST_FORMAT = 1;
 
-  /** The format of a node that may have kept files. Releases up to 0.3.0 refuse it. */
+  /** The format of a node that may have kept files. */
   public static final int KEPT_FILES_FORMAT = 2;
 
   /**

@@ -220,7 +220,7 @@ public final class MessageHistory {
     return kept(kept -> firstSince(millis, isSparse, packed, inWhole, kept), inWhole);
   }
 
-  /** Returns where a client continues. An export of release 0.3.0 begins where entry 1 sends it. */
+  /** Returns where a client continues. It must not skip the entries of kept files. */
   public long notPastKeptEntries(long sequence, long next) {
     long first = files.firstSequence();
     return sequence < first ? Math.min(first, next) : next;

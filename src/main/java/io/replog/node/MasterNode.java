@@ -56,10 +56,10 @@ import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StandbyLag;
 import io.replog.replication.PeerMessage.StatusRequest;
 import io.replog.replication.PeerMessage.WrongCluster;
-import io.replog.replication.PeerRelease.Capability;
 import io.replog.replication.PeerTransport;
 import io.replog.storage.DataDirectory;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -95,6 +95,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   private final MasterReadiness readiness;
   private final StallWatch stallWatch = new StallWatch();
   private volatile Stalls stalls = Stalls.NONE;
+  private volatile List<ClusterView.Link> links = List.of();
   private volatile ClusterView view;
   private volatile Load load = new Load(0, Map.of(), 0);
   private volatile boolean stopped;
@@ -214,6 +215,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         .secondaries()
         .all()
         .forEach(session -> session.tick(health.allowanceFor(session.node())));
+    links =
+        context.secondaries().all().stream()
+            .flatMap(session -> session.link().stream())
+            .sorted(Comparator.comparing(ClusterView.Link::node))
+            .toList();
     health.examine(
         localLog.symptoms(),
         context.secondaries().all().stream()
@@ -364,9 +370,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void onStatus(PeerSession session, ReplicaStatus status) {
-    if (context.kept().refuses(status.node(), session.can(Capability.KEEPS_FILES))) {
-      session.retryLater();
-    } else if (context.desired().isConfigured() && !session.node().equals(status.node())) {
+    if (context.desired().isConfigured() && !session.node().equals(status.node())) {
       memberDiscovery.onAddressReused(session, status.node());
     } else if (registry.acceptNodeId(session, status.node())) {
       context.kept().greet(status.node(), status.store(), session::send);
@@ -457,6 +461,11 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   @Override
   public long clockOffsetMillis() {
     return correction.offsetMillis();
+  }
+
+  @Override
+  public List<ClusterView.Link> links() {
+    return links;
   }
 
   @Override

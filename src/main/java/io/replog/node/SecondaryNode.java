@@ -49,6 +49,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
   private final SecondaryRole role;
   private final GossipLinks gossipLinks;
   private volatile ClusterView view;
+  private volatile List<ClusterView.Link> links = List.of();
   private volatile boolean ready;
   private volatile boolean removed;
   private volatile boolean wantsRegistration = true;
@@ -112,7 +113,13 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     role.kept().tick();
     role.steps().tick();
     gossip();
+    links = role.links();
     updateView();
+  }
+
+  @Override
+  public List<ClusterView.Link> links() {
+    return links;
   }
 
   /** Exchanges signed statements with other secondaries, if this node has keys to check them. */

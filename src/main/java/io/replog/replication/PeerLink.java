@@ -1,19 +1,18 @@
 package io.replog.replication;
 
-import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One end of an ordered, full-duplex stream of messages between a master or standby and a
  * secondary. After a failure, the link is closed and the node opens a new one.
  */
 public interface PeerLink {
-  /** Returns the features that both ends have named. They never change on an open link. */
-  Set<PeerFeature> features();
+  /** Returns the version of replog that the peer has named; null for 0.11.0, which names none. */
+  @Nullable String peerVersion();
 
   /**
    * Sends a message after all earlier ones. Never blocks. Does nothing if the link is closed; the
-   * handler learns that from {@link PeerLinkHandler#closed}. A {@link FeatureAdapter} omits what
-   * the peer would not understand.
+   * handler learns that from {@link PeerLinkHandler#closed}.
    */
   void send(PeerMessage message);
 

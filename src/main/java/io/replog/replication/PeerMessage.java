@@ -19,11 +19,6 @@ import org.jspecify.annotations.Nullable;
 /** The messages between a master node (active or standby) and a secondary. */
 public sealed interface PeerMessage {
 
-  /** Returns the feature that a peer needs for this message; null if every release knows it. */
-  default @Nullable PeerFeature feature() {
-    return null;
-  }
-
   /** A message from a master or standby to a secondary. */
   sealed interface ToSecondary extends PeerMessage {}
 
@@ -161,23 +156,13 @@ public sealed interface PeerMessage {
    * @param hasReaders whether readers of streams have lately waited on the standby
    */
   record Subscribe(long fromSequence, boolean isRenewal, boolean hasReaders)
-      implements ToSecondary {
-    @Override
-    public PeerFeature feature() {
-      return PeerFeature.SUBSCRIPTION;
-    }
-  }
+      implements ToSecondary {}
 
   /**
    * How many committed entries a standby lacks. It tells its source at every heartbeat, and that
    * secondary tells the other masters.
    */
-  record StandbyLag(String node, long entries) implements ToSecondary, FromSecondary {
-    @Override
-    public PeerFeature feature() {
-      return PeerFeature.SUBSCRIPTION;
-    }
-  }
+  record StandbyLag(String node, long entries) implements ToSecondary, FromSecondary {}
 
   /**
    * The master is shutting down, or is sick. The receivers may elect a new master without waiting
@@ -365,24 +350,14 @@ public sealed interface PeerMessage {
    * The active master sends its state of the archive at every heartbeat, and a secondary sends its
    * own after each {@link StatusResponse} that a node has asked for.
    */
-  record ArchiveReport(ArchiveState state) implements ToSecondary, FromSecondary {
-    @Override
-    public PeerFeature feature() {
-      return PeerFeature.ARCHIVE_STATE;
-    }
-  }
+  record ArchiveReport(ArchiveState state) implements ToSecondary, FromSecondary {}
 
   /**
    * How long the epochs have lasted beyond their last entries. The active master sends it after
    * each reading, and a secondary before its vote.
    */
   record ClockReport(UUID clusterId, List<EpochClock> clocks)
-      implements ToSecondary, FromSecondary {
-    @Override
-    public PeerFeature feature() {
-      return PeerFeature.EPOCH_CLOCKS;
-    }
-  }
+      implements ToSecondary, FromSecondary {}
 
   /**
    * The room on a secondary's disk. The secondary sends it to every master at the interval of
@@ -392,12 +367,7 @@ public sealed interface PeerMessage {
    * @param segmentBytes the size of the secondary's segments
    */
   record FreeSpace(long usableBytes, long lastSequence, long segmentBytes)
-      implements FromSecondary {
-    @Override
-    public PeerFeature feature() {
-      return PeerFeature.FREE_SPACE;
-    }
-  }
+      implements FromSecondary {}
 
   /**
    * Asks the active master for a read index. It also shows that the store still obeyed this master
@@ -407,12 +377,7 @@ public sealed interface PeerMessage {
    * @param epoch the secondary's promised epoch, which is also its log epoch
    * @param store id of the secondary's store
    */
-  record ReadIndexRequest(long id, long epoch, UUID store) implements FromSecondary {
-    @Override
-    public PeerFeature feature() {
-      return PeerFeature.READ_INDEX;
-    }
-  }
+  record ReadIndexRequest(long id, long epoch, UUID store) implements FromSecondary {}
 
   /**
    * Answers {@link ReadIndexRequest}, on the link of the request.
@@ -420,12 +385,7 @@ public sealed interface PeerMessage {
    * @param committedSequence the master's committed sequence when the request arrived
    */
   record ReadIndexResponse(Mastership mastership, long id, long committedSequence)
-      implements ToSecondary {
-    @Override
-    public PeerFeature feature() {
-      return PeerFeature.READ_INDEX;
-    }
-  }
+      implements ToSecondary {}
 
   /**
    * Whether a node can work. A node sends it at every heartbeat while it has something to report,
@@ -451,26 +411,16 @@ public sealed interface PeerMessage {
       boolean isLow,
       long slowHandovers,
       long restedMillis)
-      implements ToSecondary, FromSecondary {
-    @Override
-    public PeerFeature feature() {
-      return PeerFeature.HEALTH;
-    }
-  }
+      implements ToSecondary, FromSecondary {}
 
   /** A message about kept files. Hashes name them, so it needs no promised epoch. */
-  sealed interface KeptMessage extends ToSecondary, FromSecondary {
-    @Override
-    default PeerFeature feature() {
-      return PeerFeature.KEPT_FILES;
-    }
-  }
+  sealed interface KeptMessage extends ToSecondary, FromSecondary {}
 
   /**
    * How far a node follows compaction. Sent at every heartbeat and after each change.
    *
-   * @param isFenced whether it has saved the format that earlier releases refuse
-   * @param oldMaster a master of an earlier release; ask {@link PeerRelease#masterWithout}
+   * @param isFenced whether it has saved the format of a directory with kept files
+   * @param unused null; version 0.11.0 rejects a message without this field
    * @param firstSequence the beginning of its log
    * @param hasCatalog whether it knows of a catalog in force
    * @param knowsOfNoCatalog whether it would know of one, and does not
@@ -486,7 +436,7 @@ public sealed interface PeerMessage {
       UUID clusterId,
       UUID store,
       boolean isFenced,
-      @Nullable String oldMaster,
+      @Nullable String unused,
       long firstSequence,
       boolean hasCatalog,
       boolean knowsOfNoCatalog,

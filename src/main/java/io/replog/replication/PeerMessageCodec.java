@@ -256,7 +256,7 @@ public final class PeerMessageCodec {
               .id(m.clusterId())
               .id(m.store())
               .flag(m.isFenced())
-              .textOrNull(m.oldMaster())
+              .textOrNull(m.unused())
               .number(m.firstSequence())
               .flag(m.hasCatalog())
               .flag(m.knowsOfNoCatalog())

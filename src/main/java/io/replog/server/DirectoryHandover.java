@@ -110,7 +110,7 @@ final class DirectoryHandover {
       var address = new InetSocketAddress(url.getHost(), url.getPort());
       return url.equals(self) || address.isUnresolved() ? null : address;
     } catch (IOException | IllegalArgumentException e) {
-      LOG.debug("{} names no process", request, e); // earlier versions leave the file empty
+      LOG.debug("{} names no process", request, e); // a full disk leaves the file empty
       return null;
     }
   }

@@ -27,6 +27,7 @@ import io.replog.repair.RepairEnvironment;
 import io.replog.repair.RepairSettings;
 import io.replog.repair.StartupRepair;
 import io.replog.replication.http.HttpPeerTransport;
+import io.replog.replication.http.OldPeers;
 import io.replog.replication.http.ReplicationEndpoint;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.disk.DirectoryLockLostException;
@@ -144,15 +145,17 @@ public final class NodeServer {
     // address for 30 s, and for 10 s that the name has none.
     Security.setProperty("networkaddress.cache.ttl", "1");
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    OldPeers oldPeers = new OldPeers(System::nanoTime);
     HttpPeerTransport transport =
         new HttpPeerTransport(
             loops.node(),
             trust.tls(),
             CONNECT_TIMEOUT,
             OPEN_TIMEOUT,
-            HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES);
+            HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES,
+            oldPeers);
     ReplicationEndpoint endpoint =
-        new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES);
+        new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES, oldPeers);
     // most of the start comes before the data directory, which an earlier process may still use
     ApplicationContext context =
         new HttpSetup(settings, thread, () -> created).start(trust, lifecycle, endpoint, loops);

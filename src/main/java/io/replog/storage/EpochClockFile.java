@@ -11,7 +11,7 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * The file {@code epoch-clocks}, which releases up to 0.6.0 ignore. One thread at a time uses it.
+ * The file {@code epoch-clocks}. One thread at a time uses it.
  *
  * <pre>
  * u32  version

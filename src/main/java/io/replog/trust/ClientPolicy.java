@@ -24,7 +24,7 @@ public enum ClientPolicy {
    * Returns why this node must reject the request of another node, or nothing if the policies
    * agree.
    *
-   * @param stated the value of {@link #HEADER}; null if the other node has an older version
+   * @param stated the value of {@link #HEADER}; null if the request lacks it
    */
   public Optional<String> conflictWith(@Nullable String stated) {
     boolean senderLacksTokens = this == TOKENS && ANONYMOUS.name().equals(stated);

@@ -62,22 +62,9 @@ class MembershipTest {
 
         // each is a write quorum and meets all of them, and so meets every takeover quorum
         assertThat(takeoverQuorums).as("%d of %d seats", filled, seats).isEqualTo(safe);
-        assertThat(membership.committed().earlierTakeoverQuorum())
-            .isEqualTo(configuration(1, stores(seats)).takeoverQuorum())
-            .isGreaterThanOrEqualTo(membership.committed().takeoverQuorum());
+        assertThat(membership.hasVacantSeat()).isEqualTo(filled < seats);
       }
     }
-  }
-
-  @ParameterizedTest(name = "{1} of {0} seats")
-  @CsvSource({"2,2,false,2", "2,1,true,1", "3,2,false,2", "4,3,false,3", "4,2,true,2"})
-  void aMasterReliesOnTheEarlierQuorumWhileAnEarlierReleaseCanTakeOver(
-      int seats, int filled, boolean barsEarlierReleases, int needed) {
-    Membership membership = new Membership(withVacancies(seats, filled), null);
-
-    assertThat(membership.barsEarlierReleases()).isEqualTo(barsEarlierReleases);
-    assertThat(membership.successorQuorum(in((1 << needed) - 1))).isTrue();
-    assertThat(membership.successorQuorum(in((1 << (needed - 1)) - 1))).isFalse();
   }
 
   @Test

@@ -85,10 +85,9 @@ public abstract class PeerTransportContract {
   }
 
   @Test
-  void bothEndsKnowTheFeaturesWhenTheLinkOpens() {
+  void bothEndsKnowTheVersionWhenTheLinkOpens() {
     connect();
-    assertThat(opener.link().features()).isEqualTo(PeerFeature.ALL);
-    assertThat(accepter.link().features()).isEqualTo(PeerFeature.ALL);
+    assertThat(opener.link().peerVersion()).isNotEmpty().isEqualTo(accepter.link().peerVersion());
   }
 
   @Test

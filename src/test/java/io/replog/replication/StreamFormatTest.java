@@ -19,22 +19,15 @@ import org.junit.jupiter.params.provider.MethodSource;
  * line: a released node rejects any other bytes.
  */
 class StreamFormatTest {
+
   static List<Arguments> released() throws IOException {
-    return lines("released/stream-1.txt");
-  }
-
-  static List<Arguments> ofFeatures() throws IOException {
-    return lines("link-features.txt");
-  }
-
-  private static List<Arguments> lines(String file) throws IOException {
-    return Files.readAllLines(Path.of("src/test/resources", file)).stream()
+    return Files.readAllLines(Path.of("src/test/resources/released/stream-1.txt")).stream()
         .map(line -> Arguments.of((Object[]) line.split(" ", 3)))
         .toList();
   }
 
   @ParameterizedTest(name = "{0} {1}")
-  @MethodSource({"released", "ofFeatures"})
+  @MethodSource("released")
   void writesAndReadsTheReleasedBytes(String name, long seed, String hex) throws Exception {
     Class<?> type =
         RandomMessages.types().stream()
@@ -56,9 +49,7 @@ class StreamFormatTest {
   void theHelloAndEveryMessageArePinned() throws IOException {
     assertThat(HexFormat.of().formatHex(PeerHello.bytes().array())).isEqualTo("7265706c6f670001");
     for (Class<?> type : RandomMessages.types()) {
-      assertThat(new RandomMessages(1).next(type).feature() == null ? released() : ofFeatures())
-          .map(line -> (String) line.get()[0])
-          .contains(type.getSimpleName());
+      assertThat(released()).map(line -> (String) line.get()[0]).contains(type.getSimpleName());
     }
   }
 }

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param next the catalog that an offer proposes; null in a keep
  * @param lost files that the operator has given up, so that no node waits for them
  * @param rebuiltAt the keep that has last replaced a lost catalog, or 0
- * @param ends where the latest epochs before this entry have ended. Releases up to 0.5.0 skip and
- *     drop them
+ * @param ends where the latest epochs before this entry have ended. A stored entry may lack them
  */
 public record CatalogEntry(
     UUID cluster,

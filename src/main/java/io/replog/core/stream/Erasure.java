@@ -60,7 +60,7 @@ public record Erasure(
         requested, compacting, compacted, compactedAt, compacted, nowMillis, nowMillis);
   }
 
-  /** Returns the field {@code times}, which release 0.4.0 skips; empty if they are unknown. */
+  /** Returns the field {@code times}; empty if they are unknown. */
   String timesField() {
     return pendingSinceMillis == 0 && erasedAtMillis == 0
         ? ""

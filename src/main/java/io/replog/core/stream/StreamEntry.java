@@ -103,7 +103,7 @@ public sealed interface StreamEntry {
     return EntryCodec.frameLength(firstPayload);
   }
 
-  /** Returns whether an entry has a cap or a floor, which releases up to 0.3.0 would ignore. */
+  /** Returns whether an entry has a cap or a floor, which only format 2 may have. */
   static boolean needsFence(byte[] payload) {
     return switch (decode(0, payload)) {
       case Create create -> create.row().forgets();

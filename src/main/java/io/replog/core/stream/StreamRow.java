@@ -81,8 +81,7 @@ public record StreamRow(
   }
 
   /**
-   * Returns the row that only records the stream clock. To releases up to 0.6.0 it is a deleted
-   * stream: their masters continue the clock at its time too.
+   * Returns the row that only records the stream clock. It has the form of a deleted stream.
    *
    * @param renewedMillis see {@link #renewedMillis}; the row keeps it as its id, in seconds
    */

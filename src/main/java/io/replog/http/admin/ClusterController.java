@@ -9,7 +9,6 @@ import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
 import io.micronaut.json.JsonMapper;
 import io.micronaut.serde.annotation.SerdeImport;
-import io.replog.config.NodeSettings.Appends;
 import io.replog.core.Condition;
 import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
@@ -23,16 +22,19 @@ import io.replog.node.api.ClusterView;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.node.api.Node;
+import io.replog.replication.http.ReplicationEndpoint;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Serves the status of the cluster as this node knows it. */
 @Controller("/cluster")
 @SerdeImport(ClusterView.Active.class)
 @SerdeImport(ClusterView.Dropped.class)
+@SerdeImport(ClusterView.Link.class)
 @SerdeImport(ClusterView.Master.class)
 @SerdeImport(ClusterView.Quorum.class)
 @SerdeImport(ClusterView.Deduplication.class)
@@ -52,9 +54,7 @@ final class ClusterController {
   private final Node node;
   private final JsonMapper mapper;
   private final TailStreams tails;
-  private final Appends defaults;
-  private final CertificateExpiry expiry;
-  private final LimitMetrics limits;
+  private final Function<ClusterView, ClusterDocument> document;
 
   ClusterController(
       Node node,
@@ -62,10 +62,12 @@ final class ClusterController {
       TailStreams tails,
       HttpSettings settings,
       CertificateExpiry expiry,
-      LimitMetrics limits) {
-    this.limits = limits;
-    this.expiry = expiry;
-    this.defaults = settings.appends();
+      LimitMetrics limits,
+      ReplicationEndpoint replication) {
+    this.document =
+        view ->
+            ClusterDocument.of(
+                view, settings.appends(), node, expiry, limits, replication.oldPeers());
     this.node = node;
     this.mapper = mapper;
     this.tails = tails;
@@ -75,10 +77,7 @@ final class ClusterController {
   CompletableFuture<HttpResponse<?>> cluster(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
     AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
-    node.cluster(
-        view ->
-            pending.answer(
-                () -> HttpResponse.ok(ClusterDocument.of(view, defaults, node, expiry, limits))));
+    node.cluster(view -> pending.answer(() -> HttpResponse.ok(document.apply(view))));
     return pending.response();
   }
 
@@ -90,8 +89,7 @@ final class ClusterController {
   @Produces(MediaType.TEXT_EVENT_STREAM)
   HttpResponse<?> events(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
-    return tails.events(
-        new ClusterEvents(node, defaults, expiry, limits, mapper), ClientConnection.of(request));
+    return tails.events(new ClusterEvents(node, document, mapper), ClientConnection.of(request));
   }
 
   /** Compares the logs of all nodes with the master's log. */

@@ -7,6 +7,7 @@ import io.micronaut.json.tree.JsonNode;
 import io.micronaut.serde.annotation.Serdeable;
 import io.replog.archive.Archive;
 import io.replog.config.NodeSettings.Appends;
+import io.replog.config.Release;
 import io.replog.core.Condition;
 import io.replog.core.Configuration;
 import io.replog.core.NodeRole;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 record ClusterDocument(
     @Nullable UUID clusterId,
     String node,
+    String version,
     NodeRole role,
     Mode mode,
     @Nullable ReadOnlyReason modeReason,
@@ -59,6 +61,7 @@ record ClusterDocument(
     Defaults appendDefaults,
     @Nullable List<Secondary> nodes,
     @Nullable List<ClusterView.Master> masters,
+    List<ClusterView.Link> links,
     ClusterView.@Nullable Discovery discovery,
     @Nullable List<JsonNode> evidence,
     @Nullable List<AtRisk> atRisk,
@@ -314,7 +317,8 @@ record ClusterDocument(
       Appends defaults,
       Node node,
       CertificateExpiry expiry,
-      LimitMetrics limits) {
+      LimitMetrics limits,
+      List<String> oldPeers) {
     List<Equivocation> evidence = node.evidence();
     long clockOffset = node.clockOffsetMillis();
     List<ClusterView.Dropped> dropped = node.droppedSecondaries();
@@ -336,10 +340,12 @@ record ClusterDocument(
             compaction == null ? null : compaction.obstacle(),
             ArchiveState.of(node),
             expiry.expiring(),
-            limits.near());
+            limits.near(),
+            oldPeers);
     return new ClusterDocument(
         view.clusterId(),
         view.node(),
+        Release.version(),
         view.role(),
         view.readWrite() ? Mode.READ_WRITE : Mode.READ_ONLY,
         view.readOnlyReason(),
@@ -355,6 +361,7 @@ record ClusterDocument(
         Defaults.of(defaults),
         view.role() == NodeRole.SECONDARY ? null : secondaries(view),
         masters.isEmpty() ? null : masters,
+        node.links(),
         view.discovery(),
         evidence == null ? null : evidence.stream().map(ClusterDocument::json).toList(),
         atRisk(view.lossForecast(), facts.stalls()),

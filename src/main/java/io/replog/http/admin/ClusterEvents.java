@@ -1,15 +1,16 @@
 package io.replog.http.admin;
 
 import io.micronaut.json.JsonMapper;
-import io.replog.config.NodeSettings.Appends;
 import io.replog.http.response.ChunkPublisher;
 import io.replog.http.response.ChunkSource;
+import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,23 +23,14 @@ final class ClusterEvents implements ChunkSource {
   private static final byte[] END = "\n\n".getBytes(StandardCharsets.US_ASCII);
 
   private final Node node;
-  private final Appends defaults;
-  private final CertificateExpiry expiry;
-  private final LimitMetrics limits;
+  private final Function<ClusterView, ClusterDocument> document;
   private final JsonMapper mapper;
   private final AtomicBoolean changed = new AtomicBoolean(true);
   private @Nullable Cancellable changes;
 
-  ClusterEvents(
-      Node node,
-      Appends defaults,
-      CertificateExpiry expiry,
-      LimitMetrics limits,
-      JsonMapper mapper) {
-    this.limits = limits;
-    this.expiry = expiry;
+  ClusterEvents(Node node, Function<ClusterView, ClusterDocument> document, JsonMapper mapper) {
     this.node = node;
-    this.defaults = defaults;
+    this.document = document;
     this.mapper = mapper;
   }
 
@@ -59,9 +51,7 @@ final class ClusterEvents implements ChunkSource {
     }
     ByteArrayOutputStream event = new ByteArrayOutputStream(1024);
     event.writeBytes(DATA);
-    event.writeBytes(
-        mapper.writeValueAsBytes(
-            ClusterDocument.of(node.cluster(), defaults, node, expiry, limits)));
+    event.writeBytes(mapper.writeValueAsBytes(document.apply(node.cluster())));
     event.writeBytes(END);
     return event.toByteArray();
   }

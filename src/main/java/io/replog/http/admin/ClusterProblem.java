@@ -2,6 +2,7 @@ package io.replog.http.admin;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.micronaut.serde.annotation.Serdeable;
+import io.replog.replication.http.OldPeers;
 import java.util.List;
 
 /**
@@ -47,6 +48,7 @@ record ClusterProblem(
     ONLY_COPY("replication", "kubernetes.md#scale-to-zero"),
     LOG_DAMAGED("replication", "recovery.md#a-log-is-damaged"),
     OTHER_CLUSTER("replication", "troubleshooting.md#what-status-says"),
+    OLD_PEER("replication", OldPeers.RUNBOOK),
     DIVERGED("replication", "troubleshooting.md#what-status-says"),
     STORES_NOTHING("replication", "troubleshooting.md#a-secondary-falls-behind"),
     LIMIT_NEAR("replication", "troubleshooting.md#a-limit-is-nearly-reached"),

@@ -19,6 +19,7 @@ import io.replog.http.admin.ClusterProblem.Kind;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
 import io.replog.node.api.Stalls;
+import io.replog.replication.http.OldPeers;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -65,11 +66,13 @@ final class ProblemRules {
           Kind.DISK_SPACE,
           Kind.NODE_SICK,
           Kind.OTHER_CLUSTER,
+          Kind.OLD_PEER,
           Kind.DIVERGED);
 
   /**
    * @param masters the other masters that still belong to the cluster
    * @param keptObstacle why this node cannot get a kept file that it lacks
+   * @param oldPeers see {@link OldPeers#current}
    */
   record Facts(
       ClusterView view,
@@ -81,7 +84,8 @@ final class ProblemRules {
       @Nullable String keptObstacle,
       @Nullable ArchiveState archive,
       @Nullable ExpiringCertificate certificate,
-      @Nullable List<LimitMetrics.Near> nearLimits) {}
+      @Nullable List<LimitMetrics.Near> nearLimits,
+      List<String> oldPeers) {}
 
   private final Facts facts;
   private final ClusterView view;
@@ -99,6 +103,7 @@ final class ProblemRules {
   /** Returns the problems, the critical ones first. */
   static List<ClusterProblem> find(Facts facts) {
     ProblemRules rules = new ProblemRules(facts);
+    rules.oldPeers();
     rules.noMaster();
     rules.lostDisks();
     rules.diskSpace();
@@ -125,6 +130,29 @@ final class ProblemRules {
     return rules.found.stream().sorted(Comparator.comparing(ClusterProblem::severity)).toList();
   }
 
+  private void oldPeers() {
+    List<String> peers = facts.oldPeers().stream().map(this::nodeAt).toList();
+    if (!peers.isEmpty()) {
+      found.add(
+          Kind.OLD_PEER.of(
+              WARNING,
+              peers,
+              names(peers) + ": too old a version",
+              "%s refuses each peer that %s: %s"
+                  .formatted(view.node(), OldPeers.CAUSE, String.join(", ", peers)),
+              OldPeers.REMEDY));
+    }
+  }
+
+  /** Returns the id of the secondary with this URL, or else the URL. */
+  private String nodeAt(String url) {
+    return view.nodes().stream()
+        .filter(one -> one.url().equals(url))
+        .map(ClusterView.Secondary::node)
+        .findFirst()
+        .orElse(url);
+  }
+
   private void noMaster() {
     if (view.role() != NodeRole.STANDBY || view.active() != null) {
       return;
@@ -142,7 +170,8 @@ final class ProblemRules {
                     + " the log");
     // the master that led last needs only a write quorum
     ClusterProblem lost = lostVotes(Configuration::writeQuorum);
-    found.add(lost == null ? problem : problem.causedBy(lost));
+    ClusterProblem cause = lost == null ? first(one -> one.kind() == Kind.OLD_PEER) : lost;
+    found.add(cause == null ? problem : problem.causedBy(cause));
   }
 
   private void lostDisks() {
@@ -266,18 +295,12 @@ final class ProblemRules {
     full.stream()
         .filter(one -> one.rejectsEntries() || !details.containsKey(one.node()))
         .forEach(one -> details.put(one.node(), one.detail()));
-    // a secondary of release 0.5.0 or earlier reports no condition
-    List<String> rejecting =
-        secondaries(one -> one.state() == ReplicationState.CANNOT_STORE).stream()
-            .filter(node -> conditions().noneMatch(one -> one.node().equals(node)))
-            .toList();
-    rejecting.forEach(node -> details.put(node, "the disk is full or has failed"));
+
     if (details.isEmpty()) {
       return;
     }
     List<String> nodes = List.copyOf(details.keySet());
-    boolean isFull =
-        !full.isEmpty() || !rejecting.isEmpty() || isRefusedFor(ReadOnlyReason.DISK_FULL);
+    boolean isFull = !full.isEmpty() || isRefusedFor(ReadOnlyReason.DISK_FULL);
     String state = isFull ? "full" : "nearly full";
     found.add(
         Kind.DISK_SPACE.of(
@@ -366,6 +389,7 @@ final class ProblemRules {
         .filter(master -> master.status() == NodeStatus.UNHEALTHY)
         .forEach(master -> silent.add(master.node()));
     silent.addAll(secondaries(one -> one.status() == NodeStatus.UNHEALTHY));
+    silent.removeAll(facts.oldPeers().stream().map(this::nodeAt).toList());
     if (!silent.isEmpty()) {
       found.add(
           Kind.NODE_SILENT.of(

@@ -4,9 +4,7 @@ import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.stream.Caps;
 import java.util.List;
 
-/**
- * The headers that name a stream's caps. Responses echo them, because earlier releases ignore them.
- */
+/** The headers that name a stream's caps. Responses echo them. */
 public final class CapHeaders {
   public static final String APPENDS = "Replog-Max-Appends";
   public static final String BYTES = "Replog-Max-Bytes";

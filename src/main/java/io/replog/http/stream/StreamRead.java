@@ -174,8 +174,7 @@ final class StreamRead {
 
   /**
    * Returns 200 or 304. A cache keeps the headers that a 304 omits, so the tag covers them. A
-   * strong tag stands for exact bytes, so a compressed body has the weak form, which every release
-   * takes.
+   * strong tag stands for exact bytes, so a compressed body has the weak form.
    */
   private MutableHttpResponse<?> tagged(StreamRow row, long length, Offset next, boolean isAtEnd) {
     String end = !isAtEnd ? "" : row.closed() ? ":c" : ":u";

@@ -196,6 +196,13 @@ public record ClusterView(
   /** A secondary on a master's list that the master has dropped, because it has lost its seat. */
   public record Dropped(String node, String url) {}
 
+  /**
+   * An open link between this node and a master or secondary.
+   *
+   * @param version the peer's version of replog; null for 0.11.0, which names none
+   */
+  public record Link(String node, @Nullable String version) {}
+
   /** The active master. */
   public record Active(String node, String url) {}
 

@@ -109,7 +109,7 @@ public record LossForecast(
             remaining.stream().filter(copy -> !stalls.secondariesMs().containsKey(copy.node())));
     boolean hasQuorum = !quorumAppend || membership.writeQuorum(stores::contains);
     boolean hasSuccessor =
-        hasQuorum && membership.successorQuorum(voters::contains) && !lost.containsAll(standbys);
+        hasQuorum && membership.takeoverQuorum(voters::contains) && !lost.containsAll(standbys);
     if (lost.contains(master)) {
       return hasSuccessor;
     }

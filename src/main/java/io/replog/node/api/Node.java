@@ -70,6 +70,9 @@ public interface Node
     return 0;
   }
 
+  /** This node's links, ordered by the peer's id; at most one heartbeat old. */
+  List<ClusterView.Link> links();
+
   /** The secondaries that this node lists, but no longer uses. */
   default List<ClusterView.Dropped> droppedSecondaries() {
     return List.of();

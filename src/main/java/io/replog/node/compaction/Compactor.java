@@ -44,9 +44,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leads compaction on the active master. It first fences out earlier releases. Then it takes one
- * step at a time: {@link StepSearch} builds a catalog, an offer names it, and once the {@link
- * Holders} and the archive have its files, a keep puts it in force. On the node's thread only.
+ * Leads compaction on the active master. It first lets the nodes save format 2, which is the fence.
+ * Then it takes one step at a time: {@link StepSearch} builds a catalog, an offer names it, and
+ * once the {@link Holders} and the archive have its files, a keep puts it in force. On the node's
+ * thread only.
  */
 public final class Compactor {
   private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
@@ -247,8 +248,7 @@ public final class Compactor {
                 refuseRebuild(
                     "no list of kept files has come from "
                         + String.join(", ", silent)
-                        + "; start each such node with release 0.5.0 or later, on an empty"
-                        + " directory if its disk is lost",
+                        + "; start each such node, on an empty directory if its disk is lost",
                     onResult);
               }
             });
@@ -391,8 +391,8 @@ public final class Compactor {
       }
       boolean isFounding =
           context.state().incumbentEpoch() == 0 || log.refusalOfAll() instanceof Refusal.NotActive;
-      Obstacle why = isFounding ? Obstacle.Plain.FOUNDING : holders.oldNode();
-      why = why == null ? holders.tooFull() : why;
+      Obstacle why = isFounding ? Obstacle.Plain.FOUNDING : holders.tooFull();
+      why = why == null ? holders.unreported() : why;
       if (why != null) {
         return why;
       }

@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,16 +49,10 @@ final class Erasures {
 
   private final ErasureSteps steps;
   private final Retention retention;
-  private final StandbyReleases standbys;
   private final long ledSinceMillis;
   private final ArrayDeque<Request> requests = new ArrayDeque<>();
   private @Nullable String undeleted;
   private long nextSealNanos;
-
-  /** The seal whose objects the archive has deleted last. */
-  private long floorSeal;
-
-  private long floorsExpireNanos;
 
   Erasures(
       MasterContext context,
@@ -76,7 +69,7 @@ final class Erasures {
 
     this.steps = steps;
     this.retention = retention;
-    this.standbys = new StandbyReleases(context, holders, era);
+
     this.ledSinceMillis = context.loop().currentTimeMillis();
     this.nextSealNanos = context.loop().nanoTime();
   }
@@ -126,7 +119,7 @@ final class Erasures {
    */
   @Nullable Change advance(long sequence, boolean hasOffer) {
     Erasure now = current();
-    decideOnKeys();
+    retention.letKeysMoveBefore(sealToReach());
     long nanos = context.loop().nanoTime();
     boolean isSealDue = now.requested() == now.erased() || nanos - nextSealNanos >= 0;
     if (!requests.isEmpty() && isSealDue && anchors.maySeal()) {
@@ -194,16 +187,7 @@ final class Erasures {
         orLedSince(now.erasedAtMillis()));
   }
 
-  /** Lets the steps move idempotency keys to kept files, if every later master reads them there. */
-  private void decideOnKeys() {
-    long seal = sealToReach();
-    retention.letKeysMoveBefore(seal > 0 && standbys.unknown(seal).isEmpty() ? seal : 0);
-    if (retention.isHeldByKey(seal)) {
-      standbys.ask(seal);
-    }
-  }
-
-  /** A master of release 0.4.0 records no times. */
+  /** A stored keep may lack the times. */
   private long orLedSince(long millis) {
     return millis == 0 ? ledSinceMillis : millis;
   }
@@ -218,25 +202,7 @@ final class Erasures {
     if (!archive.isUploading()) {
       return null;
     }
-    String ofArchive = archive.erase(now, retention.steps().goals().messagesFrom());
-    return ofArchive == null && now.needsDeletions()
-        ? awaitCachedFloors(now.compacted())
-        : ofArchive;
-  }
-
-  /**
-   * A node of release 0.9.0 or earlier serves cached packs until it reads the archive's floor
-   * again. The master cannot tell a standby's release, so it waits beside any other node.
-   */
-  private @Nullable String awaitCachedFloors(long seal) {
-    long nanos = context.loop().nanoTime();
-    if (floorSeal != seal) {
-      floorSeal = seal;
-      floorsExpireNanos = nanos + Archive.FLOOR_MAX_AGE.plusSeconds(1).toNanos();
-    }
-    return nanos - floorsExpireNanos >= 0 || holders.others().isEmpty()
-        ? null
-        : "the other nodes still drop the archive's objects from their caches";
+    return archive.erase(now, retention.steps().goals().messagesFrom());
   }
 
   private String waitsFor(Erasure now, @Nullable String heldBy) {
@@ -252,15 +218,7 @@ final class Erasures {
       return requireNonNullElse(
           undeleted, requireNonNullElse(heldBy, "the nodes delete their files"));
     }
-    Set<String> unknown = standbys.unknown(now.compacting());
-    if (retention.isHeldByKey(now.compacting()) && !unknown.isEmpty()) {
-      return standbys.hasAsked(now.compacting())
-          ? ("message %d is in the deduplication window, and %s may run release 0.4.0, which would"
-                  + " forget its key; start all nodes with 0.5.0 or later, or shorten"
-                  + " replog.deduplication-window.age")
-              .formatted(retention.oldestKey(), String.join(" and ", unknown))
-          : requireNonNullElse(heldBy, "the master asks the standbys for their release");
-    }
+
     return requireNonNullElse(heldBy, steps.describe(now.compacting()));
   }
 }

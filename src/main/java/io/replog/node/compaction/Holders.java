@@ -19,8 +19,6 @@ import io.replog.node.retention.Obstacle;
 import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.KeptStatus;
-import io.replog.replication.PeerRelease;
-import io.replog.replication.PeerRelease.Capability;
 import io.replog.storage.kept.Catalog;
 import java.util.Collection;
 import java.util.List;
@@ -36,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The nodes that must have every kept file: a majority, and every seat and learner that is not left
  * behind. The master need not be one of them if the secondaries are a majority without it ({@link
- * Coverage}). The fence and an erasure wait for those that are left behind too. Each check returns
- * what holds compaction, or null. On the node's thread only.
+ * Coverage}). An erasure waits for those that are left behind too. Each check returns what holds
+ * compaction, or null. On the node's thread only.
  */
 final class Holders {
   /** The disk with the least room. */
@@ -59,13 +57,16 @@ final class Holders {
     this.replicators = replicators;
   }
 
-  /** Checks that no node of an earlier release takes part, and none stands by. */
-  @Nullable Obstacle oldNode() {
-    return firstObjection(
-        (_, status) -> {
-          String master = PeerRelease.masterWithout(Capability.KEEPS_FILES, status);
-          return master == null ? null : new Obstacle.OldRelease(master);
-        });
+  /**
+   * Checks that a majority could save the format, and that its members have reported their room.
+   */
+  @Nullable Obstacle unreported() {
+    for (SecondaryReplicator one : replicators) {
+      if (one.isStreaming() && own.statusOf(one.node(), one.store()) == null) {
+        return new Obstacle.NotFollowing(one.node());
+      }
+    }
+    return replicators.isWriteQuorum(replicators::canFetchFiles) ? null : withoutMajority();
   }
 
   /** Checks the room for a first step. After the fence, nothing else can free a disk. */
@@ -282,15 +283,9 @@ final class Holders {
     if (ofAwaited != null) {
       return ofAwaited;
     }
-    Obstacle ofLeftBehind = firstObjection(check);
-    List<UUID> agreeing = agreeing(check);
-    if (!context.state().membership().writeQuorum(agreeing::contains)) {
-      return requireNonNullElse(ofLeftBehind, Obstacle.Plain.NO_MAJORITY);
-    }
-    String old = oldNodeAmong(agreeing);
-    return ofLeftBehind == null || old == null
+    return context.state().membership().writeQuorum(agreeing(check)::contains)
         ? null
-        : new Obstacle.NeedsEverySeat(old, ofLeftBehind);
+        : requireNonNullElse(firstObjection(check), Obstacle.Plain.NO_MAJORITY);
   }
 
   private boolean isCovered(Check hasFiles) {
@@ -302,25 +297,6 @@ final class Holders {
         .filter(replicator -> objectionOf(replicator, check) == null)
         .map(SecondaryReplicator::store)
         .toList();
-  }
-
-  /**
-   * Returns a master that would count a store without its files, or a store that would hide one.
-   */
-  private @Nullable String oldNodeAmong(List<UUID> stores) {
-    for (SecondaryReplicator replicator : replicators) {
-      KeptStatus status = own.statusOf(replicator.node(), replicator.store());
-      if (status != null && stores.contains(status.store())) {
-        if (!replicator.session().can(Capability.REPORTS_EARLIER_MASTERS)) {
-          return replicator.node();
-        }
-        String master = PeerRelease.masterWithout(Capability.COUNTS_ONLY_COMPLETE_STORES, status);
-        if (master != null) {
-          return master;
-        }
-      }
-    }
-    return null;
   }
 
   private @Nullable Obstacle firstObjection(Check check) {
@@ -349,9 +325,7 @@ final class Holders {
     if (!replicator.session().hasReported()) {
       return new Obstacle.Absent(node);
     }
-    if (!replicator.session().can(Capability.KEEPS_FILES)) {
-      return new Obstacle.OldRelease(node);
-    }
+
     KeptStatus status = own.statusOf(node, replicator.store());
     return status == null || !replicator.isStreaming()
         ? new Obstacle.NotFollowing(node)

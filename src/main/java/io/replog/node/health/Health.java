@@ -24,8 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * What one node knows about who can work: its own conditions, and the reports of the others.
  * Takeovers, handovers, forecasts and views ask here. A node without a report counts as well,
- * because healthy nodes and earlier releases send none. No safety rule depends on this class. On
- * the node's thread only.
+ * because healthy nodes send none. No safety rule depends on this class. On the node's thread only.
  */
 public final class Health {
   private static final Logger LOG = LoggerFactory.getLogger(Health.class);
@@ -211,7 +210,7 @@ public final class Health {
     return conditionsOf(node).stream().anyMatch(one -> one.condition() == kind);
   }
 
-  public boolean hasReportOf(String node) {
+  private boolean hasReportOf(String node) {
     return others.containsKey(node);
   }
 
@@ -272,12 +271,6 @@ public final class Health {
   public boolean isQuick(String node) {
     Heard heard = others.get(node);
     return heard == null || Succession.isQuick(heard.report());
-  }
-
-  /** Returns whether a standby has reported that it could take over. */
-  public boolean isCandidate(String node) {
-    Heard heard = others.get(node);
-    return heard != null && heard.report().copiedSequence() != NO_CANDIDATE;
   }
 
   /** A disk error has ended this node's role. */

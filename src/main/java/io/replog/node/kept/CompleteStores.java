@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells the active master which stores have the kept files. Compaction may have gone on without a
  * secondary, so a log that is up to date proves nothing about the files before it. The master
- * judges by the {@link KeptStatus}, which every release with compaction sends. On the node's thread
- * only.
+ * judges by the {@link KeptStatus}. On the node's thread only.
  */
 public final class CompleteStores {
   /** Whether a store's acknowledgements count. */

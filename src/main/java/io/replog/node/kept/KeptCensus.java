@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks the other nodes which kept files they have, because they delete those that a rebuilt catalog
- * omits. The question is a request for the file {@link #NAME}, which release 0.4.0 reports as
- * missing. Secondaries relay between the master and the standbys. On the node's thread only.
+ * omits. The question is a request for the file {@link #NAME}. Secondaries relay between the master
+ * and the standbys. On the node's thread only.
  *
  * <pre>
  * chunk  u32 length and the node's id, u32 number of all its files, and for some of them:

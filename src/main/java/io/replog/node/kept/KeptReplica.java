@@ -21,7 +21,6 @@ import io.replog.replication.PeerMessage.KeptChunk;
 import io.replog.replication.PeerMessage.KeptMessage;
 import io.replog.replication.PeerMessage.KeptRequest;
 import io.replog.replication.PeerMessage.KeptStatus;
-import io.replog.replication.PeerRelease;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
@@ -29,7 +28,6 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,8 +79,6 @@ public final class KeptReplica {
 
   private @Nullable KeptStatus sent;
   private @Nullable String formatProblem;
-  private @Nullable String masterWithoutKeptFiles;
-  private boolean hasWarned;
 
   /** A log may have restarted after a boundary, and not have reached the keep that tells of it. */
   private boolean expectsCatalog;
@@ -197,20 +193,9 @@ public final class KeptReplica {
     }
   }
 
-  /** Sets a master without kept files that has a link to this secondary; null if none has. */
-  public void setMasterWithoutKeptFiles(@Nullable String node) {
-    masterWithoutKeptFiles = node;
-  }
-
   /** A master-capable node of this cluster has reached a secondary, so it may copy the log. */
   public void onMasterHeard(String node) {
     masters.heard(node);
-  }
-
-  /** Like {@link #onMasterHeard(String)}, on the node's own link, which tells its release. */
-  public void onMasterHeard(String node, PeerRelease release) {
-    masters.heard(node);
-    masters.setRelease(node, release);
   }
 
   /** The log has restarted, so this node is ready again only with the files before it. */
@@ -229,21 +214,6 @@ public final class KeptReplica {
     if (isFenced() && sent != null && statusOf(node, store) == null) {
       link.accept(sent);
     }
-  }
-
-  /** Returns whether this node must close a link, because the peer is of an earlier release. */
-  public boolean refuses(@Nullable String node, boolean knowsKeptFiles) {
-    boolean refuses = !knowsKeptFiles && isFenced();
-    if (refuses && node != null && !hasWarned) {
-      hasWarned = true;
-      LOG.warn(
-          "refusing a peer node={} peer={} why=this cluster has used compaction, so every node"
-              + " needs release 0.4.0 or later",
-          config.id(),
-          node);
-      loop.schedule(Duration.ofMinutes(1), () -> hasWarned = false);
-    }
-    return refuses;
   }
 
   /** A further part of a long message has arrived from a peer. */
@@ -356,7 +326,7 @@ public final class KeptReplica {
     progress = now;
   }
 
-  /** Saves the format that earlier releases refuse. A failure shows in {@link #problem}. */
+  /** Saves the format of a directory with kept files. A failure shows in {@link #problem}. */
   public void fence() {
     if (!isFenced() && localLog.isFsyncOverdue()) {
       formatProblem = "an fsync is overdue";
@@ -364,9 +334,7 @@ public final class KeptReplica {
       try {
         localLog.saveState(NodeState::withKeptFiles);
         formatProblem = null;
-        LOG.info(
-            "compaction begins, so releases up to 0.3.0 no longer open this directory node={}",
-            config.id());
+        LOG.info("compaction begins, so the data directory has format 2 node={}", config.id());
       } catch (DiskFullException | DiskFailedException e) {
         formatProblem = e.getMessage();
       }
@@ -650,7 +618,7 @@ public final class KeptReplica {
         cluster,
         localLog.state().store(),
         isFenced(),
-        isFenced() ? masters.masterWithout(PeerRelease.reportedLack(true)) : masterWithoutKeptFiles,
+        null,
         localLog.log().firstSequence(),
         catalogInForce() != null,
         isInformed && !expectsCatalog,

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * hear of it, and its successor then begins compaction at an earlier start. The node copies the
  * entries in between from a peer, and prepends them to its log, so it discards nothing.
  *
- * <p>It requests the file {@link #NAME}, with a sequence as the position. Releases up to 0.10.0
- * report that file as missing. On the node's thread only.
+ * <p>It requests the file {@link #NAME}, with a sequence as the position. On the node's thread
+ * only.
  */
 final class LateLog {
   static final Hash NAME = HashChain.ofContent("the entries of the log".getBytes(UTF_8));
@@ -193,7 +193,7 @@ final class LateLog {
 
   private void askNextSource(Copy now) {
     if (now.sources().size() == 1) {
-      fail(now, "no peer has sent them; that takes a peer of release 0.11.0 or later");
+      fail(now, "no peer has sent them");
     } else {
       now.sources().removeFirst();
       request(now);

@@ -2,18 +2,12 @@ package io.replog.node.kept;
 
 import io.replog.node.local.NodeLoop;
 import io.replog.replication.PeerMessage.DiskReport;
-import io.replog.replication.PeerRelease;
-import io.replog.replication.PeerRelease.Capability;
 import io.replog.storage.kept.KeptDirectory;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,8 +35,6 @@ final class MasterDisks {
   /** The most recently heard node comes last. */
   private final LinkedHashMap<String, Contact> contacts = new LinkedHashMap<>();
 
-  private final Map<String, PeerRelease> releases = new HashMap<>();
-
   private List<String> saved = List.of();
   private long retryNanos;
 
@@ -56,18 +48,11 @@ final class MasterDisks {
     } catch (IOException e) {
       LOG.warn("cannot read the names of the masters why={}", e.toString());
     }
-    Map<String, Integer> lines = new HashMap<>();
-    for (String line : saved) {
+    for (String line : saved) { // the file may have a name twice
       boolean hasDeparted = line.endsWith(DEPARTED);
       String node = line.substring(0, line.length() - (hasDeparted ? DEPARTED.length() : 0));
       contacts.put(node, withoutReport(node, hasDeparted));
-      releases.put(node, PeerRelease.ofSavedLines(lines.merge(node, 1, Integer::sum)));
     }
-  }
-
-  void setRelease(String node, PeerRelease release) {
-    releases.keySet().retainAll(contacts.keySet());
-    releases.put(node, release);
   }
 
   void heard(String node) {
@@ -110,22 +95,11 @@ final class MasterDisks {
         .toList();
   }
 
-  /** Returns a master that is known to lack a capability, and has not departed; or null. */
-  @Nullable String masterWithout(Capability capability) {
-    return reports().stream()
-        .filter(report -> !report.hasDeparted())
-        .map(DiskReport::node)
-        .filter(node -> releases.containsKey(node) && !releases.get(node).can(capability))
-        .findFirst()
-        .orElse(null);
-  }
-
   /** Called at every heartbeat after the fence. */
   void save() {
     List<String> names =
         reports().stream()
             .sorted(Comparator.comparing(report -> !report.hasDeparted()))
-            .flatMap(report -> Collections.nCopies(savedLines(report.node()), report).stream())
             .map(report -> report.node() + (report.hasDeparted() ? DEPARTED : ""))
             .toList();
     if (!names.equals(saved) && !job.isRunning() && loop.nanoTime() - retryNanos >= 0) {
@@ -140,10 +114,5 @@ final class MasterDisks {
             retryNanos = loop.nanoTime() + Duration.ofMinutes(1).toNanos();
           });
     }
-  }
-
-  private int savedLines(String node) {
-    PeerRelease release = releases.get(node);
-    return release == null ? 1 : release.savedLines();
   }
 }

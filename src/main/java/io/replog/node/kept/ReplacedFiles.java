@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>The master reports only a committed catalog, and no majority needs a file that a later
  * committed catalog omits. Its status names the catalog only once it has all files. Until then the
  * secondary requests the file {@link #NAME}, which has the sequence of the master's entry (u64) and
- * the catalog's name. Releases up to 0.10.0 report that file as missing. On the node's thread only.
+ * the catalog's name. On the node's thread only.
  */
 final class ReplacedFiles {
   static final Hash NAME = HashChain.ofContent("the name of the catalog".getBytes(UTF_8));

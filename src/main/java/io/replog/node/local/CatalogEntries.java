@@ -80,7 +80,7 @@ public final class CatalogEntries {
     return saved == null && directory.state().usesKeptFiles();
   }
 
-  /** Keeps earlier releases from a log that needs kept files, even if no peer has told of them. */
+  /** Saves format 2 before the log needs kept files, even if no peer has told of them. */
   void beforeAppend(List<Frame> frames) {
     for (Frame frame : frames) {
       NodeState state = directory.state();

@@ -5,7 +5,6 @@ import io.replog.node.api.ClusterView;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.PeerSession;
 import io.replog.replication.PeerMessage.ReplicaStatus;
-import io.replog.replication.PeerRelease.Capability;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -62,10 +61,8 @@ final class AssignedSource {
 
   private @Nullable PeerSession assigned(List<PeerSession> sources) {
     List<PeerSession> ordered =
-        sources.stream()
-            .filter(source -> source.can(Capability.SERVES_SUBSCRIBERS))
-            .sorted(Comparator.comparing(PeerSession::node))
-            .toList();
+        sources.stream().sorted(Comparator.comparing(PeerSession::node)).toList();
+
     ClusterView.Active active = context.active();
     if (ordered.isEmpty() || active == null) {
       return null;

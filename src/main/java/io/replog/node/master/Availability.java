@@ -287,7 +287,7 @@ final class Availability {
     long durable = context.localLog().durableSequence();
     return new LossForecast(
         context.config().id(),
-        context.possibleSuccessors().stream().filter(context.health()::canWork).toList(),
+        context.otherMasters().healthy().stream().filter(context.health()::canWork).toList(),
         readWrite,
         context.state().membership(),
         context.config().appends().quorumNeeded(),

@@ -32,9 +32,6 @@ final class Handover {
   /** A standby has copied the log if it has what was committed at most twice this long ago. */
   private static final Duration LAG = Duration.ofSeconds(2);
 
-  /** In this time a standby answers the report of a sick master, unless its release cannot. */
-  private static final long REPORT_MILLIS = 750;
-
   private enum Step {
     WATCHING,
     /** A standby is better off, but not yet for long enough. */
@@ -169,22 +166,11 @@ final class Handover {
   }
 
   private @Nullable Successor findSuccessor() {
-    var conditions = health.conditionsOf(context.config().id());
-    if (conditions.isEmpty()) {
+    if (health.conditionsOf(context.config().id()).isEmpty()) {
       return null;
     }
-    List<String> standbys = context.possibleSuccessors();
-    boolean takesAnybody =
-        context.localLog().isFull()
-            && conditions.stream().anyMatch(one -> one.sinceMs() >= REPORT_MILLIS);
     return health
-        .successor(standbys, neededSequence, context.localLog().isFull())
-        .or(
-            () ->
-                standbys.stream()
-                    .filter(node -> takesAnybody && !health.hasReportOf(node))
-                    .map(node -> new Successor(node, Kind.DISK_FULL))
-                    .findFirst())
+        .successor(context.otherMasters().healthy(), neededSequence, context.localLog().isFull())
         .filter(found -> hasTakeoverQuorum(found.reason(), durableOnSlowDisk(found.reason())))
         .orElse(null);
   }

@@ -189,7 +189,7 @@ public final class Standby extends NonLeadingPhase {
       if (newest != null
           && newest.logEpoch() == newest.promisedEpoch()
           && newest.logEpoch() >= context().state().promisedEpoch()) {
-        phases().attempts().reset(); // a late voter of release 0.5.0 still names the former master
+        phases().attempts().reset();
       }
     }
   }

@@ -18,7 +18,6 @@ import io.replog.replication.PeerMessage.HashResponse;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StandbyLag;
 import io.replog.replication.PeerMessage.Subscribe;
-import io.replog.replication.PeerRelease.Capability;
 import io.replog.storage.disk.StorageException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,8 +33,7 @@ import org.slf4j.LoggerFactory;
  * that. Its log epoch stays the same: only a takeover changes it.
  *
  * <p>At the end of the log the standby stays subscribed to its source, which sends new entries and
- * commits unasked. A secondary of an earlier release has to be polled. Among current sources,
- * {@link AssignedSource} decides.
+ * commits unasked. Among current sources, {@link AssignedSource} decides.
  *
  * <p>On the node's thread only.
  */
@@ -45,7 +43,7 @@ final class StandbyCatchUp {
   /** A read waits only for a moment, but the next one is likely to follow. */
   private static final int HEARTBEATS_TO_EXPECT_READERS = 40;
 
-  /** No log reaches this position, so a source of any release sends nothing more. */
+  /** No log reaches this position, so a source sends nothing more. */
   private static final Subscribe UNSUBSCRIBE = new Subscribe(Long.MAX_VALUE, false, false);
 
   private sealed interface Step {
@@ -65,8 +63,7 @@ final class StandbyCatchUp {
           .thenComparing(Source::hasQuickNews)
           .thenComparingLong(one -> one.status().lastSequence())
           .thenComparingLong(one -> one.status().committedSequence())
-          .thenComparing(Source::isSubscribed)
-          .thenComparing(one -> one.session().can(Capability.SERVES_SUBSCRIBERS));
+          .thenComparing(Source::isSubscribed);
 
   private final MasterContext context;
   private final StoreSteps storeSteps;
@@ -128,9 +125,7 @@ final class StandbyCatchUp {
     ReplicaStatus status = source == null ? null : source.replicaStatus();
     if (source == null || status == null) {
       subscription = null;
-    } else if (step instanceof Step.Idle
-        && isEqual(status)
-        && source.can(Capability.SERVES_SUBSCRIBERS)) {
+    } else if (step instanceof Step.Idle && isEqual(status)) {
       // the link or the source's promise may be new
       source.send(subscribe(source == subscription));
       subscription = source;
@@ -271,8 +266,7 @@ final class StandbyCatchUp {
 
   /** Returns whether the standby learns of new entries only by asking. */
   boolean needsPolling() {
-    PeerSession source = source();
-    return subscription == null || source == null || !source.can(Capability.SERVES_SUBSCRIBERS);
+    return subscription == null || source() == null;
   }
 
   /**
@@ -404,9 +398,8 @@ final class StandbyCatchUp {
     }
     step = new Step.Fetching(source);
     probedSequence = -1;
-    subscription = source.can(Capability.SERVES_SUBSCRIBERS) ? source : null;
-    long from = context.localLog().lastSequence() + 1;
-    source.send(subscription == null ? new FetchRequest(from) : subscribe(false));
+    subscription = source;
+    source.send(subscribe(false));
   }
 
   /** Returns the epoch of the local entry after a sequence. */

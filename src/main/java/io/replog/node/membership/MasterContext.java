@@ -143,19 +143,11 @@ public final class MasterContext {
 
   /** Sends this node's report, if anybody needs it. */
   public void reportHealth(long copiedSequence) {
-    boolean showsRelease =
-        copiedSequence != Health.NO_CANDIDATE && newestMembership().barsEarlierReleases();
+    // beside a vacant seat, a master of 0.11.0 hands over only to a standby that reports
+    boolean isAwaited = copiedSequence != Health.NO_CANDIDATE && newestMembership().hasVacantSeat();
     health
-        .report(copiedSequence, showsRelease)
+        .report(copiedSequence, isAwaited)
         .ifPresent(report -> secondaries().all().forEach(session -> session.send(report)));
-  }
-
-  /** Returns the healthy standbys, without those that a vacant seat may keep from taking over. */
-  public List<String> possibleSuccessors() {
-    boolean needsReport = state().membership().barsEarlierReleases();
-    return otherMasters.healthy().stream()
-        .filter(node -> !needsReport || health.isCandidate(node))
-        .toList();
   }
 
   /** Returns an empty set of replicators, for one epoch. */

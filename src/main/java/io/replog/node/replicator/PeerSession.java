@@ -3,6 +3,7 @@ package io.replog.node.replicator;
 import io.replog.core.Backoff;
 import io.replog.core.FailureDetector;
 import io.replog.core.NodeStatus;
+import io.replog.node.api.ClusterView;
 import io.replog.node.health.Silences;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.NodeConfig;
@@ -23,10 +24,9 @@ import io.replog.replication.PeerMessage.StatusResponse;
 import io.replog.replication.PeerMessage.ToSecondary;
 import io.replog.replication.PeerMessage.VoteResponse;
 import io.replog.replication.PeerMessage.WrongCluster;
-import io.replog.replication.PeerRelease;
-import io.replog.replication.PeerRelease.Capability;
 import io.replog.replication.PeerTransport;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -163,12 +163,14 @@ public final class PeerSession {
     return hasReported() && replicaStatus != null ? replicaStatus.store() : null;
   }
 
-  /** Returns whether a link is open, and the secondary's release has the capability. */
-  public boolean can(Capability capability) {
-    return link != null && PeerRelease.of(link).can(capability);
+  /** Returns the current link, once the secondary has reported on it. */
+  public Optional<ClusterView.Link> link() {
+    return link == null || !hasReported()
+        ? Optional.empty()
+        : Optional.of(new ClusterView.Link(node(), link.peerVersion()));
   }
 
-  /** Returns the secondary's last report on the current link. Earlier releases send none. */
+  /** Returns the secondary's last report on the current link. */
   public @Nullable FreeSpace freeSpace() {
     return hasReported() ? freeSpace : null;
   }

@@ -6,8 +6,6 @@ import io.replog.node.kept.CompleteStores.Standing;
 import io.replog.node.kept.KeptReplica;
 import io.replog.node.local.LocalLog;
 import io.replog.replication.PeerMessage.KeptStatus;
-import io.replog.replication.PeerRelease;
-import io.replog.replication.PeerRelease.Capability;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
@@ -95,9 +93,9 @@ public final class Replicators implements Iterable<SecondaryReplicator> {
     return localLog.state().membership().writeQuorum(store -> meets(store, condition));
   }
 
-  /** Returns whether those that meet a condition are a takeover quorum for any successor. */
+  /** Returns whether those that meet a condition are a takeover quorum . */
   public boolean isTakeoverQuorum(Predicate<SecondaryReplicator> condition) {
-    return localLog.state().membership().successorQuorum(store -> meets(store, condition));
+    return localLog.state().membership().takeoverQuorum(store -> meets(store, condition));
   }
 
   // ---- which secondaries count
@@ -122,17 +120,9 @@ public final class Replicators implements Iterable<SecondaryReplicator> {
     return one.isStreaming() && one.session().status() != NodeStatus.UNHEALTHY;
   }
 
-  /**
-   * For going on without a secondary that is low on space. Beside a node of release 0.4.0, a keep
-   * waits for every seat.
-   */
+  /** For going on without a secondary that is low on space. */
   public boolean canStandIn(SecondaryReplicator one) {
-    KeptStatus status = keptStatusOf(one);
-    return status != null
-        && isFollowing(one)
-        && one.isWritable()
-        && one.session().can(Capability.REPORTS_EARLIER_MASTERS)
-        && PeerRelease.masterWithout(Capability.COUNTS_ONLY_COMPLETE_STORES, status) == null;
+    return keptStatusOf(one) != null && isFollowing(one) && one.isWritable();
   }
 
   /** For the explanation of a missing majority. This secondary lacks nothing but kept files. */

@@ -78,7 +78,7 @@ final class Imports {
 
   /**
    * Returns whether all entries of the log have come in the way of an import, and the last one
-   * lately. The imports of all releases expect each sequence, and wait for one copy in memory.
+   * lately. An import expects each sequence, and waits for one copy in memory.
    */
   boolean isRunning() {
     return next > Math.max(1, localLog.lastSequence())

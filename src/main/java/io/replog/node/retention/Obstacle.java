@@ -37,11 +37,6 @@ public sealed interface Obstacle {
 
   record NotFollowing(String node) implements Obstacle {}
 
-  record OldRelease(String node) implements Obstacle {}
-
-  /** A master of release 0.4.0 would count a secondary that lacks kept files as a copy. */
-  record NeedsEverySeat(String oldNode, Obstacle ofSeat) implements Obstacle {}
-
   record Unfenced(String node, @Nullable String problem) implements Obstacle {}
 
   record LacksFiles(String node, @Nullable String problem) implements Obstacle {}
@@ -147,10 +142,7 @@ public sealed interface Obstacle {
               + " cannot return, give it up with remove-secondary, or by deleting its claim and"
               + " pod";
       case NotFollowing(String node) -> node + " does not follow the master's log yet";
-      case OldRelease(String node) -> node + " runs a release without compaction; upgrade it";
-      case NeedsEverySeat(String node, Obstacle ofSeat) ->
-          "%s runs release 0.4.0, which waits for every secondary, and %s; upgrade %s"
-              .formatted(node, ofSeat.cause(), node);
+
       case Unfenced(String node, String problem) ->
           explain(node + " has not saved the new format yet", problem);
       case LacksFiles(String node, String problem) ->

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * holds them back. On the node's thread only.
  */
 public final class StepTrimmer {
-  /** Clients up to release 0.4.0 wait 10 s for the response. */
+  /** The response must arrive before a client gives up. */
   private static final Duration TRIM_PATIENCE = Duration.ofSeconds(5);
 
   /** One check of the archive covers so many files, so that its evidence is fresh. */

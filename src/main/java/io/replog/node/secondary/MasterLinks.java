@@ -1,10 +1,13 @@
 package io.replog.node.secondary;
 
-import io.replog.replication.PeerRelease;
-import io.replog.replication.PeerRelease.Capability;
+import static java.util.Objects.requireNonNull;
+
+import io.replog.node.api.ClusterView;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,13 +47,14 @@ final class MasterLinks {
     return List.copyOf(links);
   }
 
-  /** Returns a master that lacks a capability, or null. */
-  @Nullable String nodeWithout(Capability capability) {
-    return links.stream()
-        .filter(one -> !PeerRelease.of(one.link()).can(capability))
-        .map(IncomingLink::node)
-        .findFirst()
-        .orElse(null);
+  /** Returns the newest link of each node, ordered by the node's id. */
+  List<ClusterView.Link> shown() {
+    Map<String, ClusterView.Link> byNode = new TreeMap<>();
+    for (IncomingLink one : links) {
+      String node = requireNonNull(one.node());
+      byNode.put(node, new ClusterView.Link(node, one.link().peerVersion()));
+    }
+    return List.copyOf(byNode.values());
   }
 
   List<IncomingLink> except(@Nullable IncomingLink link) {

@@ -5,8 +5,6 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;
 import io.replog.replication.PeerMessage.ReadIndexRequest;
 import io.replog.replication.PeerMessage.ReadIndexResponse;
-import io.replog.replication.PeerRelease;
-import io.replog.replication.PeerRelease.Capability;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -55,10 +53,8 @@ final class ReadIndexRequests {
    * @param master the link of the master that this node obeys now
    */
   void ask(@Nullable IncomingLink master, Consumer<OptionalLong> onResult) {
-    if (master == null
-        || !PeerRelease.of(master.link()).can(Capability.CONFIRMS_READS)
-        || !localLog.isReconciledWithMaster()
-        || waiting != null) {
+    if (master == null || !localLog.isReconciledWithMaster() || waiting != null) {
+
       onResult.accept(OptionalLong.empty());
     } else if (isSlow) {
       if (isOverdue()) {

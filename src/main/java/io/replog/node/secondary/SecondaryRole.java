@@ -50,14 +50,13 @@ import io.replog.replication.PeerMessage.ToSecondary;
 import io.replog.replication.PeerMessage.VoteRequest;
 import io.replog.replication.PeerMessage.VoteResponse;
 import io.replog.replication.PeerMessage.WrongCluster;
-import io.replog.replication.PeerRelease;
-import io.replog.replication.PeerRelease.Capability;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.DamagedLogException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -217,6 +216,10 @@ public final class SecondaryRole {
         .withConditions(health.conditionsOf(config.id()));
   }
 
+  public List<ClusterView.Link> links() {
+    return peers.shown();
+  }
+
   /** A part of a long message counts as a heartbeat, because the heartbeats wait behind it. */
   public void receiving(IncomingLink peer) {
     String node = peer.node();
@@ -248,13 +251,8 @@ public final class SecondaryRole {
     if (toSecondary instanceof StatusRequest request) {
       peers.add(peer, request.node());
       peer.setStatusRequest(request);
-      kept.setMasterWithoutKeptFiles(peers.nodeWithout(Capability.KEEPS_FILES));
     }
-    if (kept.refuses(peer.node(), PeerRelease.of(peer.link()).can(Capability.KEEPS_FILES))) {
-      peer.close();
-      closed(peer);
-      return;
-    }
+
     if (faults.shouldDrop(peer.node())) {
       return;
     }
@@ -338,7 +336,7 @@ public final class SecondaryRole {
       endReportOf(peer);
     }
     voteGranter.onClosed(peer);
-    kept.setMasterWithoutKeptFiles(peers.nodeWithout(Capability.KEEPS_FILES));
+
     if (master == peer) {
       master = null;
       receiver.onLinkChanged();
@@ -356,7 +354,7 @@ public final class SecondaryRole {
       }
       kept.greet(request.node(), request.store(), status -> send(peer, status));
       if (cluster != null && cluster.equals(request.clusterId())) {
-        kept.onMasterHeard(request.node(), PeerRelease.of(peer.link()));
+        kept.onMasterHeard(request.node());
         peers.except(peer).forEach(other -> send(other, request));
       }
     }
@@ -699,7 +697,7 @@ public final class SecondaryRole {
       return; // before its truncation, this log may have entries that the master lacks
     }
     NodeState state = localLog.state();
-    Configuration newest = configurationToAcknowledge(currentMaster);
+    Configuration newest = state.membership().newest();
     send(
         currentMaster,
         new Acknowledge(
@@ -714,19 +712,6 @@ public final class SecondaryRole {
             newest.version(),
             round,
             localLog.isWritable()));
-  }
-
-  /**
-   * A master that counts every store could remove the only seat with the kept files, if a secondary
-   * that lacks them consented.
-   */
-  private Configuration configurationToAcknowledge(IncomingLink to) {
-    Membership membership = localLog.state().membership();
-    boolean mustWait =
-        membership.newest().seats().size() < membership.committed().seats().size()
-            && !PeerRelease.of(to.link()).can(Capability.COUNTS_ONLY_COMPLETE_STORES)
-            && kept.lacksFiles();
-    return mustWait ? membership.committed() : membership.newest();
   }
 
   ReplicaStatus replicaStatus(IncomingLink peer) {

@@ -5,9 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Corrects the rows that count too many forks, as deletions on a tight disk leave them. A master of
- * 0.3.0 trusts the table's count, and would keep a deleted source for ever. On the node's thread
- * only.
+ * Corrects the rows that count too many forks, as deletions on a tight disk leave them. Such a
+ * count would keep a deleted source for ever. On the node's thread only.
  */
 final class ForkCounts {
   /** Each may write a whole row. */

@@ -249,7 +249,7 @@ public final class StreamHeadroom {
     return best == null || isAlone || own.position() <= best.position() ? own : best;
   }
 
-  /** A secondary before 0.4.0 reports nothing, and counts as roomy. */
+  /** A secondary without a report counts as roomy. */
   private long fullAt(SecondaryReplicator replicator) {
     FreeSpace report = replicator.session().freeSpace();
     if (report == null) {

@@ -165,8 +165,7 @@ final class UseRecorder {
 
   /**
    * Writes one entry instead of the uses for which the disks have no room. The next master cannot
-   * know which streams were used, so it begins all TTLs anew. The row has no {@code used}, because
-   * a master up to 0.6.0 would only find the streams older.
+   * know which streams were used, so it begins all TTLs anew.
    */
   private void renewAllForSuccessor() {
     hasTriedToRenewAll = true;

@@ -26,8 +26,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
-import io.replog.replication.FeatureAdapter;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerHello;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
@@ -41,6 +39,7 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -65,11 +64,13 @@ final class ClientLink extends HttpLink {
   private final @Nullable MutualTls tls;
   private final Duration connectTimeout;
   private final Duration openTimeout;
+  private final Supplier<String> refuseAsOld;
   private final Consumer<PeerLink> opened;
   private final Consumer<ClientLink> whenEnded;
   private @Nullable ChannelHandlerContext beforeCodec;
 
   /**
+   * @param refuseAsOld called if the peer's version is too old; returns the reason
    * @param whenEnded called once when the link ends
    */
   ClientLink(
@@ -79,6 +80,7 @@ final class ClientLink extends HttpLink {
       Duration connectTimeout,
       Duration openTimeout,
       long queueLimitBytes,
+      Supplier<String> refuseAsOld,
       Consumer<PeerLink> opened,
       Consumer<ClientLink> whenEnded) {
     super(loop, queueLimitBytes);
@@ -86,6 +88,7 @@ final class ClientLink extends HttpLink {
     this.tls = tls;
     this.connectTimeout = connectTimeout;
     this.openTimeout = openTimeout;
+    this.refuseAsOld = refuseAsOld;
     this.opened = opened;
     this.whenEnded = whenEnded;
   }
@@ -225,8 +228,8 @@ final class ClientLink extends HttpLink {
           .headers()
           .set(HttpHeaderNames.HOST, target.authority())
           .set(HttpHeaderNames.CONTENT_TYPE, CONTENT_TYPE)
-          .set(PeerFeature.HEADER, PeerFeature.header())
           .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
+      LinkHeaders.write(request.headers()::set);
       if (tls != null) {
         request.headers().set(ClientPolicy.HEADER, tls.clientPolicy().name());
       }
@@ -241,11 +244,12 @@ final class ClientLink extends HttpLink {
         return;
       }
       if (part instanceof HttpResponse response) {
-        if (isStream(response)) {
-          var shared = PeerFeature.sharedWith(response.headers().getAll(PeerFeature.HEADER));
-          setAdapter(FeatureAdapter.ofOpener(shared));
-        } else {
+        if (!isStream(response)) {
           rejection = response;
+        } else if (LinkHeaders.hasAllFeatures(response.headers().getAll(LinkHeaders.FEATURES))) {
+          setPeerVersion(response.headers().get(LinkHeaders.VERSION));
+        } else {
+          end(refuseAsOld.get());
         }
       }
       if (part instanceof HttpContent content) {

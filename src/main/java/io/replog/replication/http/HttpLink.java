@@ -4,15 +4,12 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.EventLoop;
-import io.replog.replication.FeatureAdapter;
 import io.replog.replication.MalformedMessageException;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessageDecoder;
 import java.time.Duration;
-import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +46,7 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
   private final AtomicBoolean ended = new AtomicBoolean();
   private final PeerMessageDecoder decoder;
   private volatile @Nullable Channel channel;
-  private volatile FeatureAdapter adapter = FeatureAdapter.ofOpener(Set.of());
+  private volatile @Nullable String peerVersion;
 
   // only accessed on the event loop
   private @Nullable PeerLinkHandler handler;
@@ -80,11 +77,10 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
               }
 
               @Override
-              public void received(PeerMessage message) throws MalformedMessageException {
+              public void received(PeerMessage message) {
                 PeerLinkHandler now = handler;
-                PeerMessage adapted = adapter.incoming(message);
-                if (now != null && adapted != null && !ended.get()) {
-                  now.received(adapted);
+                if (now != null && !ended.get()) {
+                  now.received(message);
                 }
               }
             });
@@ -136,13 +132,13 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
   }
 
   /** Must be called with the peer's headers, before the node gets the link. */
-  final void setAdapter(FeatureAdapter negotiated) {
-    adapter = negotiated;
+  final void setPeerVersion(@Nullable String version) {
+    peerVersion = version;
   }
 
   @Override
-  public final Set<PeerFeature> features() {
-    return adapter.features();
+  public final @Nullable String peerVersion() {
+    return peerVersion;
   }
 
   final boolean ended() {
@@ -161,7 +157,7 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
               .formatted(queued, queueLimitBytes, MAX_QUEUED_MESSAGES));
       return;
     }
-    adapter.outgoing(message).forEach(outbox::add);
+    outbox.add(message);
     if (drainScheduled.compareAndSet(false, true)) {
       run(
           () -> {

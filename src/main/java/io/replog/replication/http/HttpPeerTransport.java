@@ -46,6 +46,7 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
   private final Duration connectTimeout;
   private final Duration openTimeout;
   private final long queueLimitBytes;
+  private final OldPeers oldPeers;
 
   /**
    * @param loop event loop of the caller; must stop later than this transport
@@ -61,12 +62,14 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
       @Nullable MutualTls tls,
       Duration connectTimeout,
       Duration openTimeout,
-      long queueLimitBytes) {
+      long queueLimitBytes,
+      OldPeers oldPeers) {
     this.loop = loop;
     this.tls = tls;
     this.connectTimeout = connectTimeout;
     this.openTimeout = openTimeout;
     this.queueLimitBytes = queueLimitBytes;
+    this.oldPeers = oldPeers;
   }
 
   /**
@@ -116,6 +119,7 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
             connectTimeout,
             openTimeout,
             queueLimitBytes,
+            () -> oldPeers.refuse(url),
             open -> {
               opening.removeIf(open::equals);
               opened.accept(open);

@@ -10,12 +10,11 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.ServerHttpRequest;
 import io.micronaut.http.server.netty.NettyHttpRequest;
 import io.netty.channel.Channel;
-import io.replog.replication.FeatureAdapter;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerHello;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,13 +40,20 @@ public final class ReplicationEndpoint implements AutoCloseable {
 
   private final Set<ServerLink> links = ConcurrentHashMap.newKeySet();
   private final long queueLimitBytes;
+  private final OldPeers oldPeers;
 
   /**
    * @param queueLimitBytes a link ends if more bytes than this are queued when it sends a message.
    *     The longest queued message is not counted.
    */
-  public ReplicationEndpoint(long queueLimitBytes) {
+  public ReplicationEndpoint(long queueLimitBytes, OldPeers oldPeers) {
     this.queueLimitBytes = queueLimitBytes;
+    this.oldPeers = oldPeers;
+  }
+
+  /** See {@link OldPeers#current}. */
+  public List<String> oldPeers() {
+    return oldPeers.current();
   }
 
   /**
@@ -76,8 +82,7 @@ public final class ReplicationEndpoint implements AutoCloseable {
       throw new IllegalStateException("a link must be opened on the event loop of its connection");
     }
     ServerLink link = new ServerLink(channel, HELLO_TIMEOUT, queueLimitBytes, links::remove);
-    var shared = PeerFeature.sharedWith(request.getHeaders().getAll(PeerFeature.HEADER));
-    link.setAdapter(FeatureAdapter.ofAccepter(shared));
+    link.setPeerVersion(request.getHeaders().get(LinkHeaders.VERSION));
     PeerLinkHandler handler = accept.apply(link);
     if (handler == null) {
       return rejection(
@@ -87,12 +92,20 @@ public final class ReplicationEndpoint implements AutoCloseable {
           "only a secondary accepts replication links",
           Map.of());
     }
+    if (!LinkHeaders.hasAllFeatures(request.getHeaders().getAll(LinkHeaders.FEATURES))) {
+      return rejection(
+          UNSUPPORTED_MEDIA_TYPE,
+          "unsupported-media-type",
+          "Unsupported version of replog",
+          oldPeers.refuse(request.getRemoteAddress().getAddress().getHostAddress()),
+          Map.of());
+    }
     links.add(link);
     link.setHandler(handler);
     link.read(request.byteBody().toReadBufferPublisher());
-    return HttpResponse.ok(new StreamBody(link))
-        .contentType(STREAM)
-        .header(PeerFeature.HEADER, PeerFeature.header());
+    var response = HttpResponse.ok(new StreamBody(link)).contentType(STREAM);
+    LinkHeaders.write(response::header);
+    return response;
   }
 
   private static boolean isStream(@Nullable MediaType type) {

@@ -75,7 +75,7 @@ class StreamTableTest {
                     .filter(row -> row.name().startsWith(prefix))
                     .toList());
 
-        // the files of releases up to 0.9.0 have no order
+        // a stored file may have its rows in any order
         List<byte[]> file = new ArrayList<>(snapshot.encodedRows());
         Collections.shuffle(file, random);
         StreamTable restored = new StreamTable(2, file);

@@ -108,7 +108,8 @@ class ClusterTest {
         .isEqualTo(
             "{\"clusterId\":\""
                 + FakeNode.CLUSTER
-                + "\",\"node\":\"master-0\",\"role\":\"MASTER\",\"mode\":\"READ_WRITE\",\"epoch\":3,"
+                + "\",\"node\":\"master-0\",\"version\":\"(not packaged)\","
+                + "\"role\":\"MASTER\",\"mode\":\"READ_WRITE\",\"epoch\":3,"
                 + "\"firstSequence\":7,\"lastSequence\":42,\"committedSequence\":41,"
                 + "\"active\":{\"node\":\"master-0\",\"url\":\"http://m:8080\"},"
                 + "\"quorum\":{\"copies\":3,\"majority\":2,\"available\":2},"
@@ -121,7 +122,9 @@ class ClusterTest {
                 + "\"status\":\"HEALTHY\",\"voting\":true,\"state\":\"STREAMING\",\"lastSequence\":42,\"lag\":0,"
                 + "\"lastContactMs\":12},{\"node\":\"http://s1:8082\",\"role\":\"SECONDARY\","
                 + "\"url\":\"http://s1:8082\",\"status\":\"UNHEALTHY\",\"voting\":false,\"state\":\"RETRYING\","
-                + "\"lastSequence\":0,\"lag\":42}],\"conditions\":[],"
+                + "\"lastSequence\":0,\"lag\":42}],"
+                + "\"links\":[{\"node\":\"secondary-0\",\"version\":\"0.12.0\"},{\"node\":\"secondary-1\"}],"
+                + "\"conditions\":[],"
                 + "\"problems\":[{\"kind\":\"NODE_SILENT\",\"severity\":\"WARNING\",\"nodes\":[\"http://s1:8082\"],\"summary\":\"http://s1:8082"
                 + " does not answer\",\"cause\":\"master-0 hears nothing from"
                 + " http://s1:8082\",\"remedy\":\"start each node that is down. If it runs, repair"

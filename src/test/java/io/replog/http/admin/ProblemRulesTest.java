@@ -43,6 +43,7 @@ class ProblemRulesTest {
   private List<String> ids = List.of("s0", "s1");
   private List<ClusterView.Master> masters = List.of();
   private ClusterView.Discovery discovery;
+  private List<String> oldPeers = List.of();
   private String keptObstacle;
   private Oldest oldest;
   private Long freeBytes;
@@ -51,6 +52,18 @@ class ProblemRulesTest {
   private ClusterDocument.ArchiveState archive;
   private long tableBytes = 1;
   private long producerBytes;
+
+  @Test
+  void anOldPeerExplainsItsSilenceAndTheLackOfAMaster() {
+    oldPeers = List.of("http://s1");
+    silent.add("s1");
+    assertThat(summaries()).containsExactly("WARNING s1: too old a version");
+
+    role = NodeRole.STANDBY;
+    assertThat(problems())
+        .hasSize(2)
+        .allMatch(one -> one.remedy().contains("to 0.11.0 first, or stop all nodes"));
+  }
 
   @Test
   void aLagThatMovesIsNoProblem() {
@@ -346,7 +359,8 @@ class ProblemRulesTest {
                 keptObstacle,
                 archive,
                 null,
-                null));
+                null,
+                oldPeers));
     // no rule knows that waiting ends a state
     assertThat(problems).noneMatch(one -> one.remedy().matches("(?i).*\\bwait\\b.*"));
     return problems;
@@ -356,7 +370,7 @@ class ProblemRulesTest {
     NodeStatus status = silent.contains(id) ? NodeStatus.UNHEALTHY : NodeStatus.HEALTHY;
     return new ClusterView.Secondary(
         id,
-        "",
+        "http://" + id,
         status,
         true,
         ReplicationState.STREAMING,

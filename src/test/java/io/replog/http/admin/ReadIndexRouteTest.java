@@ -4,31 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.net.httpserver.HttpServer;
-import io.replog.core.Membership;
-import io.replog.core.NodeRole;
-import io.replog.core.stream.StreamSettings;
 import io.replog.http.harness.Api;
 import io.replog.http.harness.ApiDocument;
-import io.replog.http.harness.FakeNode;
 import io.replog.http.harness.ScriptedStreams;
 import io.replog.http.response.MemoryBudget;
-import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReadPermit;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code POST /read-index}, and what a node asks a master that lacks this route. */
 @Timeout(60)
@@ -104,46 +92,5 @@ class ReadIndexRouteTest {
           .containsExactly("HTTP/1.1 200", "HTTP/1.1 400", "HTTP/1.1 200");
     }
     await().until(() -> api.bean(MemoryBudget.class).usedBytes() == 0);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void aReleasedMasterConfirmsAndRenewsThroughTheRoutesOfClients(boolean hasCursors)
-      throws IOException {
-    streams.create("s", new StreamSettings("text/plain", 3600L, null, false, null));
-    var hash = new AtomicReference<>(api.node.log().lastHash().toString());
-    List<String> asked = new CopyOnWriteArrayList<>();
-    HttpServer released =
-        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    released.createContext(
-        "/",
-        exchange -> {
-          String target = exchange.getRequestURI().toString();
-          asked.add(target);
-          String cursor = hasCursors ? ",\"cursor\":\"1-" + hash.get().substring(0, 8) + "\"" : "";
-          String body =
-              target.equals("/hash/1")
-                  ? "{\"hash\":\"" + hash.get() + "\"}"
-                  : "{\"messages\":[],\"committed\":1" + cursor + "}";
-          int status = target.contains("last=") && !hasCursors ? 400 : 200;
-          exchange.sendResponseHeaders(target.equals("/read-index") ? 404 : status, body.length());
-          exchange.getResponseBody().write(body.getBytes(UTF_8));
-          exchange.close();
-        });
-    released.start();
-    try {
-      var active =
-          new ClusterView.Active("master-1", "http://127.0.0.1:" + released.getAddress().getPort());
-      api.node.permit = new MasterApi.NotMaster(null);
-      api.node.changeCluster(
-          FakeNode.view(NodeRole.SECONDARY, null, active, null, Membership.FOUNDING, List.of()));
-
-      assertThat(api.get("/v1/stream/s").header("Stream-Up-To-Date")).isEqualTo("true");
-      await().until(() -> asked.contains("/v1/stream/s?offset=now"));
-      hash.set("0".repeat(64));
-      assertThat(api.get("/v1/stream/s").body()).contains("503", "diverged");
-    } finally {
-      released.stop(0);
-    }
   }
 }

@@ -12,6 +12,7 @@ import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
 import io.replog.http.settings.Timeouts;
 import io.replog.replication.http.HttpPeerTransport;
+import io.replog.replication.http.OldPeers;
 import io.replog.replication.http.PeerHttp;
 import io.replog.replication.http.ReplicationEndpoint;
 import io.replog.server.ReadFactory;
@@ -82,7 +83,8 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
             proxy,
             new NodeSettings.Messages(show),
             Settings.defaults(NodeSettings.Streams.class)),
-        new ReplicationEndpoint(HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES),
+        new ReplicationEndpoint(
+            HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES, new OldPeers(System::nanoTime)),
         peers);
   }
 

@@ -224,6 +224,7 @@ class ExamplesIT {
         text.replaceAll(
                 "\"(ms|at|timestamp|lastContactMs|activeTasks|version|(?:log|free|other)Bytes)\":[0-9.]+",
                 "\"$1\":0")
+            .replaceAll("\"version\":\"[^\"]+\"", "\"version\":\"VERSION\"")
             .replaceAll("\\b[0-9a-f]{64}\\b", "HASH")
             .replaceAll("\\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\\b", "ID")
             .replaceAll("\\b([0-9]+)-[0-9a-f]{8}\\b", "$1-HASH");

@@ -22,6 +22,7 @@ import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.ReportEquivocation;
 import io.replog.replication.http.HttpPeerTransport;
+import io.replog.replication.http.OldPeers;
 import io.replog.replication.http.PeersLoop;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,7 +118,12 @@ class EvidenceIT {
             signer.sign(new LogHead("secondary-2", id, 1, 1, 2, hash)));
     try (var transport =
         new HttpPeerTransport(
-            PeersLoop.INSTANCE, null, Duration.ofSeconds(5), Duration.ofSeconds(5), 1 << 20)) {
+            PeersLoop.INSTANCE,
+            null,
+            Duration.ofSeconds(5),
+            Duration.ofSeconds(5),
+            1 << 20,
+            new OldPeers(System::nanoTime))) {
       transport.open(
           cluster.secondary(0).url().toString(),
           link -> link.send(new ReportEquivocation(proof)),

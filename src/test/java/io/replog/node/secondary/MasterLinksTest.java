@@ -2,12 +2,10 @@ package io.replog.node.secondary;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerMessage;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MasterLinksTest {
@@ -22,8 +20,8 @@ class MasterLinksTest {
               public void send(PeerMessage message) {}
 
               @Override
-              public Set<PeerFeature> features() {
-                return PeerFeature.ALL;
+              public String peerVersion() {
+                return "test";
               }
 
               @Override

@@ -48,17 +48,20 @@ class ClientLinkTest implements PeerLinkHandler {
                 new MutualTls(identity::get, () -> ClientPolicy.MIXED),
                 LONG,
                 LONG,
-                1 << 20)) {
+                1 << 20,
+                new OldPeers(System::nanoTime))) {
       transport.open(
           "https://localhost:" + listening.getLocalPort(), _ -> outcome.complete("opened"), this);
       try (Socket peer = listening.accept()) {
         assertThat(peer.getInputStream().readNBytes(4)).asString(US_ASCII).isEqualTo("POST");
         identity.set(TestIdentities.identity(secret));
-        String response =
-            "HTTP/1.1 200 OK\r\nContent-Type: %s;version=%d\r\n\r\n%s"
+        var response = new StringBuilder("HTTP/1.1 200 OK\r\n");
+        LinkHeaders.write((name, value) -> response.append(name + ": " + value + "\r\n"));
+        response.append(
+            "Content-Type: %s;version=%d\r\n\r\n%s"
                 .formatted(
-                    HttpLink.MEDIA_TYPE, PeerHello.VERSION, US_ASCII.decode(PeerHello.bytes()));
-        peer.getOutputStream().write(response.getBytes(US_ASCII));
+                    HttpLink.MEDIA_TYPE, PeerHello.VERSION, US_ASCII.decode(PeerHello.bytes())));
+        peer.getOutputStream().write(response.toString().getBytes(US_ASCII));
 
         assertThat(outcome.get()).isEqualTo(expected);
       }
@@ -72,7 +75,9 @@ class ClientLinkTest implements PeerLinkHandler {
     var tls = new MutualTls(identity::get, () -> ClientPolicy.MIXED);
     try (ServerSocket listening =
             sockets.createServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        var transport = new HttpPeerTransport(PeersLoop.INSTANCE, tls, LONG, LONG, 1 << 20)) {
+        var transport =
+            new HttpPeerTransport(
+                PeersLoop.INSTANCE, tls, LONG, LONG, 1 << 20, new OldPeers(System::nanoTime))) {
       transport.open(
           "https://localhost:" + listening.getLocalPort(), _ -> outcome.complete("opened"), this);
       try (Socket peer = listening.accept()) {

@@ -32,7 +32,8 @@ class HttpPeerTransportTest extends PeerTransportContract {
           null,
           Duration.ofSeconds(5),
           Duration.ofSeconds(20),
-          StreamServer.QUEUE_LIMIT);
+          StreamServer.QUEUE_LIMIT,
+          new OldPeers(System::nanoTime));
   private final StreamServer server = new StreamServer();
 
   @AfterEach

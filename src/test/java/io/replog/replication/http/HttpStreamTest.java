@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +35,15 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(value = 60, unit = SECONDS)
 class HttpStreamTest {
+  /** What version 0.11.0 sends. */
+  private static final String FEATURES =
+      "Replog-Features: archive-state, absence, epoch-clocks, free-space, health, kept-files,"
+          + " read-index, subscription";
+
+  private static final String FEATURES_OF_0_7_0 = FEATURES.replace(", subscription", "");
+
+  private final AtomicLong nanos = new AtomicLong();
+  private final OldPeers oldPeers = new OldPeers(nanos::get);
   private final StreamServer server = new StreamServer();
   private final HttpPeerTransport transport =
       new HttpPeerTransport(
@@ -41,7 +51,8 @@ class HttpStreamTest {
           null,
           Duration.ofSeconds(5),
           Duration.ofSeconds(20),
-          StreamServer.QUEUE_LIMIT);
+          StreamServer.QUEUE_LIMIT,
+          oldPeers);
 
   @AfterEach
   void stop() {
@@ -118,7 +129,12 @@ class HttpStreamTest {
   void timesOutIfThePeerDoesNotRespond() throws IOException {
     try (HttpPeerTransport impatient =
         new HttpPeerTransport(
-            PeersLoop.INSTANCE, null, Duration.ofSeconds(20), Duration.ofMillis(200), 1 << 20)) {
+            PeersLoop.INSTANCE,
+            null,
+            Duration.ofSeconds(20),
+            Duration.ofMillis(200),
+            1 << 20,
+            new OldPeers(System::nanoTime))) {
       assertThat(failureOf(impatient, serverThatSends(new byte[0])))
           .isEqualTo("no response within 200 ms");
     }
@@ -126,34 +142,53 @@ class HttpStreamTest {
 
   @Test
   void reportsAnotherProtocolVersion() throws IOException {
-    String answer =
-        lines(
-            "HTTP/1.1 200 OK",
-            "Transfer-Encoding: chunked",
-            "Content-Type: application/vnd.replog.stream;version=1",
-            "",
-            "8",
-            "replog\0\7",
-            "");
-    assertThat(failureOf(serverThatSends(answer.getBytes(ISO_8859_1))))
+    assertThat(failureOf(secondaryThatSends(FEATURES, "replog\0\7")))
         .isEqualTo("the peer uses protocol version 7, this node uses version 1");
   }
 
   @Test
-  void aLinkToAReleasedSecondaryHasNoFeatures() throws IOException {
+  void aSecondaryOfTheLastVersionNamesNone() throws IOException {
+    RecordingHandler opener = new RecordingHandler();
+    transport.open(secondaryThatSends(FEATURES, "replog\0\1"), opener::opened, opener);
+    until(opener::isOpen);
+    assertThat(opener.link().peerVersion()).isNull();
+    assertThat(oldPeers.current()).isEmpty();
+  }
+
+  @Test
+  void refusesAnOldSecondaryBeforeAnyMessage() throws IOException {
+    String url = secondaryThatSends(FEATURES_OF_0_7_0, "replog\0\1");
+
+    assertThat(failureOf(url)).contains(url, "to 0.11.0 first", "stop all nodes");
+    assertThat(oldPeers.current()).containsExactly(url);
+    nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+    assertThat(oldPeers.current()).isEmpty();
+  }
+
+  @Test
+  void refusesAnOldMasterBeforeAnyMessage() throws IOException {
+    RecordingHandler accepter = new RecordingHandler();
+    server.listen(accepter::accept);
+
+    assertThat(responseToInvalidMessage(FEATURES_OF_0_7_0))
+        .startsWith("HTTP/1.1 415")
+        .contains("127.0.0.1", "to 0.11.0 first", "stop all nodes");
+    assertThat(accepter.closedBecause()).isEmpty();
+    assertThat(server.endpoint().oldPeers()).containsExactly("127.0.0.1");
+  }
+
+  private String secondaryThatSends(String features, String hello) throws IOException {
     String answer =
         lines(
             "HTTP/1.1 200 OK",
             "Transfer-Encoding: chunked",
             "Content-Type: application/vnd.replog.stream;version=1",
+            features,
             "",
             "8",
-            "replog\0\1",
+            hello,
             "");
-    RecordingHandler opener = new RecordingHandler();
-    transport.open(serverThatSends(answer.getBytes(ISO_8859_1)), opener::opened, opener);
-    until(opener::isOpen);
-    assertThat(opener.link().features()).isEmpty();
+    return serverThatSends(answer.getBytes(ISO_8859_1));
   }
 
   @Test
@@ -193,24 +228,30 @@ class HttpStreamTest {
   void anInvalidMessageClosesTheStream() throws IOException {
     RecordingHandler accepter = new RecordingHandler();
     server.listen(accepter::accept);
-    try (Socket socket = new Socket("localhost", server.port())) {
+    assertThat(responseToInvalidMessage(FEATURES))
+        .startsWith("HTTP/1.1 200 OK")
+        .contains(FEATURES, "Replog-Version: ", "replog\0\1");
+    until(() -> !accepter.closedBecause().isEmpty());
+    assertThat(accepter.closedBecause()).containsExactly("unknown message type 99");
+    assertThat(accepter.link().peerVersion()).isNull();
+  }
+
+  private String responseToInvalidMessage(String features) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", server.port())) {
       String request =
           lines(
               "POST /below/replicate HTTP/1.1",
               "Host: localhost",
               "Transfer-Encoding: chunked",
               "Content-Type: application/vnd.replog.stream;version=1",
+              features,
               "",
               "d",
               "replog\0\1\0\0\0\1c",
               "");
       socket.getOutputStream().write(request.getBytes(UTF_8));
-      String answer = new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
-      assertThat(answer).startsWith("HTTP/1.1 200 OK").contains("replog\0\1");
+      return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
     }
-    until(() -> !accepter.closedBecause().isEmpty());
-    assertThat(accepter.closedBecause()).containsExactly("unknown message type 99");
-    assertThat(accepter.link().features()).isEmpty();
   }
 
   @Test

@@ -37,7 +37,12 @@ final class StreamMeasurement {
         ExecutorService node = Executors.newSingleThreadExecutor();
         HttpPeerTransport transport =
             new HttpPeerTransport(
-                PeersLoop.INSTANCE, null, Duration.ofSeconds(1), Duration.ofSeconds(3), 64 << 20)) {
+                PeersLoop.INSTANCE,
+                null,
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(3),
+                64 << 20,
+                new OldPeers(System::nanoTime))) {
       String onLoop = server.listen(link -> new Acknowledging(link, Runnable::run));
       measure("ping-pong, acknowledged on the event loop", transport, onLoop, 1, FRAME_BYTES);
       measure("64 messages, acknowledged on the event loop", transport, onLoop, 64, FRAME_BYTES);

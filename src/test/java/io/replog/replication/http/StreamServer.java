@@ -69,7 +69,8 @@ final class StreamServer implements AutoCloseable {
   @Controller("/below")
   @Requires(property = "spec.name", value = NAME)
   static class Streams {
-    private final ReplicationEndpoint endpoint = new ReplicationEndpoint(QUEUE_LIMIT);
+    private final ReplicationEndpoint endpoint =
+        new ReplicationEndpoint(QUEUE_LIMIT, new OldPeers(System::nanoTime));
     private volatile Function<PeerLink, @Nullable PeerLinkHandler> accept = link -> null;
     private volatile CountDownLatch reading = new CountDownLatch(0);
 

@@ -14,7 +14,6 @@ import io.replog.history.Reach;
 import io.replog.node.api.CompactionApi;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.StreamApi;
-import io.replog.replication.PeerFeature;
 import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import io.replog.sim.streams.StreamWrite;
@@ -25,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -52,28 +50,20 @@ class CompactionTest {
   }
 
   @Test
-  void theFenceWaitsForOldNodesAndThenKeepsThemOut() {
-    master.setCompacts(true);
-    standby.setFeatures(Set.of());
-    secondary.setFeatures(Set.of());
+  void theFenceNeedsOnlyAMajority() {
     run.start();
-    for (SimNode node : List.of(secondary, standby)) {
-      run.pass(Duration.ofSeconds(3));
-      assertThat(progress().state()).isEqualTo(CompactionApi.State.STARTING);
-      assertThat(progress().heldBy()).startsWith(node.id() + " runs a release without");
-      assertThat(run.cluster().nodes()).noneMatch(any -> any.state().usesKeptFiles());
-      node.kill();
-      node.setFeatures(Set.of(PeerFeature.values()));
-      node.start();
-    }
-    run.await("on", () -> progress().state() == CompactionApi.State.ON);
-    assertThat(master.committed()).isZero();
-
+    standby.kill();
+    secondary.kill();
     master.kill();
-    run.loseDisk(standby);
-    standby.setFeatures(Set.of());
-    standby.start();
-    assertThat(run.becomes(Duration.ofSeconds(20), () -> standby.activeEpoch() > 0)).isFalse();
+    master.setCompacts(true);
+    master.start();
+
+    run.await("the fence", () -> master.state().usesKeptFiles());
+    assertThat(secondary.disk().exists("kept")).isFalse();
+    secondary.start();
+    run.await("on", () -> progress().state() == CompactionApi.State.ON);
+    assertThat(secondary.state().usesKeptFiles()).isTrue();
+    assertThat(master.committed()).isZero();
   }
 
   @Test

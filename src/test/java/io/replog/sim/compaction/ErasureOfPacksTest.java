@@ -102,10 +102,7 @@ class ErasureOfPacksTest {
     assertThat(run.clock.until(Duration.ofMinutes(2), () -> run.archived().first() > 1)).isTrue();
 
     assertThat(history.read(1)).isInstanceOf(Result.Hole.class);
-    run.clock.run(Archive.FLOOR_MAX_AGE);
-    assertThat(progress().erasedBefore())
-        .as("while an earlier release may cache the floor")
-        .isZero();
+
     run.clock.run(Duration.ofSeconds(10));
     assertThat(progress().erasedBefore()).isPositive();
   }

@@ -198,10 +198,6 @@ public final class KeptInvariants {
   }
 
   public void check(SimNode node, long nowNanos) {
-    if (!node.knowsKeptFiles()
-        && (node.state().usesKeptFiles() || (keep != null && node.activeEpoch() > keep.epoch()))) {
-      throw new Violation("C5", node.id() + " of an earlier release takes part after the fence");
-    }
 
     noteStart(node);
     if (!node.state().usesKeptFiles()) {

@@ -106,17 +106,20 @@ class KeyedErasureTest {
   }
 
   @Test
-  void theKeysStayInTheLogWhileAStandbyMayRunAnEarlierRelease() {
+  void aStandbyThatWasDownDuringTheStepsKnowsTheKeysInKeptFiles() {
     start(2, 100);
     append("kept", "kept");
-    run.node("master-1").kill();
+    SimNode standby = run.node("master-1");
+    standby.kill();
     master.node().erase(false, _ -> {});
-    run.pass(Duration.ofSeconds(5));
-    assertThat(progress().waitsFor()).contains("window, and master-1 may run release 0.4.0");
-    assertThat(master.node().log().firstSequence()).isOne();
+    run.await("the steps", () -> master.node().log().firstSequence() > 1);
 
-    run.node("master-1").start();
+    standby.start();
     run.await("erased", () -> progress().erasedBefore() > 0);
+    master.kill();
+    master = standby;
+    run.awaitMaster(standby);
+    run.pass(Duration.ofSeconds(2));
     assertThat(isReplayed("kept")).isTrue();
   }
 

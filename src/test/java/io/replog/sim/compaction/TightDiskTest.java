@@ -3,13 +3,11 @@ package io.replog.sim.compaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.config.NodeSettings;
-import io.replog.replication.PeerFeature;
 import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import io.replog.sim.mutations.MutationTest;
 import io.replog.sim.streams.StreamWrite;
 import java.time.Duration;
-import java.util.EnumSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -30,17 +28,6 @@ class TightDiskTest {
   void theReserveHoldsOnceTheMajorityNeedsTheSecondary() {
     Scenario run = new TightDiskRun(1).reachReserve();
     run.node("secondary-1").kill();
-    assertRefusedFor("secondary-0", run);
-  }
-
-  @Test
-  void theReserveHoldsBesideASecondaryOfRelease040() {
-    Scenario run = new TightDiskRun(1).reachReserve();
-    SimNode other = run.node("secondary-1");
-    other.kill();
-    other.setFeatures(EnumSet.complementOf(EnumSet.of(PeerFeature.ABSENCE)));
-    other.start();
-    run.pass(Duration.ofSeconds(3));
     assertRefusedFor("secondary-0", run);
   }
 

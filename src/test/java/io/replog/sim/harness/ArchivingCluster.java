@@ -11,7 +11,6 @@ import io.replog.archive.ObjectStore;
 import io.replog.core.AppendRequest;
 import io.replog.core.WriteConcern;
 import io.replog.node.api.MasterApi.TrimResult;
-import io.replog.replication.PeerFeature;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 
@@ -73,12 +71,6 @@ public final class ArchivingCluster implements SimNode.Watcher {
             this,
             PlantedPortBug.NONE);
     cluster.masters().forEach(master -> urls.put(master, "memory:/orders"));
-    // the bits of the seed choose the nodes whose links are those of release 0.3.0
-    int bits = (int) seed >> 1;
-    for (SimNode node : cluster.nodes()) {
-      node.setFeatures(bits % 2 == 0 ? PeerFeature.ALL : Set.of());
-      bits >>= 1;
-    }
   }
 
   @Override

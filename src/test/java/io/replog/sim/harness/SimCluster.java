@@ -43,7 +43,6 @@ public final class SimCluster {
   private final Set<String> withoutFiles = new HashSet<>();
   private final Set<String> withSomeFiles = new TreeSet<>();
   private final Set<String> unreachable = new HashSet<>();
-  private final EarlierMasters earlierMasters = new EarlierMasters();
   private boolean registering;
   private long quietUntilNanos;
 
@@ -187,10 +186,7 @@ public final class SimCluster {
                   return List.of(
                       new KeptChunk(chunk.name(), chunk.position(), 0, ByteBuffer.allocate(0)));
                 }
-                PeerMessage passed = earlierMasters.intercept(node(from), node(to), message);
-                return passed == null
-                    ? List.of()
-                    : portBug.intercept(SimCluster.this, from, to, passed);
+                return portBug.intercept(SimCluster.this, from, to, message);
               }
 
               @Override
@@ -295,10 +291,6 @@ public final class SimCluster {
   /** Returns the nodes that get no message through, whatever else heals. Callers change it. */
   public Set<String> unreachable() {
     return unreachable;
-  }
-
-  public EarlierMasters earlierMasters() {
-    return earlierMasters;
   }
 
   public Shape shape() {

@@ -4,9 +4,6 @@ import static io.replog.replication.PeerLinkHandler.PROGRESS_BYTES;
 
 import io.replog.node.read.Doubt;
 import io.replog.node.read.MasterCalls;
-import io.replog.replication.FeatureAdapter;
-import io.replog.replication.MalformedMessageException;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.replication.PeerMessage;
@@ -17,7 +14,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -294,12 +290,12 @@ public final class SimNetwork {
   private static final class End {
     private final SimNode node;
     private final long incarnation;
-    private final FeatureAdapter adapter;
+    private final @Nullable String version;
     private @Nullable PeerLinkHandler handler;
     private boolean ended;
 
-    End(SimNode node, long incarnation, FeatureAdapter adapter) {
-      this.adapter = adapter;
+    End(SimNode node, long incarnation) {
+      this.version = node.version();
       this.node = node;
       this.incarnation = incarnation;
     }
@@ -319,10 +315,8 @@ public final class SimNetwork {
     private boolean broken;
 
     Link(SimNode client, long incarnation, SimNode server) {
-      Set<PeerFeature> shared = new HashSet<>(client.features());
-      shared.retainAll(server.features());
-      this.client = new End(client, incarnation, FeatureAdapter.ofOpener(shared));
-      this.server = new End(server, server.incarnation(), FeatureAdapter.ofAccepter(shared));
+      this.client = new End(client, incarnation);
+      this.server = new End(server, server.incarnation());
       this.toServer = new Channel(this, this.client, this.server);
       this.toClient = new Channel(this, this.server, this.client);
     }
@@ -394,19 +388,12 @@ public final class SimNetwork {
     }
 
     @Override
-    public Set<PeerFeature> features() {
-      return from.adapter.features();
+    public @Nullable String peerVersion() {
+      return to.version;
     }
 
     @Override
     public void send(PeerMessage message) {
-      from.adapter.outgoing(message).forEach(this::transmit);
-    }
-
-    private void transmit(PeerMessage message) {
-      if (message.feature() != null && !to.adapter.features().contains(message.feature())) {
-        throw new AssertionError(to.node.id() + " would not understand " + message);
-      }
       if (link.broken || from.ended || from.node.diskWaits().isStuck()) {
         return;
       }
@@ -476,11 +463,7 @@ public final class SimNetwork {
         if (PeerMessageCodec.frames(message).remaining() > LONG_FRAMES_BYTES) {
           receiver.receiving(message instanceof PeerMessage.KeptChunk);
         }
-        try {
-          Optional.ofNullable(to.adapter.incoming(message)).ifPresent(receiver::received);
-        } catch (MalformedMessageException e) {
-          throw new AssertionError(e);
-        }
+        receiver.received(message);
       } else if (to.node.up()) {
         link.breakUp("reset: the other end is another process now");
       }

@@ -11,7 +11,6 @@ import io.replog.node.evidence.EvidenceKeys;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.membership.ClusterEnvironment;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerLinkHandler;
 import io.replog.sim.compaction.AuditInvariant;
@@ -27,7 +26,6 @@ import io.replog.storage.log.DamagedLogException;
 import io.replog.storage.log.LogOptions;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -80,7 +78,7 @@ public final class SimNode {
   private final ClusterEnvironment outside;
   private final EvidenceKeys keys;
   private final DiskWaits diskWaits;
-  private Set<PeerFeature> features = PeerFeature.ALL;
+  private @Nullable String version = "simulated";
   private @Nullable Boolean compacts;
   private boolean disablesStreams;
   private boolean holdsBackfill;
@@ -154,17 +152,13 @@ public final class SimNode {
     return keys;
   }
 
-  Set<PeerFeature> features() {
-    return features;
+  @Nullable String version() {
+    return version;
   }
 
-  /** Sets what the node names on its next links. Releases up to 0.3.0 name nothing. */
-  public void setFeatures(Set<PeerFeature> named) {
-    features = named;
-  }
-
-  public boolean knowsKeptFiles() {
-    return features.contains(PeerFeature.KEPT_FILES);
+  /** Sets the version that the node names on its next links; null for 0.11.0. */
+  public void setVersion(@Nullable String named) {
+    version = named;
   }
 
   /** Sets the switch of compaction for the next start. */

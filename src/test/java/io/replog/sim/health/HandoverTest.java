@@ -8,7 +8,6 @@ import io.replog.core.WriteConcern;
 import io.replog.node.api.Faults;
 import io.replog.node.api.LossForecast;
 import io.replog.node.local.NodeConfig;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage;
 import io.replog.sim.harness.PlantedPortBug;
 import io.replog.sim.harness.Scenario;
@@ -16,7 +15,6 @@ import io.replog.sim.harness.SimCluster;
 import io.replog.sim.harness.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -200,14 +198,6 @@ class HandoverTest {
     master.switchFaults(FULL);
     assertThatTheEpochStays();
     assertThat(standby.node().isReady()).isTrue();
-  }
-
-  @Test
-  void aFullMasterInvitesAStandbyOfAnEarlierRelease() {
-    standby.setFeatures(EnumSet.complementOf(EnumSet.of(PeerFeature.HEALTH)));
-    start();
-    master.switchFaults(FULL);
-    assertThat(scenario.becomes(Duration.ofSeconds(2), () -> standby.activeEpoch() > 0)).isTrue();
   }
 
   @Test

@@ -2,11 +2,9 @@ package io.replog.sim.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.replog.replication.PeerFeature;
 import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import java.time.Duration;
-import java.util.EnumSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -37,19 +35,6 @@ class SlowTakeoverTest {
       assertThat(scenario.becomes(Duration.ofSeconds(2), () -> next.activeEpoch() > 0)).isTrue();
       old.resume();
     }
-  }
-
-  @Test
-  void aCandidateWaitsLongerForSlowVotersOfAnEarlierRelease() {
-    scenario
-        .cluster()
-        .secondaries()
-        .forEach(node -> node.setFeatures(EnumSet.complementOf(EnumSet.of(PeerFeature.HEALTH))));
-    scenario.start();
-    scenario.pass(Duration.ofSeconds(3));
-    scenario.cluster().secondaries().forEach(node -> node.diskWaits().slowDown(600_000_000));
-    master.kill();
-    assertThat(scenario.becomes(Duration.ofSeconds(20), () -> standby.activeEpoch() > 0)).isTrue();
   }
 
   @Test

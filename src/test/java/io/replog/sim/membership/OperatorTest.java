@@ -132,7 +132,6 @@ class OperatorTest {
     assertThat(view(cluster).readOnlyDetail()).contains("waits for the end of the pause");
   }
 
-  /** Release 0.6.0 leaves a cluster in this state if it is scaled to zero. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aClusterWithoutSeatsContinuesFromARecoveredSecondary(boolean othersStartFirst) {

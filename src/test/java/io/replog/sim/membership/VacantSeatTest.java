@@ -9,10 +9,8 @@ import io.replog.sim.harness.SimNode;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** A vacant seat keeps no standby from taking over, unless that standby has an earlier release. */
+/** A vacant seat keeps no standby from taking over. */
 class VacantSeatTest {
   private static final Duration LONG = Duration.ofSeconds(10);
 
@@ -61,33 +59,14 @@ class VacantSeatTest {
   }
 
   @Test
-  void aStandbyOfAnEarlierReleaseLeavesTheRoleToTheFounder() {
-    scenario.cluster().earlierMasters().add(standby);
-    startWithoutOneSecondary();
-    founder.kill();
-    assertThat(scenario.becomes(LONG, () -> standby.activeEpoch() > 0)).isFalse();
-
-    founder.start();
-    scenario.awaitMaster(founder);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aMasterReliesOnlyOnAStandbyThatCanTakeOver(boolean isEarlierRelease) {
-    if (isEarlierRelease) {
-      scenario.cluster().earlierMasters().add(standby);
-    }
+  void aMasterReliesOnItsStandby() {
     startWithoutOneSecondary();
     assertThat(founder.node().cluster().lossForecast().ifLost(Set.of("master-0")).readOnly())
-        .isEqualTo(isEarlierRelease);
+        .isFalse();
 
     founder.diskWaits().hang();
     var _ = scenario.appendLater(founder, "two", null);
-    assertThat(scenario.becomes(LONG, () -> !founder.node().cluster().readWrite()))
-        .as("a handover begins")
-        .isEqualTo(!isEarlierRelease);
-    assertThat(scenario.becomes(LONG, () -> standby.activeEpoch() > 0))
-        .isEqualTo(!isEarlierRelease);
+    assertThat(scenario.becomes(LONG, () -> standby.activeEpoch() > 0)).isTrue();
   }
 
   @Test

@@ -53,7 +53,7 @@ public final class VacantSeats extends RecurringFault {
 
   /**
    * Checks in a cluster without faults that a standby takes over while a seat is vacant, if there
-   * is a standby of this release.
+   * is one.
    */
   public static void checkTakeover(SimClock clock, SimCluster cluster) {
     for (int attempt = 1; !vacateSeat(clock, cluster); attempt++) {
@@ -63,8 +63,7 @@ public final class VacantSeats extends RecurringFault {
       cluster.unreachable().clear();
     }
     SimNode led = leaders(cluster).getFirst();
-    if (cluster.masters().stream()
-        .anyMatch(m -> m != led && !cluster.earlierMasters().contains(m))) {
+    if (cluster.masters().stream().anyMatch(m -> m != led)) {
       led.powerFailure();
       if (!clock.until(PATIENCE, () -> !leaders(cluster).isEmpty())) {
         throw new Violation("10", "no master takes over while a seat is vacant");

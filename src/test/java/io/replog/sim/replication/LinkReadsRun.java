@@ -7,7 +7,6 @@ import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Violation;
 import io.replog.sim.mutations.Mutation;
 import java.time.Duration;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,13 +31,10 @@ public final class LinkReadsRun {
   private long committed;
   private int confirmed;
 
-  /** The seed also decides the number of secondaries, and whether one lacks the feature. */
+  /** The seed also decides the number of secondaries. */
   public LinkReadsRun(long seed) {
     this.random = new SplittableRandom(seed);
     this.scenario = new Scenario(2, 2 + (int) (seed % 3), seed);
-    if (seed % 2 == 0) {
-      scenario.node("secondary-1").setFeatures(Set.of());
-    }
   }
 
   /** Returns null if the run violates nothing. */

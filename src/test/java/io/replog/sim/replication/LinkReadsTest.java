@@ -18,11 +18,8 @@ import io.replog.sim.harness.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A secondary confirms its reads over the replication link, and otherwise over HTTP. */
 class LinkReadsTest implements PlantedPortBug {
@@ -51,7 +48,7 @@ class LinkReadsTest implements PlantedPortBug {
   /** Without heartbeats, only the response can tell the secondary what is committed. */
   @Test
   void oneOfTwoSecondariesConfirmsManyReadsWithTwoMessages() {
-    start(2, "");
+    start(2);
     isLost = Heartbeat.class::isInstance;
     scenario.commit(master, "a");
     List<Long> shown = new ArrayList<>();
@@ -68,7 +65,7 @@ class LinkReadsTest implements PlantedPortBug {
 
   @Test
   void oneOfThreeSecondariesNeedsAnother() {
-    start(3, "");
+    start(3);
     assertThat(read()).isNull();
     assertThat(calls()).isZero();
 
@@ -76,18 +73,9 @@ class LinkReadsTest implements PlantedPortBug {
     assertThat(read()).isNotNull();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"master-0", "secondary-0"})
-  void aLinkWithoutTheFeatureDelaysNoRead(String released) {
-    start(2, released);
-    assertThat(timeOfRead()).isLessThan(Duration.ofMillis(20));
-    assertThat(count(ReadIndexRequest.class)).isZero();
-    assertThat(calls()).isOne();
-  }
-
   @Test
   void aSilentLinkDelaysOneRoundAndServesAgainWhenItRecovers() {
-    start(2, "");
+    start(2);
     isLost = ReadIndexResponse.class::isInstance;
     assertThat(timeOfRead()).isBetween(Duration.ofMillis(50), Duration.ofMillis(70));
     for (int i = 0; i < 50; i++) {
@@ -106,7 +94,7 @@ class LinkReadsTest implements PlantedPortBug {
 
   @Test
   void aCongestedLinkDelaysOneRound() {
-    start(2, "");
+    start(2);
     scenario.cluster().network().slowDown(master.id(), reader.id(), 1_000_000);
     assertThat(timeOfRead()).isLessThan(Duration.ofMillis(70));
     for (int i = 0; i < 100; i++) {
@@ -117,7 +105,7 @@ class LinkReadsTest implements PlantedPortBug {
 
   @Test
   void aReadWaitsForTheEntriesThatAnInjectedDelayHolds() {
-    start(2, "");
+    start(2);
     reader.switchFaults(Faults.delayed(Duration.ofSeconds(1)));
     scenario.commit(master, "a");
     assertThat(timeOfRead()).isBetween(Duration.ofMillis(900), Duration.ofMillis(1100));
@@ -126,7 +114,7 @@ class LinkReadsTest implements PlantedPortBug {
 
   @Test
   void aRestartedSecondaryGetsNoResponseForItsPredecessor() {
-    start(3, "");
+    start(3);
     List<SimNode> others = scenario.cluster().secondaries().subList(1, 3);
     others.forEach(SimNode::pause);
     reader.reads().index().confirm(_ -> {});
@@ -144,7 +132,7 @@ class LinkReadsTest implements PlantedPortBug {
 
   @Test
   void aRequestDoesNotHideThatTheSecondaryHearsNothing() {
-    start(2, "");
+    start(2);
     scenario.cluster().network().cut(master.id(), reader.id());
     for (int i = 0; i < 5; i++) {
       assertThat(read()).isNotNull();
@@ -153,14 +141,11 @@ class LinkReadsTest implements PlantedPortBug {
         .isEqualTo(NodeStatus.UNHEALTHY);
   }
 
-  /** Starts a cluster in which the node with this id, if any, names no features. */
-  private void start(int secondaries, String released) {
+  private void start(int secondaries) {
     scenario = new Scenario(1, secondaries, 7, this);
     master = scenario.node("master-0");
     reader = scenario.node("secondary-0");
-    if (!released.isEmpty()) {
-      scenario.node(released).setFeatures(Set.of());
-    }
+
     scenario.start();
     scenario.commit(master, "first");
     scenario.pass(Duration.ofSeconds(1));

@@ -6,7 +6,6 @@ import io.replog.Records;
 import io.replog.node.MasterNode;
 import io.replog.node.api.Faults;
 import io.replog.node.local.NodeConfig;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerLink;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.StatusRequest;
@@ -97,8 +96,8 @@ class TakeoverPauseTest {
     PeerLink link =
         new PeerLink() {
           @Override
-          public Set<PeerFeature> features() {
-            return PeerFeature.ALL;
+          public String peerVersion() {
+            return "test";
           }
 
           @Override

@@ -11,7 +11,6 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.UnreadableStreamException;
 import io.replog.history.Reach;
 import io.replog.node.api.StreamApi;
-import io.replog.replication.PeerFeature;
 import io.replog.sim.SimulatorMain;
 import io.replog.sim.compaction.KeptInvariants;
 import io.replog.sim.harness.NetworkConditions;
@@ -24,9 +23,7 @@ import io.replog.sim.harness.Violation;
 import io.replog.sim.streams.StreamWrite;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * One of two secondaries stays away while clients write much more than is live. Then the other one
@@ -41,7 +38,6 @@ public final class AbsenceRun {
   private static final long SEGMENT_BYTES = 2048;
 
   private final boolean compacts;
-  private final boolean hasOldNodes;
   private final boolean staysUp;
   private final boolean restartsMaster;
   private final boolean removesOther;
@@ -55,7 +51,7 @@ public final class AbsenceRun {
 
   public AbsenceRun(long seed) {
     compacts = (seed & 1) != 0;
-    hasOldNodes = (seed & 2) != 0;
+
     staysUp = (seed & 4) != 0;
     restartsMaster = (seed & 8) != 0;
     removesOther = (seed & 16) != 0;
@@ -87,12 +83,7 @@ public final class AbsenceRun {
 
   private void leave() {
     run.cluster().masters().forEach(node -> node.setCompacts(compacts));
-    if (hasOldNodes) {
-      Set<PeerFeature> released =
-          compacts ? EnumSet.complementOf(EnumSet.of(PeerFeature.ABSENCE)) : Set.of();
-      absent.setFeatures(released);
-      standby.setFeatures(released);
-    }
+
     run.start();
     write(new StreamWrite.Create("old", false, null, false, null, null, false));
     churn(10);
@@ -110,13 +101,7 @@ public final class AbsenceRun {
     churn(15);
     run.clock().until(LIMIT, () -> run.clock().nowNanos() >= deadline);
     requireLogFrom(missed, "before the limit");
-    if (hasOldNodes && compacts) {
-      run.pass(LIMIT.multipliedBy(2));
-      requireLogFrom(missed, "while a master of release 0.4.0 stands by");
-      standby.kill();
-      standby.setFeatures(PeerFeature.ALL);
-      standby.start();
-    }
+
     if (restartsMaster) {
       master.powerFailure();
       master.start();

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -41,9 +40,7 @@ class FullNodeTest {
     scenario = new Scenario(shape, seed, PlantedPortBug.NONE, Trace.off());
     SimCluster cluster = scenario.cluster();
     SimNode full = ((seed & 1) == 0 ? cluster.secondaries() : cluster.masters()).getLast();
-    if ((seed & 2) != 0) {
-      cluster.secondaries().getFirst().setFeatures(Set.of());
-    }
+
     scenario.start();
     write("stays", put(""));
     write("holds", put("a"));

@@ -74,7 +74,6 @@ class LateLogTest extends LateLogRun {
     assertLeadsAndTrims();
   }
 
-  /** A secondary of release 0.10.0 denies the entries in the same way. */
   @Test
   void aMasterLeadsWithoutASourceAndASecondaryThatInheritsItsStartIsRepairedToo() {
     diverge(12);
@@ -102,7 +101,7 @@ class LateLogTest extends LateLogRun {
     first.setSegmentBytes(segmentBytes);
     leadWithoutASource();
     run.pass(Duration.ofSeconds(15));
-    assertThat(first.node().compaction().progress().heldBy()).contains("release 0.11.0 or later");
+    assertThat(first.node().compaction().progress().heldBy()).contains("no peer has sent them");
 
     TightDiskRun.leaveFree(first, segmentBytes / 2);
     run.cluster().withoutFiles().clear();

@@ -6,7 +6,6 @@ import ch.qos.logback.classic.Level;
 import io.replog.core.LogStart;
 import io.replog.core.ReplicationState;
 import io.replog.node.api.ClusterView;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.replication.PeerMessage.StatusResponse;
@@ -18,7 +17,6 @@ import io.replog.sim.harness.SimCluster;
 import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Trace;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,29 +78,6 @@ class LeftBehindTest {
 
     ClusterView view = run.answer(master.node()::cluster);
     assertThat(view.lossForecast().kept().last()).isLessThanOrEqualTo(view.lastSequence());
-  }
-
-  @Test
-  void aStandbyOfRelease040HoldsTheStepsAfterARestartOfTheOtherSecondary() {
-    SimNode standby = run.node("master-1");
-    SimNode other = run.node("secondary-1");
-    run.cluster().masters().forEach(node -> node.setCompacts(true));
-    standby.setFeatures(EnumSet.complementOf(EnumSet.of(PeerFeature.ABSENCE)));
-    start();
-    run.pass(Duration.ofSeconds(2));
-    behind.kill();
-    standby.kill();
-    other.kill();
-    other.start();
-    run.pass(Duration.ofSeconds(4));
-
-    fillSegments();
-    run.pass(Duration.ofSeconds(12));
-    assertThat(master.node().log().firstSequence()).isEqualTo(1);
-
-    standby.setFeatures(PeerFeature.ALL);
-    standby.start();
-    run.await("the trim", () -> master.node().log().firstSequence() > 2);
   }
 
   private void start() {

@@ -5,10 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.node.NodeProbe;
-import io.replog.replication.PeerFeature;
-import io.replog.replication.PeerMessage;
-import io.replog.replication.PeerMessage.Acknowledge;
-import io.replog.replication.PeerMessage.Configure;
 import io.replog.sim.SimulatorMain;
 import io.replog.sim.harness.NetworkConditions;
 import io.replog.sim.harness.PlantedPortBug;
@@ -19,7 +15,6 @@ import io.replog.sim.harness.Trace;
 import io.replog.sim.streams.StreamWrite;
 import io.replog.storage.kept.KeptDirectory;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,8 +28,6 @@ class ReturnTest {
   private Scenario run;
   private SimNode master;
   private SimNode behind;
-  private String withoutConfigurations = "";
-  private long acknowledgedVersion;
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -128,51 +121,15 @@ class ReturnTest {
         "the return", () -> behind.committed() == master.committed() && behind.node().isReady());
   }
 
-  @Test
-  void aSecondaryWithoutItsFilesLetsAMasterOfRelease040RemoveNoSeat() {
-    create(1, 3, null);
-    run.cluster().masters().forEach(node -> node.setCompacts(true));
-    master.setFeatures(EnumSet.complementOf(EnumSet.of(PeerFeature.ABSENCE)));
-    run.start();
-    fill("old", 30);
-    run.pass(Duration.ofSeconds(12));
-    behind.kill();
-    behind.harmDisk();
-    behind.disk().remove(KeptDirectory.path(run.kept().catalog().files().getFirst().name()));
-    run.cluster().withoutFiles().add(behind.id());
-    behind.start();
-    run.pass(Duration.ofSeconds(2));
-    long version = master.state().membership().committed().version();
-
-    withoutConfigurations = "secondary-2"; // keeps the proposal open
-    run.cluster().removeMember(run.node("secondary-2"));
-    run.await("the proposal", () -> behind.state().membership().proposed() != null);
-    run.pass(Duration.ofSeconds(2));
-    assertThat(acknowledgedVersion).isEqualTo(version);
-
-    run.cluster().withoutFiles().clear();
-    run.awaitSeats(master, 2);
-  }
-
   private void create(int masters, int secondaries, Long retainedBytes) {
     SimulatorMain.quiet(Level.OFF);
     var shape =
         new SimCluster.Shape(
             masters, secondaries, true, 1, NetworkConditions.FINE, 1_000_000, retainedBytes);
-    PlantedPortBug ports =
-        new PlantedPortBug() {
-          @Override
-          public List<PeerMessage> intercept(
-              SimCluster cluster, String from, String to, PeerMessage message) {
-            if (from.equals("secondary-0") && message instanceof Acknowledge acknowledge) {
-              acknowledgedVersion = acknowledge.configurationVersion();
-            }
-            return message instanceof Configure && to.equals(withoutConfigurations)
-                ? List.of()
-                : List.of(message);
-          }
-        };
-    run = new Scenario(shape.withAbsentAfter(Duration.ofSeconds(2)), 7, ports, Trace.off());
+
+    run =
+        new Scenario(
+            shape.withAbsentAfter(Duration.ofSeconds(2)), 7, PlantedPortBug.NONE, Trace.off());
     master = run.node("master-0");
     behind = run.node("secondary-0");
   }

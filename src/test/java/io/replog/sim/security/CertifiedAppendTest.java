@@ -22,7 +22,6 @@ import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.Node.Cancellable;
-import io.replog.replication.PeerFeature;
 import io.replog.replication.PeerMessage;
 import io.replog.replication.PeerMessage.Attest;
 import io.replog.replication.PeerMessage.CertifyRequest;
@@ -413,8 +412,8 @@ class CertifiedAppendTest {
     }
 
     @Override
-    public Set<PeerFeature> features() {
-      return PeerFeature.ALL;
+    public String peerVersion() {
+      return "test";
     }
 
     @Override

@@ -154,10 +154,7 @@ public final class Simulation {
     this.cluster =
         new SimCluster(shape, clock, trace, random.split(), invariants, portBug, _ -> outside);
     invariants.watch(cluster);
-    if ((profile.has(Hazard.LOST_DISKS) || profile.has(Hazard.CHURN)) && seed % 3 == 0) {
-      int earlier = Math.floorMod(seed / 3, shape.masters());
-      cluster.earlierMasters().add(cluster.masters().get(earlier));
-    }
+
     if (profile.has(Hazard.COMPACTION)) {
       boolean isAlwaysOn = profile.isCalm() || profile.has(Hazard.ROLLOUTS);
       cluster.nodes().forEach(node -> node.setCompacts(isAlwaysOn || shapes.nextInt(8) > 0));

@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.Records;
 import io.replog.node.api.Faults;
-import io.replog.node.api.Node.Cancellable;
-import io.replog.replication.PeerFeature;
 import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import java.time.Duration;
-import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
 
 /** How soon a standby has a committed entry, in simulated time. */
@@ -31,23 +28,6 @@ class StandbyStreamsTest {
       assertThat(entriesThatArriveSoon(20)).isGreaterThanOrEqualTo(17);
       delayed.switchFaults(Faults.NONE);
     }
-  }
-
-  @Test
-  void aStandbyPollsReleasedSecondariesOnlyWhileAReaderWaits() {
-    scenario
-        .cluster()
-        .secondaries()
-        .forEach(
-            node -> node.setFeatures(EnumSet.complementOf(EnumSet.of(PeerFeature.SUBSCRIPTION))));
-    scenario.start();
-    scenario.converge();
-
-    Cancellable reader = standby.node().streams().followClosely();
-    assertThat(entriesThatArriveSoon(40)).isGreaterThanOrEqualTo(36);
-
-    reader.close();
-    assertThat(entriesThatArriveSoon(40)).isLessThan(20);
   }
 
   /** The standby then tries a takeover every second, which ends its subscription. */

@@ -12,6 +12,9 @@ info:
     by name. Anything whose first line has more than 4096 bytes is answered 414, with more than 8192
     bytes of headers 431. A request for a host name that the node does not have is answered 421
     unknown-host; a request other than GET and HEAD from a web page of another site 403 cross-site.
+    Once a node belongs to a cluster, it names the cluster's id in the header Replog-Cluster of each
+    response to a caller whom it admits. A request with another id in that header is answered 421
+    other-cluster.
   license: {name: Apache-2.0, identifier: Apache-2.0}
 servers:
   - url: /
@@ -2577,6 +2580,7 @@ components:
             - urn:replog:problem:unsupported-media-type
             - urn:replog:problem:not-master
             - urn:replog:problem:unknown-host
+            - urn:replog:problem:other-cluster
             - urn:replog:problem:not-secondary
             - urn:replog:problem:key-reused
             - urn:replog:problem:internal-error

@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.admin.ReadIndexEndpoint;
 import io.replog.http.append.AppendEndpoint;
+import io.replog.http.connection.ClusterHeader;
 import io.replog.http.connection.ConnectionLimit.Use;
 import io.replog.http.connection.Cors;
 import io.replog.http.connection.Exchange;
@@ -41,6 +42,7 @@ final class RequestRouter implements Exchange.Router {
   private final ClientConnection connection;
   private final List<String> origins;
   private final RequestCheck check;
+  private final ClusterHeader cluster;
   private final RequestAuthenticator authenticator;
   private final AppendEndpoint appends;
   private final StreamReads reads;
@@ -60,6 +62,7 @@ final class RequestRouter implements Exchange.Router {
     this.connection = new ClientConnection(channel);
     this.origins = hosts.origins();
     this.check = new RequestCheck(hosts);
+    this.cluster = new ClusterHeader(reads.node());
     this.authenticator = authenticator;
     this.appends = appends;
     this.reads = reads;
@@ -90,7 +93,9 @@ final class RequestRouter implements Exchange.Router {
     }
     String origin = request.headers().get(HttpHeaderNames.ORIGIN, "");
     boolean isAllowedPage = origins.contains(origin);
-    return exchange(request, route, caller, isAllowedPage)
+    boolean isKnown = use != Use.IDLE;
+    return exchange(request, route, caller, isKnown, isAllowedPage)
+        .inCluster(isKnown ? cluster.value() : null)
         .from(use, isAllowedPage ? origin : null)
         .countedAs(route.label().of(request));
   }
@@ -102,10 +107,13 @@ final class RequestRouter implements Exchange.Router {
   }
 
   private Exchange exchange(
-      HttpRequest request, Route route, Caller caller, boolean isAllowedPage) {
+      HttpRequest request, Route route, Caller caller, boolean isKnown, boolean isAllowedPage) {
     Problem problem = check.rejection(request, connection.channel());
     if (problem == null && route.handler() != Handler.APPEND_ENDPOINT) {
       problem = RequestCheck.longLists(request);
+    }
+    if (problem == null && isKnown) {
+      problem = cluster.rejection(request);
     }
     if (problem != null) {
       return Exchange.rejected(request, problem.response());

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class Cors {
   private static final String EXPOSED =
       "Location, Retry-After, Idempotent-Replayed, Preference-Applied, Replog-Forwarded-By,"
-          + " WWW-Authenticate";
+          + " Replog-Cluster, WWW-Authenticate";
   private static final String EXPOSED_OF_STREAMS =
       EXPOSED
           + ", ETag, Stream-Next-Offset, Stream-Up-To-Date, Stream-Closed, Stream-Cursor,"

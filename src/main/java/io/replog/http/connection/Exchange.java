@@ -80,6 +80,7 @@ public abstract class Exchange {
   private Label label = Label.OTHER;
   private ConnectionLimit.Use use = ConnectionLimit.Use.IDLE;
   private @Nullable String allowedOrigin;
+  private @Nullable AsciiString cluster;
   private @Nullable PipeliningHandler handler;
   private @Nullable MutableHttpResponse<?> response;
   private @Nullable StreamWriter stream;
@@ -116,6 +117,12 @@ public abstract class Exchange {
   public final Exchange from(ConnectionLimit.Use use, @Nullable String allowedOrigin) {
     this.use = use;
     this.allowedOrigin = allowedOrigin;
+    return this;
+  }
+
+  /** Sets the response's {@link ClusterHeader}; null for none. */
+  public final Exchange inCluster(@Nullable AsciiString id) {
+    this.cluster = id;
     return this;
   }
 
@@ -259,6 +266,9 @@ public abstract class Exchange {
       head.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
     } else if (!staysOpen && HttpUtil.isKeepAlive(head)) {
       HttpUtil.setKeepAlive(head, false);
+    }
+    if (cluster != null) {
+      head.headers().set(ClusterHeader.NAME, cluster);
     }
     if (allowedOrigin != null) {
       Cors.allow(head.headers(), allowedOrigin, isOfStream);

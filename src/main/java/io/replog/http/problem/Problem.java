@@ -56,6 +56,7 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     UNSUPPORTED_MEDIA_TYPE(HttpStatus.UNSUPPORTED_MEDIA_TYPE, "The media type is not supported"),
     NOT_MASTER(HttpStatus.MISDIRECTED_REQUEST, "This node is not the master"),
     UNKNOWN_HOST(HttpStatus.MISDIRECTED_REQUEST, "This node does not have this host name"),
+    OTHER_CLUSTER(HttpStatus.MISDIRECTED_REQUEST, "This node does not belong to this cluster"),
     KEY_REUSED(HttpStatus.UNPROCESSABLE_ENTITY, "The idempotency key belongs to another message"),
     HEADERS_TOO_LARGE(HttpStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, "The headers are too large"),
     INTERNAL_ERROR(HttpStatus.INTERNAL_SERVER_ERROR, "Internal error"),

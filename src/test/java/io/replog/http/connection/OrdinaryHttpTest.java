@@ -165,7 +165,7 @@ class OrdinaryHttpTest {
             answer -> {
               assertThat(answer.header("Access-Control-Allow-Origin")).isEqualTo(APP);
               assertThat(answer.header("Access-Control-Expose-Headers"))
-                  .contains("Location", "Retry-After");
+                  .contains("Location", "Retry-After", "Replog-Cluster");
             });
     assertThat(answers.getFirst().header("Access-Control-Allow-Headers"))
         .isEqualTo("authorization");

@@ -1,6 +1,7 @@
 package io.replog.node.retention;
 
 import io.replog.archive.Archive;
+import io.replog.core.Hash;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.local.LocalLog;
@@ -57,7 +58,9 @@ public final class StepTrimmer {
   /** Applies the configured retention: the disks need no entry below this sequence. */
   void retainFrom(long sequence) {
     boundary = Math.max(boundary, sequence);
-    Catalog catalog = context.history().kept().published();
+    CatalogEntry entry = context.history().catalogEntries().saved();
+    Hash inForce = entry == null ? null : entry.catalog();
+    Catalog catalog = inForce == null ? null : context.kept().catalog(inForce);
     if (!context.history().archiveNote().hasArchive() && !archive.isUploading()) {
       // an archive that has ended takes its files with it
       long archived = catalog == null ? 0 : catalog.localFrom();

@@ -203,6 +203,17 @@ class ArchitectureTest {
                                   .matches("builder|rebuild|configure|enable|disable|set.*")
                               || call.getTarget().getFullName().contains("Factory.<init>"))));
 
+  /** The served catalog may be older than the one in force, so a step would drop live entries. */
+  @ArchTest
+  static final ArchRule noStepCanReachTheServedCatalog =
+      noClasses()
+          .that()
+          .haveNameMatching(
+              ".*[.]compaction[.](Round|Situation|Survey|DroppedAppends|Step(Audit|Builder|Lookup|Planner))([$].*)?")
+          .should()
+          .dependOnClassesThat(
+              nameMatching(".*[.](KeptLog|ServedCatalog|MasterContext|LocalHistory)"));
+
   /** The two exceptions are no live view: each remembers a choice among the replicators. */
   @ArchTest
   static final ArchRule onlyReplicatorsHoldsTheReplicators =

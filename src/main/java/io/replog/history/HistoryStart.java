@@ -3,8 +3,8 @@ package io.replog.history;
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
 import io.replog.core.LogStart;
-import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.SegmentedLog;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -85,7 +85,7 @@ public final class HistoryStart {
    * @param firstLive returns a sequence before which no stream has a live append
    */
   public void noteTrims(LongSupplier firstLive) {
-    Catalog catalog = kept.published();
+    ServedCatalog catalog = kept.published();
     boolean addsNothing =
         archive() != null
             && seals.lacksFinalCatalog(Long.MAX_VALUE)
@@ -128,7 +128,7 @@ public final class HistoryStart {
    */
   void requireCertain(long sequence) {
     Archive archive = archive();
-    Catalog catalog = kept.published();
+    ServedCatalog catalog = kept.published();
     if (archive == null || (catalog != null && catalog.start() <= sequence)) {
       return;
     }

@@ -3,12 +3,12 @@ package io.replog.history;
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
 import io.replog.core.Hash;
-import io.replog.core.HashChain;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.SegmentedLog;
 import java.io.IOException;
 import java.util.List;
@@ -74,13 +74,13 @@ public final class KeptFiles {
   public @Nullable Listing list() {
     kept.awaitCatalog();
     long wholeFrom = wholeFrom();
-    Catalog catalog = kept.catalog();
+    ServedCatalog catalog = kept.catalog();
     if (catalog == null) {
       return null;
     }
     CatalogEntry entry = kept.directory().readCurrent();
     return new Listing(
-        HashChain.ofContent(catalog.encode()),
+        catalog.name(),
         entry == null ? List.of() : entry.lost(),
         wholeFrom,
         entry == null ? 0 : entry.sequence());
@@ -118,7 +118,7 @@ public final class KeptFiles {
     }
   }
 
-  private static Optional<Catalog.File> fileIn(@Nullable Catalog catalog, Hash name) {
+  private static Optional<Catalog.File> fileIn(@Nullable ServedCatalog catalog, Hash name) {
     return catalog == null
         ? Optional.empty()
         : catalog.files().stream().filter(file -> file.name().equals(name)).findFirst();

@@ -9,12 +9,12 @@ import io.replog.history.Result.Found;
 import io.replog.history.Result.GivenUp;
 import io.replog.history.Result.Hole;
 import io.replog.history.Result.Unavailable;
-import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptFile;
 import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
 import io.replog.storage.kept.KeptMessages;
 import io.replog.storage.kept.KeptMessages.Copies;
+import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.LogRead;
 import io.replog.storage.log.SegmentedLog;
 import java.util.Optional;
@@ -200,7 +200,7 @@ public final class MessageHistory {
 
   /** Returns whether an entry before a start may have this time or a later one. Clocks can jump. */
   public boolean mayBeginBefore(long millis, LogStart start) {
-    Catalog catalog = files.published();
+    ServedCatalog catalog = files.published();
     return isBefore(millis, start)
         || (catalog != null
             && catalog.files().stream()
@@ -242,14 +242,15 @@ public final class MessageHistory {
             });
   }
 
-  private Result<LogStart> startSince(long millis, LogStart packed, @Nullable Catalog catalog) {
+  private Result<LogStart> startSince(
+      long millis, LogStart packed, @Nullable ServedCatalog catalog) {
     LogStart start = startOf(packed, catalog);
     return isBefore(millis, start)
         ? whole.missing(start.before(), start.sequence())
         : new Found<>(start);
   }
 
-  private static LogStart startOf(LogStart packed, @Nullable Catalog catalog) {
+  private static LogStart startOf(LogStart packed, @Nullable ServedCatalog catalog) {
     return catalog != null && catalog.messagesFrom().sequence() < packed.sequence()
         ? catalog.messagesFrom()
         : packed;

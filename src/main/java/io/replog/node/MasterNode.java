@@ -373,7 +373,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
     if (context.desired().isConfigured() && !session.node().equals(status.node())) {
       memberDiscovery.onAddressReused(session, status.node());
     } else if (registry.acceptNodeId(session, status.node())) {
-      context.kept().greet(status.node(), status.store(), session::send);
+      context.kept().reports().greet(status.node(), status.store(), session::send);
       phases.phase().onStatus(session, status);
       refresh();
     }
@@ -428,7 +428,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public void onPartReceived(PeerSession session) {
-    context.kept().onPartReceived(session.node());
+    context.kept().transfer().onPartReceived(session.node());
   }
 
   @Override
@@ -475,7 +475,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
 
   @Override
   public CompactionApi.@Nullable Status compaction() {
-    return context.kept().shown();
+    return context.kept().reports().shown();
   }
 
   @Override

@@ -219,7 +219,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
 
   @Override
   public CompactionApi.@Nullable Status compaction() {
-    return role.kept().shown();
+    return role.kept().reports().shown();
   }
 
   @Override

@@ -1,12 +1,12 @@
 package io.replog.repair;
 
 import io.replog.core.Hash;
-import io.replog.core.HashChain;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFile;
 import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,11 +31,11 @@ final class KeptScrubber {
   KeptScrubber(KeptLog kept, RandomGenerator random, IntPredicate pace) {
     this.directory = kept.directory();
     this.pace = pace;
-    Catalog catalog = kept.published();
+    ServedCatalog catalog = kept.published();
     if (catalog != null) {
       files.addAll(catalog.localFiles());
       Collections.shuffle(files, random);
-      Hash name = HashChain.ofContent(catalog.encode());
+      Hash name = catalog.name();
       check(name, () -> directory.readCatalog(name));
     }
   }

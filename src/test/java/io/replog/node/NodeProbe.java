@@ -96,9 +96,12 @@ public final class NodeProbe {
   public static boolean isReadyWithItsFiles(Node master) {
     try {
       // an erasure that the node has missed delays its readiness, but not this decision
-      Field hasEnough = KeptReplica.class.getDeclaredField("hasHadEnoughFiles");
+      Field field = KeptReplica.class.getDeclaredField("state");
+      field.setAccessible(true);
+      Object state = field.get(contextOf(master).kept());
+      Field hasEnough = state.getClass().getDeclaredField("hasHadEnoughFiles");
       hasEnough.setAccessible(true);
-      return contextOf(master).kept().isReady() || hasEnough.getBoolean(contextOf(master).kept());
+      return contextOf(master).kept().isReady() || hasEnough.getBoolean(state);
     } catch (ReflectiveOperationException e) {
       throw new LinkageError(e.getMessage(), e);
     }
@@ -109,7 +112,8 @@ public final class NodeProbe {
     try {
       Field restUntil = Backfill.class.getDeclaredField("restUntilNanos");
       restUntil.setAccessible(true);
-      restUntil.set(contextOf(master).kept().backfill(), isHeld ? Long.MAX_VALUE / 2 : 0);
+      restUntil.set(
+          contextOf(master).kept().transfer().backfill(), isHeld ? Long.MAX_VALUE / 2 : 0);
     } catch (ReflectiveOperationException e) {
       throw new LinkageError(e.getMessage(), e);
     }
@@ -117,7 +121,7 @@ public final class NodeProbe {
 
   /** Keeps a master from fetching any file, even one that something waits for. */
   public static void stopFetching(Node master, boolean isStopped) {
-    contextOf(master).kept().postponeFetching(isStopped);
+    contextOf(master).kept().transfer().postponeFetching(isStopped);
   }
 
   /**

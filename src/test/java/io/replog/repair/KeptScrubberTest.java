@@ -33,7 +33,7 @@ class KeptScrubberTest {
     Catalog catalog = new Catalog(1, files.getLast().end(), LogStart.ORIGIN, 1, 0, files);
     Hash name = directory.save(catalog);
     KeptLog kept = new KeptLog(directory, () -> 4);
-    kept.publish(catalog, true);
+    kept.publish(catalog);
     disk.damage(KeptDirectory.path(name), 5, 1);
     disk.damage(KeptDirectory.path(files.get(1).name()), 20, 1);
     disk.delete(KeptDirectory.path(files.get(2).name()));

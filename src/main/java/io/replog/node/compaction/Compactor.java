@@ -148,15 +148,16 @@ public final class Compactor {
     erasures.refuseOverdue(text);
     CompactionApi.State running =
         hasStarted ? CompactionApi.State.ON : CompactionApi.State.STARTING;
-    own.show(
-        new CompactionApi.Progress(
-            isEnabled ? running : CompactionApi.State.PAUSED,
-            search.liveBytes(),
-            search.deadBytes(),
-            steps,
-            shown,
-            erasures.progress(shown),
-            refusals.shown()));
+    own.reports()
+        .show(
+            new CompactionApi.Progress(
+                isEnabled ? running : CompactionApi.State.PAUSED,
+                search.liveBytes(),
+                search.deadBytes(),
+                steps,
+                shown,
+                erasures.progress(shown),
+                refusals.shown()));
   }
 
   /**
@@ -192,7 +193,7 @@ public final class Compactor {
   public void giveUp(Hash name, Consumer<GiveUpResult> onResult) {
     CatalogEntry entry = saved();
     Hash inForce = entry == null ? null : entry.catalog();
-    Catalog catalog = inForce == null ? null : own.catalog(inForce);
+    Catalog catalog = inForce == null ? null : own.inventory().catalog(inForce);
     Finding finding = own.copies().find(name);
     if (isAppending || !own.isSettled() || cannotAppend() != null) {
       onResult.accept(GiveUpResult.Plain.TRY_AGAIN);
@@ -227,14 +228,15 @@ public final class Compactor {
       return;
     }
     if (rebuild.isRunning()
-        || own.census().isRunning()
+        || own.transfer().census().isRunning()
         || own.problem() == null
         || context.history().archiveNote().hasArchive()) {
       onResult.accept(GiveUpResult.Plain.TRY_AGAIN);
       return;
     }
     Set<String> others = holders.others();
-    own.census()
+    own.transfer()
+        .census()
         .ask(
             others,
             files -> {
@@ -278,7 +280,7 @@ public final class Compactor {
           if (hasEnded
               || isAppending
               || !entry.equals(saved())
-              || own.catalog(name) != null
+              || own.inventory().catalog(name) != null
               || cannotAppend() != null) {
             onResult.accept(GiveUpResult.Plain.TRY_AGAIN);
             return;
@@ -332,7 +334,7 @@ public final class Compactor {
         && entry.next() == null
         && !entry.equals(lastKept)
         && isInLog(entry)
-        && own.hasCatalog(entry.catalog())) {
+        && own.inventory().hasCatalog(entry.catalog())) {
       lastKept = entry;
       archive.onKept(entry);
       retention.tick();
@@ -371,16 +373,16 @@ public final class Compactor {
   /** Tells the backfill what cannot go on before this master has all files. */
   private void hurryBackfill() {
     CatalogEntry entry = saved();
-    if (entry == null || own.missingCount() == 0) {
+    if (entry == null || own.inventory().missingCount() == 0) {
       return;
     }
     hasFilledArchive = hasFilledArchive || !archive.isUploading() || archive.hasKeptFiles(entry);
     if (erasures.sealToReach() > 0) {
-      own.backfill().hurry("an erasure");
+      own.transfer().backfill().hurry("an erasure");
     } else if (!hasFilledArchive) {
-      own.backfill().hurry("the archive");
+      own.transfer().backfill().hurry("the archive");
     } else if (search.isTight()) {
-      own.backfill().hurry("a nearly full disk");
+      own.transfer().backfill().hurry("a nearly full disk");
     }
   }
 
@@ -406,10 +408,10 @@ public final class Compactor {
   private @Nullable Obstacle beginStep(@Nullable CatalogEntry keep) {
     Hash inForce = keep == null ? null : keep.catalog();
     List<Hash> lost = keep == null ? List.of() : keep.lost();
-    Catalog catalog = inForce == null ? null : own.catalog(inForce);
+    Catalog catalog = inForce == null ? null : own.inventory().catalog(inForce);
     long first = context.localLog().log().firstSequence();
     if (catalog != null && catalog.boundary().sequence() < first) {
-      String problem = own.whyLogIsLate();
+      String problem = own.transfer().whyLogIsLate();
       return new Obstacle.Reported(
           "the master has yet to copy the entries from %d to %d from a secondary%s"
               .formatted(
@@ -417,9 +419,13 @@ public final class Compactor {
     }
     Obstacle why = holders.lacking(inForce, keep == null ? 0 : keep.sequence());
     if (why != null) {
-      if (own.hasCatalog(inForce) && context.loop().nanoTime() - freeNanos >= PATIENCE.toNanos()) {
+      if (own.inventory().hasCatalog(inForce)
+          && context.loop().nanoTime() - freeNanos >= PATIENCE.toNanos()) {
         search.run(
-            inForce == null ? null : own.catalog(inForce), lost, erasures.sealToReach(), null);
+            inForce == null ? null : own.inventory().catalog(inForce),
+            lost,
+            erasures.sealToReach(),
+            null);
       }
       return why;
     }
@@ -431,7 +437,7 @@ public final class Compactor {
       append(inForce, null, lost, _ -> retention.ageWithoutWrite());
     } else {
       search.run(
-          inForce == null ? null : own.catalog(inForce),
+          inForce == null ? null : own.inventory().catalog(inForce),
           lost,
           erasures.sealToReach(),
           next -> {
@@ -451,8 +457,8 @@ public final class Compactor {
     Hash next = offer.next();
     if (next == null
         || offer.epoch() != mastership.epoch()
-        || !own.hasOfferedFiles()
-        || !own.canUploadOffer()
+        || !own.inventory().hasOfferedFiles()
+        || !own.inventory().canUploadOffer()
         || isOlderThan(OFFER_TIMEOUT)) {
       append(offer.catalog(), null, offer.lost(), _ -> {});
       return null;
@@ -462,7 +468,7 @@ public final class Compactor {
     if (why != null || !isArchived) {
       return requireNonNullElse(why, Obstacle.Plain.ARCHIVE_LACKS_FILES);
     }
-    Catalog catalog = requireNonNull(own.catalog(next));
+    Catalog catalog = requireNonNull(own.inventory().catalog(next));
     LOG.debug(
         "compacted boundary={} files={} catalog={}",
         catalog.boundary().sequence(),

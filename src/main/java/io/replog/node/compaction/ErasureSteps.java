@@ -15,7 +15,7 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptEntry;
 import io.replog.storage.kept.KeptFile;
-import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -121,7 +121,7 @@ final class ErasureSteps {
   }
 
   String describe(long toReach) {
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     long boundary =
         catalog == null ? localLog.log().firstSequence() : catalog.boundary().sequence();
     if (failure != null) {
@@ -130,7 +130,7 @@ final class ErasureSteps {
     if (catalog == null || boundary < toReach) {
       return "the master still compacts " + (toReach - boundary) + " entries of the log";
     }
-    int missing = context.kept().missingCount();
+    int missing = context.kept().inventory().missingCount();
     if (missing > 0) {
       return "the master still fetches " + missing + " kept files";
     }
@@ -140,7 +140,7 @@ final class ErasureSteps {
   }
 
   private Result round(Situation now, List<Catalog.File> files) {
-    KeptLog kept = context.history().kept();
+    StepFiles kept = new StepFiles(context.history().kept());
     Archive archive = context.history().archive();
     Liveness liveness =
         new Liveness(now.table(), new StepLookup(localLog.log(), kept, now, archive));
@@ -152,8 +152,7 @@ final class ErasureSteps {
       Catalog.File file = files.get(i);
       bytes += file.bytes();
       boolean hasGivenUpMessages = file.messages() > 0 && file.last() < messagesFrom;
-      if (!hasGivenUpMessages
-          && kept.read(file, true, open -> isClean(open, liveness, messagesFrom))) {
+      if (!hasGivenUpMessages && kept.read(file, open -> isClean(open, liveness, messagesFrom))) {
         clean = file.end().sequence();
       } else {
         step = new Step.Rewrite(List.of(file));

@@ -20,6 +20,7 @@ import io.replog.replication.PeerMessage.DiskReport;
 import io.replog.replication.PeerMessage.FreeSpace;
 import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -82,7 +83,7 @@ final class Holders {
     long segment = context.localLog().log().segmentBytes();
     long reserve = DiskSpace.reserveBytes(segment, context.localLog().streams().memoryBytes());
     DiskSpace space = context.localLog().space();
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     long longestFile =
         catalog == null
             ? 0
@@ -129,7 +130,8 @@ final class Holders {
                     && (catalog == null || status.has(catalog))
                 ? null
                 : new Obstacle.LacksFiles(node, status.problem());
-    if (!own.isComplete(catalog) && !(own.hasCatalog(catalog) && isCovered(hasFiles))) {
+    if (!own.inventory().isComplete(catalog)
+        && !(own.inventory().hasCatalog(catalog) && isCovered(hasFiles))) {
       return new Obstacle.LacksFiles(context.config().id(), own.problem());
     }
     return objectionToKeep(hasFiles);

@@ -24,7 +24,7 @@ final class LostFiles {
   static List<Hash> withConsent(CatalogEntry entry, KeptReplica own, ArchiveLifecycle archive) {
     Set<Hash> agreed = Set.copyOf(archive.filesToGiveUp());
     Hash inForce = entry.catalog();
-    Catalog catalog = inForce == null || agreed.isEmpty() ? null : own.catalog(inForce);
+    Catalog catalog = inForce == null || agreed.isEmpty() ? null : own.inventory().catalog(inForce);
     if (catalog == null) {
       return entry.lost();
     }

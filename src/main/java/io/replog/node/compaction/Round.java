@@ -3,7 +3,6 @@ package io.replog.node.compaction;
 import io.replog.core.Hash;
 import io.replog.core.stream.Liveness;
 import io.replog.storage.kept.Catalog;
-import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.SealedSegment;
 import io.replog.storage.log.SegmentedLog;
 import java.util.List;
@@ -26,7 +25,7 @@ record Round(
   /** Blocks, so it belongs on a background thread. */
   static Round run(
       SegmentedLog log,
-      KeptLog kept,
+      StepFiles kept,
       Survey survey,
       Situation now,
       boolean mayBuild,

@@ -12,7 +12,6 @@ import io.replog.history.WholeLog;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
-import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.SegmentedLog;
 import org.jspecify.annotations.Nullable;
 
@@ -29,10 +28,10 @@ final class StepLookup implements Links.Lookup<RuntimeException> {
   /**
    * @param archive null if the round judges only local entries, whose links lead to no earlier one
    */
-  StepLookup(SegmentedLog log, KeptLog kept, Situation now, @Nullable Archive archive) {
+  StepLookup(SegmentedLog log, StepFiles kept, Situation now, @Nullable Archive archive) {
     this.now = now;
     this.reach = archive == null ? Reach.LONG_OLD : Reach.LONG_ARCHIVE;
-    this.entries = WholeLog.of(log, kept, archive).lookup(reach, now.catalog());
+    this.entries = kept.lookup(log, archive, reach, now.catalog());
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.replog.node.retention.Retention;
 import io.replog.node.retention.StepTrimmer;
 import io.replog.node.stream.AnchorMover;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.SegmentedLog;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +53,7 @@ final class StepSearch {
   private final AnchorMover anchors;
 
   private final Retention retention;
+  private final StepFiles files;
   private final Survey survey;
   private final ErasureSteps erasure;
   private final Refusals refusals;
@@ -87,7 +89,8 @@ final class StepSearch {
     this.anchors = anchors;
 
     this.retention = retention;
-    this.survey = new Survey(log, context.history().kept());
+    this.files = new StepFiles(context.history().kept());
+    this.survey = new Survey(log, files);
     this.job = new BackgroundJob(context.loop());
     this.pacing =
         new StepPacing(
@@ -177,7 +180,7 @@ final class StepSearch {
     Situation now = situation(catalog, lost, inputs, disk);
     pacing.onRound(began, inputs.applied());
     job.run(
-        () -> Round.run(log, context.history().kept(), survey, now, onBuilt != null, refusals),
+        () -> Round.run(log, files, survey, now, onBuilt != null, refusals),
         round -> {
           liveBytes = round.liveBytes();
           deadBytes = round.deadBytes();
@@ -218,7 +221,7 @@ final class StepSearch {
         retention.steps().goals(),
         isTight,
         seal,
-        context.kept().missingCount());
+        context.kept().inventory().missingCount());
   }
 
   /** Returns whether the log still has a segment that kept files have replaced. */
@@ -235,7 +238,7 @@ final class StepSearch {
     return new Situation(
         catalog,
         lost,
-        Set.copyOf(context.kept().missingFiles()),
+        Set.copyOf(context.kept().inventory().missingInForce()),
         localLog.streams().snapshot(),
         inputs.applied(),
         log.view().sealedSegmentsBefore(inputs.applied() + 1).stream()
@@ -262,7 +265,7 @@ final class StepSearch {
     exhausted = round.isFinal() ? inputs : null;
     wantedBoundary = round.plan().wantedBoundary();
     moveAnchors();
-    context.kept().backfill().want(round.plan().awaited());
+    context.kept().transfer().backfill().want(round.plan().awaited());
     boolean isHeld = round.next() == null && wantedBoundary > now.boundary();
     boolean holdsFiles = retention.oldestKey() < Math.min(now.boundary(), now.goals().boundary());
     isWindowInTheWay =
@@ -276,10 +279,10 @@ final class StepSearch {
       heldBy = isHeld ? whyHeld(now) : null;
     }
     // a master that still serves an earlier catalog has that catalog's messages on its disk
-    Catalog served = context.history().kept().published();
+    ServedCatalog served = context.history().kept().published();
     if (!round.plan().isRetaining()
         && inputs.goals().equals(retention.steps().goals())
-        && (served == null || served.equals(now.catalog()))) {
+        && (served == null || served.isSameAs(now.catalog()))) {
       retention.steps().onGoalsReached();
     }
   }

@@ -6,7 +6,6 @@ import io.replog.core.stream.Liveness;
 import io.replog.core.stream.StreamEntry;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptFile;
-import io.replog.storage.kept.KeptLog;
 import io.replog.storage.log.SealedSegment;
 import io.replog.storage.log.SegmentHeader;
 import io.replog.storage.log.SegmentedLog;
@@ -45,7 +44,7 @@ final class Survey {
   private record Judged(long applied, double deadShare) {}
 
   private final SegmentedLog log;
-  private final KeptLog kept;
+  private final StepFiles kept;
   private final Map<SealedSegment, List<Hit>> hits = new HashMap<>();
   private final Map<Catalog.File, Judged> judged = new HashMap<>();
   private final List<Stretch> stretches = new ArrayList<>();
@@ -53,7 +52,7 @@ final class Survey {
   private boolean isComplete;
   private boolean hasLackedFiles;
 
-  Survey(SegmentedLog log, KeptLog kept) {
+  Survey(SegmentedLog log, StepFiles kept) {
     this.log = log;
     this.kept = kept;
   }

@@ -12,6 +12,7 @@ import io.replog.node.kept.BackgroundJob;
 import io.replog.node.membership.MasterContext;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +99,7 @@ final class KeptKeys {
       return;
     }
     CatalogEntry entry = context.history().catalogEntries().applied();
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     if (entry == null || entry.catalog() == null) {
       waitsFor = null;
     } else if (catalog == null || catalog.boundary().sequence() < before) {
@@ -109,7 +110,7 @@ final class KeptKeys {
   }
 
   /** No step gives up a message of the window, or leaves its file to the archive. */
-  private void readNextFile(CatalogEntry entry, Catalog catalog) {
+  private void readNextFile(CatalogEntry entry, ServedCatalog catalog) {
     flush.run();
     for (Catalog.File file : catalog.localFiles().reversed()) {
       if (file.first() >= before) {

@@ -8,6 +8,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -194,7 +195,7 @@ public final class Backfill {
    */
   List<Hash> missingFilesOfWindow() {
     CatalogEntry entry = history.catalogEntries().saved();
-    Catalog catalog = history.kept().published();
+    ServedCatalog catalog = history.kept().published();
     List<Hash> names = new ArrayList<>();
     if (entry == null
         || catalog == null

@@ -7,7 +7,7 @@ import io.replog.node.local.DiskSpace;
 import io.replog.node.local.LocalHistory;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeLoop;
-import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -61,7 +61,7 @@ final class EarlyReadiness {
   boolean isReached(Membership membership) {
     CatalogEntry entry = history.catalogEntries().applied();
     Hash inForce = entry == null ? null : entry.catalog();
-    Catalog served = history.kept().published();
+    ServedCatalog served = history.kept().published();
     return inForce != null
         && served != null
         && inForce.equals(inventory.servedName())

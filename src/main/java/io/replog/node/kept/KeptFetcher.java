@@ -2,7 +2,6 @@ package io.replog.node.kept;
 
 import io.replog.archive.Archive;
 import io.replog.core.Hash;
-import io.replog.core.HashChain;
 import io.replog.node.local.LocalHistory;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
@@ -14,6 +13,7 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFile;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -270,9 +270,9 @@ final class KeptFetcher {
 
   /** Off the node's thread. The own copy may be intact after all: a read can fail by chance. */
   private boolean recoverWithoutPeers(MissingFile wanted) {
-    Catalog inMemory = wanted.isCatalog() ? history.kept().published() : null;
-    if (inMemory != null && HashChain.ofContent(inMemory.encode()).equals(wanted.name())) {
-      return directory.has(directory.save(inMemory));
+    ServedCatalog inMemory = wanted.isCatalog() ? history.kept().published() : null;
+    if (inMemory != null && inMemory.name().equals(wanted.name())) {
+      return directory.has(inMemory.saveIn(directory));
     }
     Catalog spare = wanted.isCatalog() ? directory.readSpare(wanted.name()) : null;
     if (spare != null) {

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>On the node's thread only.
  */
-final class KeptInventory {
+public final class KeptInventory {
   private static final Logger LOG = LoggerFactory.getLogger(KeptInventory.class);
 
   private final LocalLog localLog;
@@ -91,7 +91,7 @@ final class KeptInventory {
   }
 
   /** Returns the names of the missing files that the catalog in force needs. */
-  List<Hash> missingInForce() {
+  public List<Hash> missingInForce() {
     return missing.values().stream().filter(MissingFile::isInForce).map(MissingFile::name).toList();
   }
 
@@ -103,18 +103,40 @@ final class KeptInventory {
   }
 
   /** Returns the length of {@link #missingInForce}. */
-  int missingCount() {
+  public int missingCount() {
     return missingCount;
   }
 
   /** Returns the size of the missing kept files of the catalog in force. */
-  long missingBytes() {
+  public long missingBytes() {
     return missingBytes;
   }
 
   /** Returns whether a file or a catalog is missing that only the open offer names. */
   boolean lacksOfferedFile() {
     return missing.size() > missingCount;
+  }
+
+  /** Returns whether this node has a catalog of the saved entry, with or without its files. */
+  public boolean hasCatalog(@Nullable Hash name) {
+    return name == null || (catalog(name) != null && !missing.containsKey(name));
+  }
+
+  /** Returns whether this master has the open offer's catalog, and the files that it adds. */
+  public boolean hasOfferedFiles() {
+    CatalogEntry entry = entries.saved();
+    return entry != null && entry.next() != null && !lacksOfferedFile();
+  }
+
+  /** Returns whether this master has the offered files that go only to the archive. */
+  public boolean canUploadOffer() {
+    return toUpload().stream().allMatch(directory::has);
+  }
+
+  /** Returns the catalog in force by the newest committed entry, which may not be saved yet. */
+  @Nullable Hash committedName() {
+    CatalogEntry entry = entries.applied();
+    return entry == null ? null : entry.catalog();
   }
 
   boolean isOfMaster() {
@@ -158,12 +180,13 @@ final class KeptInventory {
     return served != null && file.equals(served.fileOf(file.first()));
   }
 
-  @Nullable Catalog catalog(Hash name) {
+  /** Returns a catalog of the saved entry, or null while this node lacks it. */
+  public @Nullable Catalog catalog(Hash name) {
     return catalogs.get(name);
   }
 
   /** Returns whether a catalog of the saved entry and all its local files are durable here. */
-  boolean isComplete(@Nullable Hash catalog) {
+  public boolean isComplete(@Nullable Hash catalog) {
     return catalog == null || complete.contains(catalog);
   }
 
@@ -304,7 +327,7 @@ final class KeptInventory {
       served = inForce;
       hasServedFiles = isComplete(name);
       needsSweep = true;
-      history.kept().publish(inForce, true);
+      history.kept().publish(inForce);
     }
     servedSequence = Objects.equals(name, servedName) ? entry.sequence() : servedSequence;
   }

@@ -8,10 +8,8 @@ import io.replog.core.NodeState;
 import io.replog.core.Seat;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.Erasure;
-import io.replog.node.api.CompactionApi;
 import io.replog.node.api.KeptForecast;
 import io.replog.node.local.CatalogEntries;
-import io.replog.node.local.LastCopy;
 import io.replog.node.local.LocalHistory;
 import io.replog.node.local.LocalLog;
 import io.replog.node.local.NodeConfig;
@@ -23,11 +21,8 @@ import io.replog.replication.PeerMessage.KeptRequest;
 import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.storage.disk.DiskFailedException;
 import io.replog.storage.disk.DiskFullException;
-import io.replog.storage.disk.StorageException;
-import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
-import java.io.IOException;
-import java.nio.ByteBuffer;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,9 +37,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node's part in compaction, whatever its role. It exchanges {@link KeptStatus} with its peers,
- * takes over their format, and serves them its files. A node sends nothing until a master has
- * switched compaction on. On the node's thread only, unless a method says otherwise.
+ * One node's part in compaction, whatever its role. It hears the {@link KeptStatus} of its peers,
+ * takes over their format, and owns the {@link KeptState}. {@link KeptInventory} knows the files,
+ * {@link KeptTransfer} moves them, and {@link KeptReports} tells others. On the node's thread only,
+ * unless a method says otherwise.
  */
 public final class KeptReplica {
   private static final Logger LOG = LoggerFactory.getLogger(KeptReplica.class);
@@ -56,37 +52,21 @@ public final class KeptReplica {
   private final CatalogEntries entries;
   private final NodeRole role;
   private final Supplier<Membership> membership;
-  private final Consumer<KeptStatus> broadcast;
   private final Map<String, KeptPeer> peers = new TreeMap<>();
   private final KeptInventory inventory;
-  private final FileSources sources;
-  private final ChunkSearch search;
-  private final SecondaryReads reads;
-  private final Backfill backfill;
+  private final KeptTransfer transfer;
+  private final KeptReports reports;
   private final EarlyReadiness earlyReadiness;
-  private final KeptFetcher fetcher;
-  private final ReplacedFiles replaced;
-  private final LateLog lateLog;
   private final CompleteStores stores;
   private final KeptCopies copies;
-  private final KeptCensus census;
   private final DiskEraser eraser;
   private final MasterDisks masters;
-  private final BackgroundJob check;
 
   /** The active master's listener, if this node is that master. */
   private @Nullable Runnable leader;
 
-  private @Nullable KeptStatus sent;
   private @Nullable String formatProblem;
-
-  /** A log may have restarted after a boundary, and not have reached the keep that tells of it. */
-  private boolean expectsCatalog;
-
-  private boolean hasHadEnoughFiles;
-  private volatile boolean isReady;
-  private volatile CompactionApi.@Nullable Status shown;
-  private CompactionApi.@Nullable Progress progress;
+  private volatile KeptState state;
 
   /**
    * @param membership returns the newest configurations that this node has heard of
@@ -108,65 +88,22 @@ public final class KeptReplica {
     this.entries = history.catalogEntries();
     this.role = role;
     this.membership = membership;
-    this.broadcast = broadcast;
-    this.expectsCatalog = isFenced();
-    this.isReady = !expectsCatalog;
-    history.kept().publish(null, expectsCatalog);
+    this.state = KeptState.atStart(isFenced());
+    history.kept().expectCatalog(state.expectsCatalog());
     history.kept().setYetToCome(true, true);
     this.inventory = new KeptInventory(localLog, history, loop, isMaster(), this::onChange);
-    this.sources = new FileSources(config, loop, entries, peers.values());
-    this.search = new ChunkSearch(config, loop, sources);
-    this.reads = new SecondaryReads(config, loop, search, sources, inventory);
-    if (isMaster()) {
-      history.kept().setSecondaries(reads);
-    }
-    this.backfill =
-        new Backfill(
-            config,
-            loop,
-            localLog,
-            history,
-            inventory,
-            sources,
-            () -> isMaster() && sources.areEnough(membership.get()),
-            this::advance);
+    this.transfer =
+        new KeptTransfer(config, loop, localLog, history, role, inventory, peers.values(), this);
+    this.reports = new KeptReports(this, localLog, entries, inventory, transfer, broadcast);
     this.earlyReadiness =
-        new EarlyReadiness(loop, localLog, history, inventory, backfill, diskLimitBytes);
-    this.fetcher =
-        new KeptFetcher(
-            config,
-            loop,
-            localLog,
-            history,
-            inventory,
-            sources,
-            backfill,
-            this::whyNotLost,
-            this::onChange);
-    this.replaced =
-        new ReplacedFiles(
-            localLog,
-            entries,
-            inventory,
-            loop,
-            config.replication().requestTimeout(),
-            peers.values());
-    this.lateLog =
-        new LateLog(
-            config,
-            loop,
-            localLog,
-            entries,
-            inventory,
-            sources,
-            () -> leader != null,
-            this::onChange);
+        new EarlyReadiness(loop, localLog, history, inventory, transfer.backfill(), diskLimitBytes);
+    KeptFetcher fetcher = transfer.fetcher;
     this.stores = new CompleteStores(localLog, entries, inventory, fetcher, peers);
     this.copies = new KeptCopies(localLog, history, inventory, fetcher, peers);
-    this.census = new KeptCensus(localLog, history, loop, role, peers.values());
+
     this.eraser = new DiskEraser(localLog, history, loop, inventory, fetcher, this::onChange);
     this.masters = new MasterDisks(history.kept().directory(), loop);
-    this.check = new BackgroundJob(loop);
+
     var _ = localLog.subscribe(this::onLogAdvanced);
     localLog.onDurable(this::onLogAdvanced);
   }
@@ -178,15 +115,13 @@ public final class KeptReplica {
         .removeIf(
             peer -> loop.nanoTime() - peer.heardNanos() > config.detection().unhealthy().toNanos());
     inventory.tick();
-    fetcher.tick();
-    if (role == NodeRole.SECONDARY) {
-      replaced.tick(fetcher.needsRoom());
-    } else {
+    transfer.tick();
+    if (isMaster()) {
       copies.tick();
-      backfill.tick();
+      transfer.backfill().tick();
       checkEarlyReadiness();
     }
-    sent = null;
+    reports.repeat();
     advance();
     if (isFenced()) {
       masters.save();
@@ -200,27 +135,8 @@ public final class KeptReplica {
 
   /** The log has restarted, so this node is ready again only with the files before it. */
   public void onLogRestarted() {
-    hasHadEnoughFiles = false;
+    state = state.withEnoughFiles(false);
     publish();
-  }
-
-  /** Sets whether missing files wait, so that they do not slow down a candidate's copy. */
-  public void postponeFetching(boolean postponed) {
-    fetcher.setPostponed(postponed);
-  }
-
-  /** Tells a peer of the format before that peer copies anything. */
-  public void greet(String node, UUID store, Consumer<KeptMessage> link) {
-    if (isFenced() && sent != null && statusOf(node, store) == null) {
-      link.accept(sent);
-    }
-  }
-
-  /** A further part of a long message has arrived from a peer. */
-  public void onPartReceived(String node) {
-    replaced.onPartReceived(node);
-    fetcher.onPartReceived(node);
-    lateLog.onPartReceived(node);
   }
 
   public void onMessage(String node, KeptMessage message, Consumer<KeptMessage> link) {
@@ -237,40 +153,19 @@ public final class KeptReplica {
           KeptPeer peer = new KeptPeer(node, status, loop.nanoTime(), link);
           KeptPeer before = peers.put(node, peer);
           if (before == null || !status.reportsSameFilesAs(before.status())) {
-            fetcher.forgetDenialsOf(node);
+            transfer.fetcher.forgetDenialsOf(node);
           }
           if (isMaster()) {
             earlyReadiness.onStatus(peer);
           }
           if (before == null || !before.status().equals(status)) {
-            fetcher.tick();
+            transfer.fetcher.tick();
             onChange();
           }
         }
       }
-      case KeptRequest request when isYetToCome(request.name()) -> {
-        if (request.isSuspect()) {
-          search.suspect(other -> !other.equals(node), request.name());
-        } else {
-          search.relay(node, request, link);
-        }
-      }
-      case KeptRequest request when request.isSuspect() -> checkOwnCopy(request.name());
-      case KeptRequest request when request.name().equals(KeptCensus.NAME) ->
-          census.onRequest(node, request, link);
-      case KeptChunk chunk when chunk.name().equals(KeptCensus.NAME) -> census.onChunk(node, chunk);
-      case KeptRequest request when request.name().equals(LateLog.NAME) ->
-          link.accept(lateLog.chunk(request));
-      case KeptChunk chunk when chunk.name().equals(LateLog.NAME) -> lateLog.onChunk(node, chunk);
-      case KeptRequest request when request.name().equals(ReplacedFiles.NAME) ->
-          link.accept(replaced.name(sources.hasCompletePeer()));
-      case KeptRequest request -> link.accept(chunk(request));
-      case KeptChunk chunk -> {
-        search.onChunk(node, chunk);
-        replaced.onChunk(node, chunk);
-        fetcher.onChunk(node, chunk);
-        fetcher.advance();
-      }
+      case KeptRequest request -> transfer.onRequest(node, request, link);
+      case KeptChunk chunk -> transfer.onChunk(node, chunk);
     }
   }
 
@@ -279,39 +174,25 @@ public final class KeptReplica {
    * or those that {@link EarlyReadiness} asks of a master. From any thread.
    */
   public boolean isReady() {
-    return isReady;
+    return state.isReady();
   }
 
   /** Returns whether this node lacks a kept file before its log, or may lack one. */
   public boolean lacksFiles() {
-    Catalog served = history.kept().published();
-    return expectsCatalog
-        && (served == null
-            || served.boundary().sequence() < localLog.log().firstSequence()
-            || !isComplete(catalogInForce()));
+    ServedCatalog served = history.kept().published();
+    return state.expectsCatalog() && (served == null || !hasFiles(served));
   }
 
-  /** Returns whether this node copies the entries between the boundary and its log. */
-  public boolean isExtendingLog() {
-    return lateLog.isCopying();
+  public KeptInventory inventory() {
+    return inventory;
   }
 
-  /** Returns why the last copy of those entries has failed, or null. */
-  public @Nullable String whyLogIsLate() {
-    return lateLog.problem();
+  public KeptTransfer transfer() {
+    return transfer;
   }
 
-  /**
-   * Returns whether another node has all files, so that those which this node lacks are yet to
-   * come.
-   */
-  public boolean canFetchFiles() {
-    return sources.hasCompletePeer() || (!isMaster() && sources.hasFetchingPeer());
-  }
-
-  /** Returns null if compaction has never been on. From any thread. */
-  public CompactionApi.@Nullable Status shown() {
-    return shown;
+  public KeptReports reports() {
+    return reports;
   }
 
   // ---- for the active master
@@ -319,11 +200,7 @@ public final class KeptReplica {
   /** Sets what runs when this node or a peer has made progress; null once it no longer leads. */
   public void lead(@Nullable Runnable listener) {
     leader = listener;
-    progress = null;
-  }
-
-  public void show(CompactionApi.Progress now) {
-    progress = now;
+    reports.show(null);
   }
 
   /** Saves the format of a directory with kept files. A failure shows in {@link #problem}. */
@@ -354,41 +231,6 @@ public final class KeptReplica {
     return stores;
   }
 
-  /** Returns a catalog of the saved entry, or null while this node lacks it. */
-  public @Nullable Catalog catalog(Hash name) {
-    return inventory.catalog(name);
-  }
-
-  public boolean isComplete(@Nullable Hash catalog) {
-    return inventory.isComplete(catalog);
-  }
-
-  /** Returns whether this node has a catalog of the saved entry, with or without its files. */
-  public boolean hasCatalog(@Nullable Hash name) {
-    return name == null
-        || (inventory.catalog(name) != null && !inventory.missing().containsKey(name));
-  }
-
-  /** Returns whether this master has the open offer's catalog, and the files that it adds. */
-  public boolean hasOfferedFiles() {
-    CatalogEntry entry = entries.saved();
-    return entry != null && entry.next() != null && !inventory.lacksOfferedFile();
-  }
-
-  /** Returns the files of the catalog in force that this node lacks. */
-  public List<Hash> missingFiles() {
-    return inventory.missingInForce();
-  }
-
-  public int missingCount() {
-    return inventory.missingCount();
-  }
-
-  /** Returns the size of the {@link #missingFiles}. */
-  public long missingBytes() {
-    return inventory.missingBytes();
-  }
-
   public KeptCopies copies() {
     return copies;
   }
@@ -396,19 +238,6 @@ public final class KeptReplica {
   /** Returns null unless the disks should have kept files. */
   public @Nullable KeptForecast forecast(List<KeptCopies.Log> logs) {
     return copies.forecast(logs, lacksFiles());
-  }
-
-  /** Returns whether this master has the offered files that go only to the archive. */
-  public boolean canUploadOffer() {
-    return inventory.toUpload().stream().allMatch(history.kept().directory()::has);
-  }
-
-  public Backfill backfill() {
-    return backfill;
-  }
-
-  public KeptCensus census() {
-    return census;
   }
 
   public DiskReport disk() {
@@ -427,7 +256,7 @@ public final class KeptReplica {
 
   /** Returns what keeps this node from following the catalog, or null. */
   public @Nullable String problem() {
-    return Stream.of(formatProblem, inventory.problem(), fetcher.problem())
+    return Stream.of(formatProblem, inventory.problem(), transfer.fetcher.problem())
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
@@ -443,56 +272,52 @@ public final class KeptReplica {
   public boolean mayRemoveSeat(String node, Configuration remaining, Predicate<UUID> hasAllFiles) {
     if (!isFenced()
         || (localLog.streams().advance()
-            && (isComplete(catalogInForce()) || Coverage.holds(List.of(remaining), hasAllFiles)))) {
+            && (inventory.isComplete(inventory.committedName())
+                || Coverage.holds(List.of(remaining), hasAllFiles)))) {
       return true;
     }
-    backfill.hurry("the removal of " + node);
+    transfer.backfill().hurry("the removal of " + node);
     return false;
   }
 
-  private @Nullable String whyNotLost(Hash name) {
-    if (canFetchFiles()) {
+  @Nullable String whyNotLost(Hash name) {
+    if (transfer.canFetchFiles()) {
       return "another node has %s, but it has not arrived; check the network between the nodes"
           .formatted(KeptDirectory.path(name));
     }
     return leader == null ? null : copies.describeSilence(name);
   }
 
-  /** Returns whether this master lacks a file that a secondary has. */
-  private boolean isYetToCome(Hash name) {
-    return isMaster()
-        && inventory.missing().containsKey(name)
-        && !history.kept().directory().has(name)
-        && sources.hasCompletePeer();
+  Membership membership() {
+    return membership.get();
+  }
+
+  boolean leads() {
+    return leader != null;
   }
 
   private boolean isMaster() {
     return role != NodeRole.SECONDARY;
   }
 
-  private boolean isFenced() {
+  boolean isFenced() {
     return localLog.state().usesKeptFiles();
   }
 
-  private @Nullable Hash catalogInForce() {
-    CatalogEntry entry = entries.applied();
-    return entry == null ? null : entry.catalog();
-  }
-
   private void onLogAdvanced() {
-    if (!entries.isSaved() || (expectsCatalog && !isFenced())) {
+    if (!entries.isSaved() || (state.expectsCatalog() && !isFenced())) {
       advance();
     }
   }
 
-  private void onChange() {
+  void onChange() {
     advance();
     if (leader != null) {
       leader.run();
     }
   }
 
-  private void advance() {
+  void advance() {
     UUID cluster = localLog.state().clusterId();
     if (cluster != null) {
       peers.values().removeIf(peer -> !cluster.equals(peer.status().clusterId()));
@@ -500,73 +325,50 @@ public final class KeptReplica {
         fence();
       }
     }
-    inventory.advance(fetcher.needsRoom());
+    inventory.advance(transfer.fetcher.needsRoom());
     eraser.advance(
         role == NodeRole.SECONDARY
             ? 0
             : peers.values().stream()
                 .mapToLong(peer -> peer.status().disk().era())
                 .reduce(eraser.era(), Math::max));
-    fetcher.advance();
-    lateLog.advance();
+    transfer.advance();
     publish();
-    boolean isAsked = role == NodeRole.SECONDARY ? !peers.isEmpty() : progress != null;
-    if (cluster != null && (isFenced() || isAsked)) {
-      KeptStatus status = status(cluster);
-      if (!status.equals(sent)) {
-        sent = status;
-        broadcast.accept(status);
-      }
+    if (cluster != null) {
+      reports.send(cluster, state, !peers.isEmpty());
     }
   }
 
+  /** Computes the next state, and shows it to readers and operators. */
   private void publish() {
-    Hash inForce = catalogInForce();
-    boolean knowsAll =
-        leader != null && localLog.streams().appliedSequence() >= localLog.committedSequence();
-    if (inForce != null || knowsAll) {
-      expectsCatalog = inForce != null;
-    } else if (anyPeer(KeptStatus::hasCatalog)) {
-      expectsCatalog = true;
-    } else if (!isFenced() || anyPeer(KeptStatus::knowsOfNoCatalog)) {
-      expectsCatalog = false;
-    }
-    Catalog served = history.kept().published();
-    history.kept().publish(served, expectsCatalog);
-    long first = localLog.log().firstSequence();
-    hasHadEnoughFiles |=
-        served == null
-            ? entries.applied() != null && !expectsCatalog
-            : isComplete(inForce) && served.boundary().sequence() >= first;
-    boolean mayGetFiles = fetcher.problem() == null || canFetchFiles();
-    history.kept().setYetToCome(mayGetFiles, mayGetFiles && !hasHadEnoughFiles);
-    reads.update(secondaries(), served, entries.saved(), history.kept().awaitsCatalog());
-    isReady = (hasHadEnoughFiles || !expectsCatalog) && !hasMissedErasure();
-    if (isFenced() || progress != null) {
-
-      CatalogEntry entry = entries.saved();
-      shown =
-          new CompactionApi.Status(
-              served == null ? first : served.boundary().sequence(),
-              inventory.missingAtHeartbeat(),
-              entry == null ? List.of() : entry.lost(),
-              progress,
-              shownBackfill(),
-              inventory.missingAtHeartbeat().isEmpty() ? null : problem());
-    } else {
-      shown = null;
-    }
+    ServedCatalog served = history.kept().published();
+    state = state.next(facts(served));
+    history.kept().expectCatalog(state.expectsCatalog());
+    boolean mayGetFiles = transfer.fetcher.problem() == null || transfer.canFetchFiles();
+    history.kept().setYetToCome(mayGetFiles, mayGetFiles && !state.hasHadEnoughFiles());
+    transfer.reads.update(secondaries(), served, entries.saved(), history.kept().awaitsCatalog());
+    reports.update(served);
   }
 
-  /** Files that every secondary lacks too are lost, and not yet to come. */
-  private CompactionApi.@Nullable Backfill shownBackfill() {
-    if (!isMaster() || inventory.missingCount() == 0) {
-      return null;
-    }
-    boolean hasSource = sources.hasCompletePeer();
-    return hasSource || !peers.keySet().containsAll(secondaries())
-        ? new CompactionApi.Backfill(inventory.missingBytes(), hasSource, backfill.awaitedBy())
-        : null;
+  private KeptState.Facts facts(@Nullable ServedCatalog served) {
+    return new KeptState.Facts(
+        isFenced(),
+        entries.applied() != null,
+        inventory.committedName() != null,
+        leads() && localLog.streams().appliedSequence() >= localLog.committedSequence(),
+        anyPeer(KeptStatus::hasCatalog),
+        anyPeer(KeptStatus::knowsOfNoCatalog),
+        served == null ? null : hasFiles(served),
+        hasMissedErasure());
+  }
+
+  private boolean hasFiles(ServedCatalog served) {
+    return served.boundary().sequence() >= localLog.log().firstSequence()
+        && inventory.isComplete(inventory.committedName());
+  }
+
+  boolean hearsAllSecondaries() {
+    return peers.keySet().containsAll(secondaries());
   }
 
   /** Returns the nodes that hold a seat, and those that this node hears. */
@@ -579,8 +381,8 @@ public final class KeptReplica {
   }
 
   private void checkEarlyReadiness() {
-    if (!hasHadEnoughFiles && earlyReadiness.isReached(membership.get())) {
-      hasHadEnoughFiles = true;
+    if (!state.hasHadEnoughFiles() && earlyReadiness.isReached(membership.get())) {
+      state = state.withEnoughFiles(true);
       LOG.info(
           "serving before the backfill ends node={} files={}",
           config.id(),
@@ -595,83 +397,11 @@ public final class KeptReplica {
                 peer.disk().era() == eraser.era() && peer.erasedBefore() > eraser.purgedBefore());
   }
 
-  private Erasure erasure() {
+  Erasure erasure() {
     return CatalogEntry.erasureIn(eraser.era(), entries.applied());
   }
 
   private boolean anyPeer(Predicate<KeptStatus> condition) {
     return peers.values().stream().map(KeptPeer::status).anyMatch(condition);
-  }
-
-  private KeptStatus status(UUID cluster) {
-    CatalogEntry entry = entries.saved();
-    boolean isInformed =
-        leader != null
-            || (role == NodeRole.SECONDARY
-                && localLog.state().membership().votes(localLog.state().store()));
-    // secondaries hear only masters, so a master without all files passes a loss on
-    KeptStatus loss =
-        isMaster() && lacksFiles() && !sources.hasCompletePeer()
-            ? LastCopy.reportOfLoss(peerStatuses())
-            : null;
-    return new KeptStatus(
-        cluster,
-        localLog.state().store(),
-        isFenced(),
-        null,
-        localLog.log().firstSequence(),
-        catalogInForce() != null,
-        isInformed && !expectsCatalog,
-        entry == null ? 0 : entry.sequence(),
-        entry != null && isComplete(entry.catalog()) ? entry.catalog() : null,
-        entry != null && isComplete(entry.next()) ? entry.next() : null,
-        loss == null ? inventory.missingCount() : loss.missingFiles(),
-        loss == null ? problemForPeers(entry) : loss.problem(),
-        erasure().erased(),
-        eraser.report(),
-        masters.reports());
-  }
-
-  /**
-   * A secondary takes a master's missing files with any problem for a loss ({@link LastCopy}). So a
-   * master reports none during a backfill, but does before the search for a lost file has failed.
-   */
-  private @Nullable String problemForPeers(@Nullable CatalogEntry entry) {
-    boolean lacksFiles = entry != null && !isComplete(entry.catalog());
-    boolean hasSource = canFetchFiles();
-    String problem = isMaster() && lacksFiles && hasSource ? null : problem();
-    boolean mayBeLost = lacksFiles && !hasSource;
-    return problem == null && mayBeLost ? "no reachable node has all kept files" : problem;
-  }
-
-  private KeptChunk chunk(KeptRequest request) {
-    KeptDirectory directory = history.kept().directory();
-    Hash name = request.name();
-    if (directory.has(name) && request.position() >= 0) {
-      try {
-        byte[] bytes = directory.source(name).read(request.position(), config.batchBytes());
-        if (bytes.length == 0) {
-          checkOwnCopy(name);
-        }
-        return new KeptChunk(
-            name, request.position(), directory.size(name), ByteBuffer.wrap(bytes));
-      } catch (IOException e) {
-        directory.markDamaged(name, StorageException.of(KeptDirectory.path(name), e));
-      } catch (StorageException e) {
-        directory.markDamaged(name, e);
-      }
-    }
-    return new KeptChunk(name, request.position(), 0, ByteBuffer.allocate(0));
-  }
-
-  /** Secondaries fetch only from masters, so a master must repair its copy for them. */
-  private void checkOwnCopy(Hash name) {
-    boolean isCatalog = inventory.catalog(name) != null;
-    if (!check.isRunning() && history.kept().directory().has(name)) {
-      check.run(
-          () -> history.kept().directory().check(name, isCatalog),
-          _ -> onChange(),
-          why -> LOG.warn("cannot check a kept file node={} why={}", config.id(), why));
-    }
   }
 }

@@ -10,6 +10,7 @@ import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFile;
 import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -96,7 +97,7 @@ final class SecondaryReads implements KeptLog.Secondaries {
   /** Takes the node's state after each change. On the node's thread. */
   void update(
       List<String> seats,
-      @Nullable Catalog served,
+      @Nullable ServedCatalog served,
       @Nullable CatalogEntry saved,
       boolean awaitsCatalog) {
     boolean lacksFiles = awaitsCatalog || inventory.missingCount() > 0;

@@ -17,6 +17,7 @@ import io.replog.replication.PeerMessage.ArchiveReport;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -279,7 +280,7 @@ public final class ArchiveLifecycle {
   /** Returns the sequence from which no node needs the archive for a live entry. */
   private long firstOnAllDisks() {
     long inLogs = Math.max(secondariesStart, localLog.log().firstSequence());
-    Catalog catalog = kept.published();
+    ServedCatalog catalog = kept.published();
     return catalog != null && inLogs <= catalog.boundary().sequence()
         ? catalog.localFrom()
         : inLogs;

@@ -6,8 +6,8 @@ import io.replog.core.NodeState;
 import io.replog.core.stream.CatalogEntry;
 import io.replog.history.KnownSeals;
 import io.replog.storage.DataDirectory;
-import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -104,7 +104,7 @@ public final class CatalogEntries {
 
   /** Returns how far this node may trim its log: to the boundary that its readers know. */
   long keepFrom() {
-    Catalog catalog = directory.kept().published();
+    ServedCatalog catalog = directory.kept().published();
     if (catalog != null) {
       return catalog.boundary().sequence();
     }

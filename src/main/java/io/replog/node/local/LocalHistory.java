@@ -6,6 +6,7 @@ import io.replog.history.WholeLog;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,13 +48,13 @@ public final class LocalHistory {
 
   /** Returns the size of the kept files that belong on this node's disk. From any thread. */
   public long keptBytes() {
-    Catalog catalog = kept.published();
+    ServedCatalog catalog = kept.published();
     return catalog == null ? 0 : catalog.localFiles().stream().mapToLong(Catalog.File::bytes).sum();
   }
 
   /** Like {@link #keptBytes}, without the files that this node lacks. From any thread. */
   public long keptBytesOnDisk() {
-    Catalog catalog = kept.published();
+    ServedCatalog catalog = kept.published();
     return catalog == null
         ? 0
         : catalog.localFiles().stream()

@@ -308,7 +308,7 @@ final class Certification {
         start(signHead(signer, sequence, kept.entry().hash()), kept.entry().epoch());
       }
     } catch (KeptFileException e) {
-      if (!context.kept().canFetchFiles()) {
+      if (!context.kept().transfer().canFetchFiles()) {
         refuse(sequence, new ReceiptResult.Unreadable(e));
       } else if (fileTimer == null) {
         fileTimer = context.loop().schedule(FILE_RETRY, this::retryWithFile);

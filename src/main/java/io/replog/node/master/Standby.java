@@ -294,7 +294,7 @@ public final class Standby extends NonLeadingPhase {
     if (failure != null) {
       return "this master's disk failed; repair the disk, then restart this node: " + failure;
     }
-    if (context().kept().isExtendingLog()) {
+    if (context().kept().transfer().isExtendingLog()) {
       return "this master first copies the entries between its kept files and its log";
     }
     long knownEra = eraOf(context().state().membership(), context().state().logEpoch());

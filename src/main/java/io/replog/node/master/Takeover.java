@@ -106,7 +106,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
 
   @Override
   public void leave() {
-    context().kept().postponeFetching(false);
+    context().kept().transfer().postponeFetching(false);
     if (!succeeded) {
       replicators.forEach(SecondaryReplicator::onDisconnected);
     }
@@ -309,7 +309,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
     extendDeadline();
     LogAdoption adoption = new LogAdoption(context(), mastership, votes.values(), this);
     step = new Step.Adopting(adoption);
-    context().kept().postponeFetching(true);
+    context().kept().transfer().postponeFetching(true);
     adoption.begin();
   }
 
@@ -459,7 +459,7 @@ public final class Takeover extends NonLeadingPhase implements SecondaryReplicat
   /** A full seat deletes its replaced kept files only once this node has the newer ones. */
   @Override
   public void onRetry(SecondaryReplicator replicator, String why, Duration wait) {
-    context().kept().postponeFetching(false);
+    context().kept().transfer().postponeFetching(false);
   }
 
   private void activateWhenReconciled() {

@@ -144,7 +144,7 @@ public final class Absences {
   private boolean canSendAllFiles() {
     KeptReplica own = context.kept();
     return context.state().usesKeptFiles()
-        && (own.isComplete(catalogInForce()) || own.canFetchFiles());
+        && (own.inventory().isComplete(catalogInForce()) || own.transfer().canFetchFiles());
   }
 
   private boolean isAnyDiskLow() {

@@ -8,6 +8,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.StreamHold.Need;
 import io.replog.node.membership.MasterContext;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.SealedSegment;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +58,7 @@ final class OldestEntry {
     if (last != null && last.wanted() >= end) {
       return despiteRetention(last, end);
     }
-    CompactionApi.Status compaction = context.kept().shown();
+    CompactionApi.Status compaction = context.kept().reports().shown();
     CompactionApi.Progress progress = compaction == null ? null : compaction.progress();
     String objection = progress == null ? null : progress.heldBy();
     if (objection != null) {
@@ -97,7 +98,7 @@ final class OldestEntry {
   }
 
   private long firstOnDisk() {
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     List<Catalog.File> files = catalog == null ? List.of() : catalog.localFiles();
     long inLog = localLog.log().firstSequence();
     return files.isEmpty() ? inLog : Math.min(inLog, files.getFirst().first());

@@ -6,7 +6,7 @@ import io.replog.node.local.LocalLog;
 import io.replog.node.local.StreamHold;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.replicator.Replicators;
-import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.function.LongSupplier;
 
 /**
@@ -55,7 +55,7 @@ final class Planner {
   }
 
   long keysInFilesBefore() {
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     return Math.max(keysMoveBefore, catalog == null ? 0 : catalog.boundary().sequence());
   }
 

@@ -4,6 +4,7 @@ import io.replog.core.SlewedClock;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.List;
 
@@ -39,7 +40,7 @@ final class RetentionWindow {
 
   /** Returns the boundary of a committed keep, or 0. */
   long boundary() {
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     return catalog == null ? 0 : catalog.boundary().sequence();
   }
 
@@ -69,7 +70,7 @@ final class RetentionWindow {
   /** Returns the end of the last segment or file that is so much older than the newest entry. */
   private long startWithoutOlderThan(long millis) {
     long inLog = localLog.log().startWithoutOlderThan(millis, localLog.epochClocks());
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     if (catalog == null || inLog > Math.max(boundary(), localLog.log().firstSequence())) {
       return inLog;
     }
@@ -100,7 +101,7 @@ final class RetentionWindow {
   }
 
   private List<Catalog.File> localFiles() {
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     return catalog == null ? List.of() : catalog.localFiles();
   }
 }

@@ -7,6 +7,7 @@ import io.replog.node.local.ArchiveLifecycle;
 import io.replog.node.local.LocalLog;
 import io.replog.node.membership.MasterContext;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +61,7 @@ public final class StepTrimmer {
     boundary = Math.max(boundary, sequence);
     CatalogEntry entry = context.history().catalogEntries().saved();
     Hash inForce = entry == null ? null : entry.catalog();
-    Catalog catalog = inForce == null ? null : context.kept().catalog(inForce);
+    Catalog catalog = inForce == null ? null : context.kept().inventory().catalog(inForce);
     if (!context.history().archiveNote().hasArchive() && !archive.isUploading()) {
       // an archive that has ended takes its files with it
       long archived = catalog == null ? 0 : catalog.localFrom();
@@ -121,7 +122,7 @@ public final class StepTrimmer {
 
   /** Returns whether a step has yet to rewrite a file, perhaps once the master has fetched it. */
   private boolean hasMessagesBefore(long sequence) {
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     CatalogEntry entry = context.history().catalogEntries().saved();
     return catalog != null
         && entry != null
@@ -131,7 +132,7 @@ public final class StepTrimmer {
 
   /** Also has the archive give up its packs, as far as the steps have come. */
   private void answer(Trim trim, @Nullable Obstacle ofSteps) {
-    Catalog catalog = context.history().kept().published();
+    ServedCatalog catalog = context.history().kept().published();
     long inLog = localLog.log().firstSequence();
     long first = catalog == null ? inLog : catalog.messagesFrom().sequence();
     Limit limit = trim.plan().limit();

@@ -226,7 +226,7 @@ public final class SecondaryRole {
     if (node == null || faults.shouldDrop(node)) {
       return;
     }
-    kept.onPartReceived(node);
+    kept.transfer().onPartReceived(node);
     if (peer == master) {
       voteGranter.restartElectionTimeout();
       if (loop.nanoTime() - acknowledgedNanos >= config.detection().heartbeat().toNanos() / 4) {
@@ -352,7 +352,7 @@ public final class SecondaryRole {
       if (history.archiveNote().hasArchive()) {
         send(peer, new ArchiveReport(history.archiveNote().state()));
       }
-      kept.greet(request.node(), request.store(), status -> send(peer, status));
+      kept.reports().greet(request.node(), request.store(), status -> send(peer, status));
       if (cluster != null && cluster.equals(request.clusterId())) {
         kept.onMasterHeard(request.node());
         peers.except(peer).forEach(other -> send(other, request));

@@ -169,7 +169,7 @@ public final class StreamHeadroom {
    * reserve, so the margin covers the last append and the entries that need no admission.
    */
   private long backfillBytes() {
-    long missing = context.kept().missingBytes();
+    long missing = context.kept().inventory().missingBytes();
     return missing == 0 ? 0 : missing + segmentBytes / 2;
   }
 

@@ -66,7 +66,7 @@ public final class KeptLog {
   /**
    * @param isExpected whether the cluster has a catalog, or may have one
    */
-  private record View(@Nullable Catalog catalog, boolean isExpected) {}
+  private record View(@Nullable ServedCatalog catalog, boolean isExpected) {}
 
   private final KeptDirectory directory;
   private final LongSupplier logStart;
@@ -109,13 +109,15 @@ public final class KeptLog {
     return others == null ? null : others.readers();
   }
 
-  /**
-   * Sets the catalog for all later reads.
-   *
-   * @param isExpected whether the cluster may have a catalog, even if this node has none
-   */
-  public void publish(@Nullable Catalog catalog, boolean isExpected) {
-    view = new View(catalog, isExpected || catalog != null);
+  /** Sets the catalog for all later reads. */
+  public void publish(Catalog catalog) {
+    view = new View(new ServedCatalog(catalog), true);
+  }
+
+  /** Sets whether the cluster may have a catalog, even if this node has none. */
+  public void expectCatalog(boolean isExpected) {
+    ServedCatalog served = published();
+    view = new View(served, isExpected || served != null);
   }
 
   /**
@@ -148,7 +150,7 @@ public final class KeptLog {
   }
 
   /** Returns the published catalog, even if it does not reach the log. */
-  public @Nullable Catalog published() {
+  public @Nullable ServedCatalog published() {
     return view.catalog();
   }
 
@@ -157,7 +159,7 @@ public final class KeptLog {
    *
    * @throws KeptFileException if this node does not have it yet
    */
-  public @Nullable Catalog catalog() {
+  public @Nullable ServedCatalog catalog() {
     long first = logStart.getAsLong();
     View now = view;
     if (lacksCatalog(first, now)) {
@@ -169,7 +171,7 @@ public final class KeptLog {
   }
 
   private static boolean lacksCatalog(long first, View view) {
-    Catalog catalog = view.catalog();
+    ServedCatalog catalog = view.catalog();
     return view.isExpected() && first > (catalog == null ? 1 : catalog.boundary().sequence());
   }
 
@@ -177,7 +179,7 @@ public final class KeptLog {
   public long firstSequence() {
     long first = logStart.getAsLong();
     try {
-      Catalog catalog = catalog();
+      ServedCatalog catalog = catalog();
       return catalog == null || catalog.files().isEmpty()
           ? first
           : Math.min(first, catalog.files().getFirst().first());
@@ -187,13 +189,12 @@ public final class KeptLog {
   }
 
   /** Runs a read of a catalog's files, and again on the next catalog if a step has replaced one. */
-  @SuppressWarnings("ReferenceEquality") // equals would compare all files
-  public <T extends @Nullable Object> T retrying(Catalog catalog, Function<Catalog, T> read) {
+  <T extends @Nullable Object> T retrying(ServedCatalog catalog, Function<ServedCatalog, T> read) {
     try {
       return read.apply(catalog);
     } catch (KeptFileException e) {
-      Catalog next = catalog();
-      if (next == null || next == catalog) {
+      ServedCatalog next = catalog();
+      if (next == null || next.equals(catalog)) {
         throw e;
       }
       return retrying(next, read);
@@ -249,7 +250,7 @@ public final class KeptLog {
     if (copies != Copies.DISK) {
       awaitCatalog();
     }
-    Catalog catalog = catalog();
+    ServedCatalog catalog = catalog();
     return catalog == null
         ? Optional.empty()
         : retrying(catalog, now -> read.apply(new KeptMessages(this, now, copies)));

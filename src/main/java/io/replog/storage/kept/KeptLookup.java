@@ -29,7 +29,7 @@ public final class KeptLookup {
 
   /** See {@link io.replog.core.stream.Links.Lookup#givenUpBefore}. */
   public long givenUpBefore() {
-    Catalog catalog = fixed == null ? kept.published() : fixed;
+    Catalog catalog = fixed == null ? contentOf(kept.published()) : fixed;
     return catalog == null || catalog.messagesFrom().sequence() == catalog.start()
         ? 1
         : catalog.messagesFrom().sequence();
@@ -41,7 +41,8 @@ public final class KeptLookup {
     if (index < 0) {
       Optional<Block> found =
           fixed == null
-              ? kept.retrying(requireNonNull(catalog()), catalog -> blockWith(catalog, sequence))
+              ? kept.retrying(
+                  requireNonNull(kept.catalog()), served -> blockWith(served.catalog, sequence))
               : blockWith(fixed, sequence);
       last = found.orElse(null);
       index = last == null ? -1 : last.search(sequence);
@@ -63,7 +64,11 @@ public final class KeptLookup {
   }
 
   private @Nullable Catalog catalog() {
-    return fixed == null ? kept.catalog() : fixed;
+    return fixed == null ? contentOf(kept.catalog()) : fixed;
+  }
+
+  private static @Nullable Catalog contentOf(@Nullable ServedCatalog served) {
+    return served == null ? null : served.catalog;
   }
 
   private Optional<Block> blockWith(Catalog catalog, long sequence) {

@@ -34,17 +34,19 @@ public final class KeptMessages {
   }
 
   private final KeptLog kept;
+  private final ServedCatalog served;
   private final Catalog catalog;
   private final Copies copies;
 
-  KeptMessages(KeptLog kept, Catalog catalog, Copies copies) {
+  KeptMessages(KeptLog kept, ServedCatalog served, Copies copies) {
     this.kept = kept;
-    this.catalog = catalog;
+    this.served = served;
+    this.catalog = served.catalog;
     this.copies = copies;
   }
 
-  public Catalog catalog() {
-    return catalog;
+  public ServedCatalog catalog() {
+    return served;
   }
 
   /** Returns the sequence before which messages are given up, or beyond this reader's reach. */

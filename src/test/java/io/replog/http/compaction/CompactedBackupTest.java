@@ -328,7 +328,7 @@ class CompactedBackupTest {
     }
     catalog = new Catalog(1, end, LogStart.ORIGIN, 1, 0, files);
     kept.save(catalog);
-    source.node.kept().publish(catalog, true);
+    source.node.kept().publish(catalog);
     source.node.beginAfter(last.sequence(), last.hash());
     write(frame -> frame.state(table.get("live")));
   }

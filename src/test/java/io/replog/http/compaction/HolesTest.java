@@ -168,7 +168,7 @@ public class HolesTest {
     assertThatThrownBy(() -> api.stream("/messages?sparse=true").readAllBytes())
         .isInstanceOf(IOException.class);
 
-    api.node.kept().publish(null, true);
+    api.node.kept().expectCatalog(true);
     for (String path : List.of("/messages", "/messages/1", "/hash/1", "/messages?since=0")) {
       assertThat(api.get(path).status()).as(path).isEqualTo(503);
     }
@@ -330,7 +330,7 @@ public class HolesTest {
   }
 
   private void publish(LogStart messagesFrom) {
-    api.node.kept().publish(new Catalog(1, boundary, messagesFrom, 1, 0, files), true);
+    api.node.kept().publish(new Catalog(1, boundary, messagesFrom, 1, 0, files));
   }
 
   private Entry entry(int sequence) {

@@ -206,7 +206,7 @@ class ArchiveReadTest {
     api.node.append("g");
     Catalog catalog = new Catalog(5, api.node.log().start(), start, 5, 0, List.of());
     api.node.kept().directory().save(catalog);
-    api.node.kept().publish(catalog, true);
+    api.node.kept().publish(catalog);
     assertThat(api.get("/kept").json()).containsEntry("wholeFrom", 1);
     if (isOutage) {
       store.beforeRequest =

@@ -17,9 +17,10 @@ import io.replog.node.api.StreamApi;
 import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import io.replog.sim.streams.StreamWrite;
-import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.kept.ServedCatalog;
+import io.replog.storage.kept.ServedCatalogs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -124,8 +125,7 @@ class CompactionTest {
           }
           if (path.matches("kept/.{64}")) { // as the background check does
             Hash name = Hash.parse(path.substring("kept/".length()));
-            boolean isCatalog =
-                HashChain.ofContent(run.active().node().kept().published().encode()).equals(name);
+            boolean isCatalog = run.active().node().kept().published().name().equals(name);
             node.node().kept().directory().check(name, isCatalog);
           }
           if (path.matches("kept/.{64}") || (restarts && path.startsWith("kept/"))) {
@@ -167,7 +167,7 @@ class CompactionTest {
   @Test
   void runningNodesWriteACatalogAgainThatEveryDiskHasLost() {
     compacted();
-    byte[] intact = master.node().kept().published().encode();
+    byte[] intact = ServedCatalogs.of(master.node().kept()).encode();
     Hash name = HashChain.ofContent(intact);
     String path = KeptDirectory.path(name);
     for (SimNode node : run.cluster().nodes()) {
@@ -322,8 +322,8 @@ class CompactionTest {
   @Test
   void stoppedNodesRepairTheCatalogFromItsSecondCopy() {
     compacted();
-    Catalog intact = master.node().kept().published();
-    damageEverywhere(KeptDirectory.path(HashChain.ofContent(intact.encode())));
+    ServedCatalog intact = master.node().kept().published();
+    damageEverywhere(KeptDirectory.path(intact.name()));
     run.converge();
 
     for (SimNode node : run.cluster().nodes()) {
@@ -335,8 +335,8 @@ class CompactionTest {
   @Test
   void oneConsentRebuildsACatalogOfWhichEveryCopyIsLost() {
     compacted();
-    Catalog intact = master.node().kept().published();
-    Hash name = HashChain.ofContent(intact.encode());
+    ServedCatalog intact = master.node().kept().published();
+    Hash name = intact.name();
     assertThat(giveUp(name)).isEqualTo(CompactionApi.GiveUpResult.Plain.NOT_LOST);
     damageEverywhere(KeptDirectory.path(name), "kept/spare");
     run.converge();
@@ -348,7 +348,7 @@ class CompactionTest {
     for (SimNode node : run.cluster().nodes()) {
       assertThat(read(node)).isEqualTo(old);
     }
-    Catalog rebuilt = run.active().node().kept().published();
+    ServedCatalog rebuilt = run.active().node().kept().published();
     assertThat(rebuilt.messagesFrom().sequence()).as("no trim").isEqualTo(rebuilt.start());
     churn(20);
     run.await("a step", () -> progress().steps() > 0);
@@ -360,7 +360,7 @@ class CompactionTest {
   @Test
   void aMasterWithoutFilesRebuildsNoCatalogThatWouldDeleteThoseOfOthers() {
     compacted();
-    Hash name = HashChain.ofContent(master.node().kept().published().encode());
+    Hash name = master.node().kept().published().name();
     String file = KeptDirectory.path(firstFile());
     damageEverywhere(KeptDirectory.path(name), "kept/spare");
     for (SimNode node : run.cluster().masters()) {
@@ -381,8 +381,8 @@ class CompactionTest {
   @Test
   void aRebuildWaitsForAFileThatOnlyASecondaryOrAStandbyHas() {
     compacted();
-    Catalog intact = master.node().kept().published();
-    Hash name = HashChain.ofContent(intact.encode());
+    ServedCatalog intact = master.node().kept().published();
+    Hash name = intact.name();
     damageEverywhere(KeptDirectory.path(name), "kept/spare");
     List<SimNode> nodes = run.cluster().nodes();
     List<SimNode> holders = List.of(standby, secondary);
@@ -411,11 +411,11 @@ class CompactionTest {
   @Test
   void aStandbyThatHasMissedARebuildSetsAsideTheFileThatOnlyItHas() {
     compacted();
-    Catalog intact = master.node().kept().published();
+    ServedCatalog intact = master.node().kept().published();
     String path = KeptDirectory.path(intact.files().get(1).name());
     byte[] content = standby.disk().content(path);
     standby.kill();
-    Hash name = HashChain.ofContent(intact.encode());
+    Hash name = intact.name();
     damageEverywhere(KeptDirectory.path(name), "kept/spare");
     for (SimNode node : run.cluster().nodes()) {
       if (node != standby) {
@@ -480,7 +480,7 @@ class CompactionTest {
     assertThat(giveUp(loseCatalog())).isEqualTo(CompactionApi.GiveUpResult.Plain.DONE);
     run.pass(Duration.ofSeconds(3));
 
-    Catalog rebuilt = run.active().node().kept().published();
+    ServedCatalog rebuilt = run.active().node().kept().published();
     assertThat(trimPoint).isGreaterThan(rebuilt.start());
     assertThat(rebuilt.messagesFrom().sequence()).isGreaterThanOrEqualTo(trimPoint);
     assertThat(read(secondary)).isEqualTo(old);
@@ -558,7 +558,7 @@ class CompactionTest {
   }
 
   private Hash loseCatalog() {
-    Hash name = HashChain.ofContent(master.node().kept().published().encode());
+    Hash name = master.node().kept().published().name();
     damageEverywhere(KeptDirectory.path(name), "kept/spare");
     run.converge();
     run.pass(Duration.ofSeconds(5));

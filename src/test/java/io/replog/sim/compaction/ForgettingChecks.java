@@ -32,11 +32,13 @@ import io.replog.storage.DataDirectory;
 import io.replog.storage.SimDisk;
 import io.replog.storage.kept.KeptFileException;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalogs;
 import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.LogRead;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -83,7 +85,8 @@ public record ForgettingChecks(ForgettingModel model, MemoryStore store, Splitta
     Archive archive =
         new Archive(options(store.copy(), Runnable::run), data.log(), data::state, Runnable::run);
     KeptLog kept = new KeptLog(data.kept().directory(), data.log()::firstSequence);
-    kept.publish(data.kept().published(), data.kept().isExpected());
+    Optional.ofNullable(ServedCatalogs.of(data.kept())).ifPresent(kept::publish);
+    kept.expectCatalog(data.kept().isExpected());
     kept.setRemote(archive.keptFiles());
     return WholeLog.of(data.log(), kept, archive);
   }
@@ -168,7 +171,7 @@ public record ForgettingChecks(ForgettingModel model, MemoryStore store, Splitta
     long last = restore(disk);
     try (DataDirectory data = DataDirectory.open(disk, "master-0", UUID::randomUUID, SMALL)) {
       KeptLog kept = data.kept();
-      kept.publish(kept.directory().readCatalog(kept.directory().readCurrent().catalog()), true);
+      kept.publish(kept.directory().readCatalog(kept.directory().readCurrent().catalog()));
       kept.setRemote(
           new Archive(options(store.copy(), Runnable::run), data.log(), data::state, Runnable::run)
               .keptFiles());

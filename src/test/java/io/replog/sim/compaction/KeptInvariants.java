@@ -23,6 +23,7 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptEntry;
 import io.replog.storage.kept.KeptFile;
+import io.replog.storage.kept.ServedCatalogs;
 import io.replog.storage.log.SealedSegment;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -434,7 +435,7 @@ public final class KeptInvariants {
   }
 
   private void checkReadyStandby(SimNode standby, long nowNanos) {
-    Catalog served = standby.node().kept().published();
+    Catalog served = ServedCatalogs.of(standby.node().kept());
     if (served == null || standby.wasHarmed()) {
       return;
     }

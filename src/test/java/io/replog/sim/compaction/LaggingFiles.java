@@ -6,6 +6,7 @@ import io.replog.sim.harness.SimCluster;
 import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Trace;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
@@ -62,7 +63,7 @@ public final class LaggingFiles extends RecurringFault {
   }
 
   private static List<Catalog.File> files(SimNode node) {
-    Catalog served = node.node().kept().published();
+    ServedCatalog served = node.node().kept().published();
     return served == null ? List.of() : served.files();
   }
 

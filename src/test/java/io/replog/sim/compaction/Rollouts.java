@@ -9,7 +9,7 @@ import io.replog.sim.harness.Trace;
 import io.replog.sim.harness.Violation;
 import io.replog.sim.membership.LostDisks;
 import io.replog.sim.retention.RandomTrims;
-import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
@@ -179,7 +179,7 @@ public final class Rollouts extends RecurringFault {
   }
 
   private static boolean hasKeptFiles(SimNode node) {
-    Catalog catalog = node.node().kept().published();
+    ServedCatalog catalog = node.node().kept().published();
     return catalog != null && catalog.localFiles().size() > 3;
   }
 

@@ -18,6 +18,7 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFile;
 import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.SegmentedLog;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -126,7 +127,7 @@ public final class LostDisks extends RecurringFault {
         || (node.master() && (node.activeEpoch() == 0 || node.holdsBackfill()))) {
       return false;
     }
-    Catalog catalog = node.node().kept().published();
+    ServedCatalog catalog = node.node().kept().published();
     var status = node.node().compaction();
     for (Catalog.File file : catalog == null ? List.<Catalog.File>of() : catalog.localFiles()) {
       try {

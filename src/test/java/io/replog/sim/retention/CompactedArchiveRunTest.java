@@ -315,11 +315,10 @@ public class CompactedArchiveRunTest {
       try (DataDirectory data = DataDirectory.open(disk, "master-0", UUID::randomUUID, SMALL)) {
         KeptLog kept = data.kept();
         CatalogEntry entry = kept.directory().readCurrent();
-        kept.publish(
-            entry == null || entry.catalog() == null
-                ? null
-                : kept.directory().readCatalog(entry.catalog()),
-            false);
+        if (entry != null && entry.catalog() != null) {
+          kept.publish(kept.directory().readCatalog(entry.catalog()));
+        }
+        kept.expectCatalog(false);
         kept.setRemote(
             new Archive(options(store.copy(), Runnable::run), data.log(), data::state).keptFiles());
         check(data.log(), kept);

@@ -18,7 +18,7 @@ import io.replog.sim.harness.Violation;
 import io.replog.sim.seeds.Hazard;
 import io.replog.sim.seeds.Profile;
 import io.replog.sim.seeds.Simulation;
-import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -166,7 +166,7 @@ public final class IdleRun {
 
   private long firstMessage() {
     var node = scenario.active().node();
-    Catalog catalog = node.kept().published();
+    ServedCatalog catalog = node.kept().published();
     return catalog == null ? node.log().firstSequence() : catalog.messagesFrom().sequence();
   }
 

@@ -9,6 +9,7 @@ import io.replog.sim.harness.Trace;
 import io.replog.sim.harness.Violation;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalogs;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,7 @@ public final class RandomTrims extends RecurringFault {
             answer -> {
               trace.note(node.id() + " trims before " + before + ": " + answer);
               if (answer instanceof TrimResult.Done done && !done.unfinished()) {
-                checkFiles(kept.published(), Math.min(before, done.firstSequence()));
+                checkFiles(ServedCatalogs.of(kept), Math.min(before, done.firstSequence()));
               }
             });
   }

@@ -25,7 +25,7 @@ import io.replog.sim.replication.Invariants;
 import io.replog.sim.seeds.Hazard;
 import io.replog.sim.seeds.Profile;
 import io.replog.sim.seeds.Simulation;
-import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -356,7 +356,7 @@ public final class WeeksRun {
   /** Retention gives up only whole segments and kept files. */
   private boolean hasWholeFileUpTo(long sequence) {
     SimNode master = master();
-    Catalog catalog = master.node().kept().published();
+    ServedCatalog catalog = master.node().kept().published();
     long from = catalog == null ? 0 : catalog.messagesFrom().sequence();
     return master.node().log().view().sealedSegmentsBefore(sequence + 1).stream()
             .anyMatch(segment -> segment.last() >= from)

@@ -4,8 +4,8 @@ import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Violation;
 import io.replog.storage.DataDirectory;
 import io.replog.storage.SimDisk;
-import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
+import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.DamagedFileException;
 import io.replog.storage.log.LogFiles;
 import io.replog.storage.log.MarkFile;
@@ -70,7 +70,7 @@ public final class BadSectors {
   String spoilNeededFile(Runnable endProcess, RandomGenerator random) {
     SegmentedLog log = node.directory().log();
     UUID store = node.state().store();
-    Catalog catalog = node.node().kept().published();
+    ServedCatalog catalog = node.node().kept().published();
     endProcess.run();
     SimDisk disk = node.disk();
     String path;

@@ -16,8 +16,8 @@ import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Violation;
 import io.replog.sim.streams.StreamModel.Plain;
 import io.replog.sim.streams.StreamWrite.Numbered;
-import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -160,7 +160,7 @@ public final class StreamInvariants {
   }
 
   private static long messagesFrom(SimNode node) {
-    Catalog catalog = node.node().kept().published();
+    ServedCatalog catalog = node.node().kept().published();
     return catalog == null ? node.node().log().firstSequence() : catalog.messagesFrom().sequence();
   }
 

@@ -83,7 +83,7 @@ class KeptFileTest {
       SimDisk disk = new SimDisk("disk");
       disk.put(KeptDirectory.path(file.name()), content);
       KeptLog kept = new KeptLog(new KeptDirectory(disk), file.end()::sequence);
-      kept.publish(catalog(), true);
+      kept.publish(catalog());
       return kept;
     }
 
@@ -168,7 +168,10 @@ class KeptFileTest {
     KeptLog kept = new KeptLog(new KeptDirectory(new SimDisk("disk")), () -> 5000);
     assertThat(kept.lookup(false).covers(7)).isFalse();
     for (Catalog catalog : Arrays.asList(null, new Written(new SplittableRandom(1), 1).catalog())) {
-      kept.publish(catalog, true);
+      kept.expectCatalog(true);
+      if (catalog != null) {
+        kept.publish(catalog);
+      }
       assertThatThrownBy(() -> kept.lookup(false).covers(7)).isInstanceOf(KeptFileException.class);
       assertThat(kept.firstSequence()).isOne();
     }
@@ -187,7 +190,7 @@ class KeptFileTest {
     SimDisk disk = new SimDisk("disk");
     disk.put(KeptDirectory.path(file.name()), out.toByteArray());
     KeptLog kept = new KeptLog(new KeptDirectory(disk), file.end()::sequence);
-    kept.publish(new Catalog(1, file.end(), LogStart.ORIGIN, 1, 1, List.of(file)), true);
+    kept.publish(new Catalog(1, file.end(), LogStart.ORIGIN, 1, 1, List.of(file)));
     AtomicInteger reads = new AtomicInteger();
     disk.onOpen(_ -> reads.incrementAndGet()); // each read opens the file
 

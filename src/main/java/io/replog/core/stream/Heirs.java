@@ -3,78 +3,49 @@ package io.replog.core.stream;
 import static java.util.Objects.requireNonNull;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the streams of a snapshot that read a row's appends: the row itself, its forks, and theirs.
- * It walks a chain of forks once, and remembers the result for each source on the way. One thread
- * at a time.
+ * Finds the streams of a snapshot that read a row's append: the row itself, its forks, and theirs.
+ * The first question that concerns forks builds an index, in time n log n and with 20 bytes for
+ * each fork. One thread at a time.
+ *
+ * <p>A fork's <i>author</i> is the ancestor that has written its last inherited append. So a row's
+ * append is inherited by those forks with this author that begin at or after the append, and by
+ * every stream that has one of these among its authors.
  */
 final class Heirs {
+  private static final int MAX_CACHED = 10_000;
+  private static final int[] NONE = {};
+
   /**
-   * A stream that reads the appends of itself or an ancestor, from its floor up to a number.
+   * A stream that reads the appends of itself or an ancestor above its floor.
    *
-   * @param row packed, because a decoded row is far larger
+   * @param row its number, because a decoded row is far larger
    */
-  record Heir(Object row, Floor floor, long upTo, boolean isTrimmedWithLog) {
-    /** Returns whether it reads all appends up to its number. */
+  record Heir(int row, Floor floor, boolean isTrimmedWithLog) {
+    /** Returns whether it reads all appends that it has. */
     boolean isWhole() {
       return floor.isNone() && !isTrimmedWithLog;
     }
 
     private boolean readsAllOf(Heir other) {
-      return upTo >= other.upTo
-          && floor.max(other.floor).equals(other.floor)
+      return floor.max(other.floor).equals(other.floor)
           && (!isTrimmedWithLog || other.isTrimmedWithLog);
     }
   }
 
-  private final StreamTable.Snapshot table;
-  private final Map<String, List<Heir>> known = new HashMap<>();
+  private final NumberedRows rows;
+  private final Map<Integer, Heir> cache = new HashMap<>();
+  private @Nullable Index index;
 
-  /** A source leaves this map when it enters {@link #known}. */
-  private @Nullable Map<String, List<Object>> forksBySource;
-
-  Heirs(StreamTable.Snapshot table) {
-    this.table = table;
-  }
-
-  /** Returns the heirs of a row, without those that read only what another one reads too. */
-  List<Heir> of(Object packed, StreamRow row) {
-    if (!dependsOnForks(row)) {
-      return itself(packed, row);
-    }
-    // no recursion, because a chain can be longer than the stack
-    List<Object> sources = new ArrayList<>(List.of(packed));
-    boolean hasCycle = false;
-    for (int i = 0; i < sources.size(); i++) {
-      for (Object fork : forksOf(RowCodec.unpack(sources.get(i)).name())) {
-        StreamRow next = RowCodec.unpack(fork);
-        if (next.name().equals(row.name())) {
-          hasCycle = true; // an import has lacked a source, and a later fork has taken its name
-        } else if (dependsOnForks(next)) {
-          sources.add(fork);
-        }
-      }
-    }
-    // the walk has cut a cycle at this row, so its results would be incomplete for other rows
-    Map<String, List<Heir>> found = hasCycle ? new HashMap<>() : known;
-    List<Heir> heirs = List.of();
-    for (Object source : sources.reversed()) {
-      StreamRow decoded = RowCodec.unpack(source);
-      List<Object> forks = forksOf(decoded.name());
-      heirs = fromForks(source, decoded, forks, found);
-      if (!forks.isEmpty()) {
-        found.put(decoded.name(), heirs);
-        if (!hasCycle) {
-          index().remove(decoded.name());
-        }
-      }
-    }
-    return heirs;
+  Heirs(NumberedRows rows) {
+    this.rows = rows;
   }
 
   /** Returns the number of appends that a row has from its source. */
@@ -84,55 +55,159 @@ final class Heirs {
   }
 
   /** The forks of any other row read no more than that row, and for no longer. */
-  private static boolean dependsOnForks(StreamRow row) {
+  static boolean dependsOnForks(StreamRow row) {
     return row.gone() || (row.forks() > 0 && !row.floor().isNone());
   }
 
-  private static List<Heir> itself(Object packed, StreamRow row) {
-    return row.gone()
-        ? List.of()
-        : List.of(new Heir(packed, row.floor(), row.end().n(), row.settings().trimmedWithLog()));
+  /** Returns a row as the reader of its own appends, or nothing if it is gone. */
+  static List<Heir> itself(int number, StreamRow row) {
+    return row.gone() ? List.of() : List.of(heirOf(number, row));
   }
 
-  private List<Heir> fromForks(
-      Object packed, StreamRow row, List<Object> forks, Map<String, List<Heir>> found) {
-    List<Heir> heirs = new ArrayList<>(known.getOrDefault(row.name(), itself(packed, row)));
-    for (Object fork : forks) {
-      StreamRow next = RowCodec.unpack(fork);
-      List<Heir> ofFork =
-          found.getOrDefault(next.name(), known.getOrDefault(next.name(), itself(fork, next)));
-      for (Heir heir : ofFork) {
-        long upTo = Math.min(heir.upTo(), Math.min(inherited(next), row.end().n()));
-        add(heirs, new Heir(heir.row(), heir.floor(), upTo, heir.isTrimmedWithLog()));
+  /**
+   * Adds the forks that have inherited a row's own append {@code n}. It leaves out each stream that
+   * reads only what another one reads too.
+   */
+  List<Heir> withForks(List<Heir> itself, int row, long n) {
+    if (index == null) {
+      index = new Index();
+    }
+    List<Heir> heirs = new ArrayList<>(itself);
+    addAll(heirs, index.heirsOf(row, n), n);
+    return heirs;
+  }
+
+  /** Adds those rows whose floor is below append {@code n}. */
+  private void addAll(List<Heir> heirs, int[] numbers, long n) {
+    for (int number : numbers) {
+      if (cache.size() == MAX_CACHED) {
+        cache.clear();
+      }
+      Heir heir = cache.computeIfAbsent(number, _ -> heirOf(number, rows.get(number)));
+      if (heir.floor().n() < n && heirs.stream().noneMatch(old -> old.readsAllOf(heir))) {
+        heirs.removeIf(heir::readsAllOf);
+        heirs.add(heir);
       }
     }
-    return List.copyOf(heirs);
   }
 
-  private static void add(List<Heir> heirs, Heir heir) {
-    if (heir.upTo() > heir.floor().n() && heirs.stream().noneMatch(old -> old.readsAllOf(heir))) {
-      heirs.removeIf(heir::readsAllOf);
-      heirs.add(heir);
+  private static Heir heirOf(int number, StreamRow row) {
+    return new Heir(number, row.floor(), row.settings().trimmedWithLog());
+  }
+
+  /** The forks by author and offset. A fork's <i>rank</i> is its position in {@link #offsets}. */
+  private final class Index {
+    /** The number of appends that each fork has inherited, in ascending order. */
+    private final long[] offsets;
+
+    /** The {@link #pair} of author and rank for each fork, in ascending order. */
+    private final long[] byAuthor;
+
+    /**
+     * By rank: the heirs of the fork's last inherited append, among the forks of that and higher
+     * ranks. A value from 0 on is the only such row, and any other is the complement of a position
+     * in {@link #groups}. A group arises only if no heir is the best in appends, bytes and
+     * retention.
+     */
+    private final int[] heirs;
+
+    private final List<int[]> groups = new ArrayList<>(List.of(NONE));
+
+    Index() {
+      int count = (int) rows.forks().count();
+      offsets = new long[count];
+      byAuthor = new long[count];
+      heirs = new int[count];
+      int[] forks = sortForks();
+      int[] skips = IntStream.range(0, rows.size()).toArray();
+      int[] ofAuthor = new int[rows.size()];
+      Arrays.fill(ofAuthor, ~0);
+      for (int rank = count - 1; rank >= 0; rank--) {
+        int fork = forks[rank];
+        StreamRow row = rows.get(fork);
+        int source = rows.numberOf(requireNonNull(row.settings().fork()).source());
+        // An import may lack the source, and a later fork may have taken its name. A fork is then
+        // its own author, which hides nothing, because it is only asked for later appends.
+        int author = source < 0 ? fork : skip(skips, source);
+        skips[fork] = author;
+        List<Heir> best = new ArrayList<>();
+        addAll(best, unpack(ofAuthor[author]), offsets[rank]);
+        addAll(best, row.gone() ? NONE : new int[] {fork}, offsets[rank]);
+        addAll(best, unpack(ofAuthor[fork]), offsets[rank]);
+        ofAuthor[author] = pack(best, ofAuthor[author], ofAuthor[fork]);
+        heirs[rank] = ofAuthor[author];
+        byAuthor[rank] = pair(author, rank);
+      }
+      Arrays.sort(byAuthor);
+    }
+
+    int[] heirsOf(int author, long n) {
+      int at = countBelow(byAuthor, pair(author, countBelow(offsets, n)));
+      boolean isInherited = at < byAuthor.length && byAuthor[at] >> 32 == author;
+      return isInherited ? unpack(heirs[(int) byAuthor[at]]) : NONE;
+    }
+
+    /** Fills {@link #offsets}, and returns the forks by rank. It borrows the other two arrays. */
+    private int[] sortForks() {
+      var forks = rows.forks().iterator();
+      Arrays.setAll(heirs, _ -> forks.nextInt());
+      Arrays.setAll(byAuthor, i -> inherited(rows.get(heirs[i])));
+      Arrays.setAll(offsets, i -> byAuthor[i]);
+      Arrays.sort(offsets);
+      Arrays.setAll(byAuthor, i -> pair(countBelow(offsets, byAuthor[i]), heirs[i]));
+      Arrays.sort(byAuthor);
+      return Arrays.stream(byAuthor).mapToInt(pair -> (int) pair).toArray();
+    }
+
+    /** Uses an earlier value again if it has the same rows. */
+    private int pack(List<Heir> best, int... earlier) {
+      int[] numbers = best.stream().mapToInt(Heir::row).sorted().toArray();
+      if (numbers.length < 2) {
+        return numbers.length == 0 ? ~0 : numbers[0];
+      }
+      for (int packed : earlier) {
+        if (Arrays.equals(unpack(packed), numbers)) {
+          return packed;
+        }
+      }
+      groups.add(numbers);
+      return ~(groups.size() - 1);
+    }
+
+    private int[] unpack(int packed) {
+      return packed >= 0 ? new int[] {packed} : groups.get(~packed);
     }
   }
 
-  private List<Object> forksOf(String source) {
-    return index().getOrDefault(source, List.of());
+  /**
+   * Passes over the forks of higher ranks, which have inherited the append themselves. This is the
+   * search of a union-find structure, with path halving.
+   */
+  private static int skip(int[] skips, int from) {
+    int at = from;
+    while (skips[at] != at) {
+      skips[at] = skips[skips[at]];
+      at = skips[at];
+    }
+    return at;
   }
 
-  private Map<String, List<Object>> index() {
-    if (forksBySource == null) {
-      Map<String, List<Object>> forks = new HashMap<>();
-      table
-          .packedRows("", "")
-          .filter(RowCodec::isFork)
-          .forEach(
-              row -> {
-                String source = requireNonNull(RowCodec.unpack(row).settings().fork()).source();
-                forks.computeIfAbsent(source, _ -> new ArrayList<>(1)).add(row);
-              });
-      forksBySource = forks;
+  /** Returns a number that sorts by the first value, and then by the second. */
+  private static long pair(int first, int second) {
+    return (long) first << 32 | second;
+  }
+
+  private static int countBelow(long[] sorted, long value) {
+    int low = 0;
+    int high = sorted.length;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (sorted[middle] < value) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
     }
-    return forksBySource;
+    return low;
   }
 }

@@ -1,7 +1,5 @@
 package io.replog.core.stream;
 
-import static java.util.Objects.requireNonNull;
-
 import io.replog.core.stream.Heirs.Heir;
 import java.util.HashMap;
 import java.util.List;
@@ -17,20 +15,23 @@ public final class Liveness {
   /** What the log returns for an entry that may be live, but cannot be read. */
   public static final byte[] UNREADABLE = {};
 
-  private static final int MAX_CACHED = 20_000;
+  private static final int MAX_CACHED = 10_000;
 
-  /** The stream of a name, and the rows that read its own appends. */
+  /** The stream of a name. */
   private static final class Owner {
-    List<Heir> readers = List.of();
+    int row;
+    List<Heir> itself = List.of();
+    boolean dependsOnForks;
     long inherited;
+    long end;
 
     /** Entries of this name from here on are the stream's. Earlier ones may be a predecessor's. */
     long ownsFrom = Long.MAX_VALUE;
   }
 
-  private final StreamTable.Snapshot table;
+  private final NumberedRows rows;
   private final Links.Lookup<RuntimeException> log;
-  private final Map<String, Owner> owners = new HashMap<>();
+  private final Map<Integer, Owner> owners = new HashMap<>();
   private final Heirs heirs;
   private @Nullable String undecided;
 
@@ -39,9 +40,9 @@ public final class Liveness {
    *     lacks
    */
   public Liveness(StreamTable.Snapshot table, Links.Lookup<RuntimeException> log) {
-    this.table = table;
+    this.rows = table.numbered();
     this.log = log;
-    this.heirs = new Heirs(table);
+    this.heirs = new Heirs(rows);
   }
 
   /**
@@ -51,16 +52,21 @@ public final class Liveness {
    * @param messagesFrom streams that are trimmed with the log have given up earlier entries
    */
   public boolean isLive(String name, long n, long bytes, long sequence, long messagesFrom) {
+    int row = rows.numberOf(name);
+    if (row < 0) {
+      return false;
+    }
     if (owners.size() == MAX_CACHED) {
       owners.clear();
     }
-    Owner owner = owners.computeIfAbsent(name, this::ownerOf);
-    for (Heir reader : owner.readers) {
-      if (n > owner.inherited
-          && n <= reader.upTo()
-          && !reader.floor().hides(n, bytes)
+    Owner owner = owners.computeIfAbsent(row, this::ownerOf);
+    if (n <= owner.inherited || n > owner.end) {
+      return false;
+    }
+    for (Heir reader : readersOf(owner, n)) {
+      if (!reader.floor().hides(n, bytes)
           && (sequence >= messagesFrom || !reader.isTrimmedWithLog())
-          && owns(name, owner, reader, n, sequence)) {
+          && owns(owner, reader, n, sequence)) {
         return true;
       }
     }
@@ -93,27 +99,30 @@ public final class Liveness {
     return undecided;
   }
 
-  private Owner ownerOf(String name) {
+  private Owner ownerOf(int row) {
+    StreamRow own = rows.get(row);
     Owner owner = new Owner();
-    Object packed = table.packedRow(name);
-    if (packed == null) {
-      return owner;
-    }
-    StreamRow own = RowCodec.unpack(packed);
+    owner.row = row;
+    owner.itself = Heirs.itself(row, own);
+    owner.dependsOnForks = Heirs.dependsOnForks(own);
     owner.inherited = Heirs.inherited(own);
+    owner.end = own.end().n();
     if (owner.inherited == 0) {
       owner.ownsFrom = own.tail().first();
     }
-    owner.readers = heirs.of(packed, own);
     return owner;
   }
 
+  private List<Heir> readersOf(Owner owner, long n) {
+    return owner.dependsOnForks ? heirs.withForks(owner.itself, owner.row, n) : owner.itself;
+  }
+
   /** A fork's {@code first} is its source's, so only the links tell which appends are its own. */
-  private boolean owns(String name, Owner owner, Heir reader, long n, long sequence) {
+  private boolean owns(Owner owner, Heir reader, long n, long sequence) {
     if (owner.inherited > 0 && sequence < owner.ownsFrom) {
-      StreamRow row = RowCodec.unpack(reader.row());
+      StreamRow row = rows.get(reader.row());
       try {
-        long own = Links.sequenceOf(nearestRow(name, reader, row), n, log);
+        long own = Links.sequenceOf(nearestRow(owner, row), n, log);
         owner.ownsFrom = Math.min(owner.ownsFrom, own);
       } catch (UnreadableStreamException e) {
         // the way to an append above the floor never leads below it
@@ -128,15 +137,14 @@ public final class Liveness {
 
   /**
    * Returns the row from whose end the fewest links lead to an append of a name. That is the name's
-   * own row if the reader keeps all its appends, because only then are all those links live.
+   * own row if a reader keeps all its appends, because only then are all those links live.
    */
-  private StreamRow nearestRow(String name, Heir reader, StreamRow readersRow) {
-    StreamRow own = RowCodec.unpack(requireNonNull(table.packedRow(name)));
+  private StreamRow nearestRow(Owner owner, StreamRow readersRow) {
+    StreamRow own = rows.get(owner.row);
     boolean hasAllLinks =
-        reader.isWhole()
-            && reader.upTo() == own.end().n()
-            && own.floor().isNone()
-            && !own.settings().trimmedWithLog();
+        own.floor().isNone()
+            && !own.settings().trimmedWithLog()
+            && readersOf(owner, owner.end).stream().anyMatch(Heir::isWhole);
     return hasAllLinks ? own : readersRow;
   }
 }

@@ -70,6 +70,15 @@ final class SortedRows {
     return size;
   }
 
+  int chunkCount() {
+    return chunks.size();
+  }
+
+  /** Returns the rows of a chunk. Nobody may modify the array. */
+  Object[] chunk(int index) {
+    return chunks.get(index).rows();
+  }
+
   /** Returns the rows as they are now. Any thread may read them, and none may change them. */
   SortedRows copy() {
     owner = new Object();

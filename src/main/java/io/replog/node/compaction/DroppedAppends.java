@@ -1,22 +1,18 @@
 package io.replog.node.compaction;
 
-import static java.util.Objects.requireNonNullElse;
+import static java.util.Objects.requireNonNull;
 
 import io.replog.core.stream.Floor;
+import io.replog.core.stream.NumberedRows;
 import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRow;
-import io.replog.core.stream.StreamSettings;
 import io.replog.core.stream.StreamTable;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.NavigableSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -24,36 +20,13 @@ import org.jspecify.annotations.Nullable;
  * Collects the appends that a step drops, and proves for the {@link StepAudit} that no stream reads
  * one. A stream reads all its appends from its floor on, so only its newest dropped append needs a
  * look, which may be an inherited one. The work therefore grows with the sum of the appends and the
- * forks, and not with their product.
+ * rows, and not with their product. It checks the appends in batches, so that it needs only about
+ * 25 bytes for each row.
  */
 final class DroppedAppends {
-  private static final int MAX_CACHED_ROWS = 20_000;
-
-  /** A name in the tree of forks. */
-  private static final class Branch {
-    final long inherited;
-    final @Nullable String sourceName;
-
-    /** The newest dropped append of this name up to each offset at which any fork begins. */
-    final NavigableMap<Long, Dropped> dropped = new TreeMap<>();
-
-    /** The ancestor that has written the last inherited append. */
-    @Nullable Branch source;
-
-    @Nullable Dropped newestInherited;
-    boolean isLinked;
-
-    Branch(StreamRow row) {
-      StreamSettings.Fork fork = row.settings().fork();
-      inherited = inherited(row);
-      sourceName = fork == null ? null : fork.source();
-    }
-
-    @Nullable Dropped newestUpTo(long offset) {
-      Map.Entry<Long, Dropped> own = dropped.floorEntry(offset);
-      return own == null ? newestInherited : own.getValue();
-    }
-  }
+  private static final int MAX_CACHED_ROWS = 1000;
+  private static final int MIN_BATCH = 10_000;
+  private static final int ROWS_PER_APPEND_OF_BATCH = 16;
 
   /** A dropped append, in a list that leads to the oldest one of its stream's ancestors. */
   private static final class Dropped {
@@ -70,10 +43,26 @@ final class DroppedAppends {
 
     long maxBytes;
 
-    Dropped(long sequence, StreamEntry.Append append) {
+    /** A skew-binary jump pointer, with which a search in the list takes logarithmic time. */
+    Dropped jump = this;
+
+    int depth;
+
+    Dropped(long sequence, StreamEntry.Append append, @Nullable Dropped older) {
       this.sequence = sequence;
       this.n = append.end().n();
       this.bytes = append.bytes();
+      this.older = older;
+    }
+
+    /** Continues the list with one that is complete. */
+    void link(@Nullable Dropped next) {
+      precede(next);
+      if (next != null) {
+        depth = next.depth + 1;
+        boolean isEven = next.depth - next.jump.depth == next.jump.depth - next.jump.jump.depth;
+        jump = isEven ? next.jump.jump : next;
+      }
     }
 
     void precede(@Nullable Dropped next) {
@@ -84,15 +73,18 @@ final class DroppedAppends {
     }
   }
 
-  private final StreamTable.Snapshot table;
+  private final NumberedRows rows;
   private final long messagesFrom;
   private final LongFunction<byte @Nullable []> payloads;
-  private final Map<String, StreamRow> rows = new HashMap<>();
+  private final Map<Integer, StreamRow> cache = new HashMap<>();
 
-  /** All forks, and the other names with a dropped append. Empty until such an append needs it. */
-  private final Map<String, Branch> branches = new HashMap<>();
+  /** Null until a dropped append needs it. */
+  private @Nullable ForkTree tree;
 
-  private final NavigableSet<Long> forkOffsets = new TreeSet<>();
+  /** By row: its newest dropped append of this batch. It leads to those at which forks begin. */
+  private @Nullable Dropped[] newest = {};
+
+  private int batchSize;
 
   /**
    * @param messagesFrom streams that are trimmed with the log have given up earlier entries
@@ -100,83 +92,91 @@ final class DroppedAppends {
    */
   DroppedAppends(
       StreamTable.Snapshot table, long messagesFrom, LongFunction<byte @Nullable []> payloads) {
-    this.table = table;
+    this.rows = table.numbered();
     this.messagesFrom = messagesFrom;
     this.payloads = payloads;
   }
 
-  /** Takes the dropped appends in the order of their sequences. */
+  /**
+   * Takes the dropped appends in the order of their sequences.
+   *
+   * @throws StepAudit.RefusedException if a batch is full, and a stream reads one of its appends
+   */
   void add(long sequence, StreamEntry.Append append) {
-    StreamRow row = rowOf(append.name());
+    int number = rows.numberOf(append.name());
+    StreamRow row = number < 0 ? null : rowOf(number);
     long n = append.end().n();
-    if (row == null || sequence < row.tail().first() || n <= inherited(row) || n > row.end().n()) {
+    if (row == null
+        || sequence < row.tail().first()
+        || n <= ForkTree.inherited(row)
+        || n > row.end().n()) {
       return; // a deleted stream has written it
     }
     if (row.forks() == 0 && !row.gone() && hides(row, n, append.bytes(), sequence)) {
       return;
     }
-    if (branches.isEmpty()) {
-      table.forks().forEach(this::addFork);
+    if (tree == null) {
+      tree = new ForkTree(rows);
+      newest = new Dropped[rows.size()];
     }
-    NavigableMap<Long, Dropped> dropped =
-        branches.computeIfAbsent(row.name(), _ -> new Branch(row)).dropped;
-    long upTo = requireNonNullElse(forkOffsets.ceiling(n), Long.MAX_VALUE);
-    dropped.tailMap(upTo).clear(); // the numbers fall only where a new stream has taken the name
-    dropped.put(upTo, new Dropped(sequence, append));
+    // This append replaces those after which no fork begins before it. They have a higher number
+    // only where a new stream has taken the name.
+    long lastFork = tree.offsetBelow(n);
+    Dropped older = newest[number];
+    for (; older != null && older.n > lastFork; older = older.older) {
+      batchSize--;
+    }
+    newest[number] = new Dropped(sequence, append, older);
+    if (++batchSize >= Math.max(MIN_BATCH, rows.size() / ROWS_PER_APPEND_OF_BATCH)) {
+      requireNoReader();
+    }
   }
 
   /**
    * @throws StepAudit.RefusedException if a stream reads one of the appends
    */
   void requireNoReader() {
-    branches.values().forEach(this::linkWithAncestors);
-    branches.forEach(
-        (name, branch) -> {
-          Dropped newest = branch.newestUpTo(Long.MAX_VALUE);
-          StreamRow row = newest == null ? null : table.get(name);
-          if (row != null && !row.gone()) {
-            requireUnread(row, newest);
-          }
-        });
+    if (batchSize > 0) {
+      requireNonNull(tree).forEachAfterItsSource(this::check);
+      Arrays.fill(newest, null);
+      batchSize = 0;
+    }
   }
 
-  private @Nullable StreamRow rowOf(String name) {
-    if (rows.size() == MAX_CACHED_ROWS) {
-      rows.clear();
+  private StreamRow rowOf(int number) {
+    if (cache.size() == MAX_CACHED_ROWS) {
+      cache.clear();
     }
-    return rows.computeIfAbsent(
-        name,
-        _ -> {
-          StreamRow row = table.get(name);
-          return row == null ? null : row.forReads();
-        });
+    return cache.computeIfAbsent(number, _ -> rows.get(number).forReads());
   }
 
-  private void addFork(StreamRow fork) {
-    branches.put(fork.name(), new Branch(fork));
-    forkOffsets.add(inherited(fork));
+  /** Continues a row's list with the appends that it has inherited, and checks that list. */
+  private void check(int number, int source) {
+    Dropped ofSource = source < 0 ? null : newest[source];
+    if (newest[number] == null && ofSource == null) {
+      return;
+    }
+    StreamRow row = rows.get(number);
+    List<Dropped> own = new ArrayList<>();
+    for (Dropped at = newest[number]; at != null; at = at.older) {
+      own.add(at);
+    }
+    newest[number] = newestUpTo(ofSource, ForkTree.inherited(row));
+    for (Dropped next : own.reversed()) {
+      next.link(newest[number]);
+      newest[number] = next;
+    }
+    if (!row.gone()) {
+      requireUnread(row, newest[number]);
+    }
   }
 
-  /** Uses no recursion, because a chain of forks can be longer than the stack. */
-  private void linkWithAncestors(Branch branch) {
-    ArrayDeque<Branch> oldestFirst = new ArrayDeque<>();
-    for (Branch at = branch; at != null && !at.isLinked; at = branches.get(at.sourceName)) {
-      at.isLinked = true;
-      oldestFirst.push(at);
+  private static @Nullable Dropped newestUpTo(@Nullable Dropped list, long offset) {
+    Dropped at = list;
+    while (at != null && at.n > offset) {
+      at = at.depth > 0 && at.jump.n > offset ? at.jump : at.older;
     }
-    for (Branch at : oldestFirst) {
-      Branch source = branches.get(at.sourceName);
-      while (source != null && source.inherited >= at.inherited) {
-        source = source.source;
-      }
-      at.source = source;
-      at.newestInherited = source == null ? null : source.newestUpTo(at.inherited);
-      Dropped older = at.newestInherited;
-      for (Dropped own : at.dropped.values()) {
-        own.precede(older);
-        older = own;
-      }
-    }
+    return at;
   }
 
   /** Looks beyond the newest append only if an earlier stream of some name is in the list. */
@@ -242,10 +242,5 @@ final class DroppedAppends {
     return n <= floor.n()
         || (floor.bytes() > 0 && bytes <= floor.bytes())
         || (row.settings().trimmedWithLog() && sequence < messagesFrom);
-  }
-
-  private static long inherited(StreamRow row) {
-    StreamSettings.Fork fork = row.settings().fork();
-    return fork == null ? 0 : fork.offset().n();
   }
 }

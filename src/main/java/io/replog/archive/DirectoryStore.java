@@ -10,19 +10,29 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** An {@link ObjectStore} with one file for each object. */
+/**
+ * An {@link ObjectStore} with one file for each object. The owner's group may read the files, so
+ * that another user can copy or restore them.
+ */
 record DirectoryStore(Path root) implements ObjectStore {
+  private static final FileAttribute<?> DIRECTORY_MODE =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-x---"));
+  private static final FileAttribute<?> FILE_MODE =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----"));
+
   @Override
   public boolean create(String key, ByteBuffer... content) {
     Path file = root.resolve(key);
     try {
-      DurableFiles.createDirectories(requireNonNull(file.getParent()));
-      return DurableFiles.create(file, out -> write(content, out));
+      DurableFiles.createDirectories(requireNonNull(file.getParent()), DIRECTORY_MODE);
+      return DurableFiles.create(file, out -> write(content, out), FILE_MODE);
     } catch (IOException e) {
       throw failure("write", key, e);
     }

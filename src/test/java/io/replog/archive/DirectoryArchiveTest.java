@@ -9,6 +9,7 @@ import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,25 @@ class DirectoryArchiveTest extends ArchiveContract {
   @Override
   ObjectStore store() {
     return new DirectoryStore(directory.resolve("the archive"));
+  }
+
+  /** The umask may take further permissions. */
+  @Test
+  void onlyTheOwnerAndItsGroupMayReadTheArchive() throws IOException {
+    var umask = Files.getPosixFilePermissions(Files.createDirectory(directory.resolve("plain")));
+    new SourceLog(store()).fill(9);
+
+    try (Stream<Path> tree = Files.walk(directory.resolve("the archive"))) {
+      List<Path> paths = tree.toList();
+      assertThat(paths).anyMatch(Files::isRegularFile);
+      for (Path path : paths) {
+        var wanted =
+            PosixFilePermissions.fromString(Files.isDirectory(path) ? "rwxr-x---" : "rw-r-----");
+        assertThat(Files.getPosixFilePermissions(path))
+            .as("%s", path)
+            .containsExactlyInAnyOrderElementsOf(wanted.stream().filter(umask::contains).toList());
+      }
+    }
   }
 
   @Test

@@ -67,12 +67,14 @@ public final class DurableFiles {
    * with hard links. A crash may leave a hidden file for {@link #deleteUnfinished}.
    *
    * @param content may be called more than once
+   * @param attributes apply before the file has any content
    * @return false if the file exists; it stays unchanged
    */
-  public static boolean create(Path file, Content<IOException> content) throws IOException {
+  public static boolean create(
+      Path file, Content<IOException> content, FileAttribute<?>... attributes) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
-        boolean isNew = link(file, content);
+        boolean isNew = link(file, content, attributes);
         syncDirectory(parent(file)); // only now, or a power cut would bring the hidden name back
         return isNew;
       } catch (NoSuchFileException deletedAsUnfinished) {
@@ -160,11 +162,11 @@ public final class DurableFiles {
   }
 
   /** A link fails if the file exists; a rename would replace the file. */
-  private static boolean link(Path file, Content<IOException> content) throws IOException {
-    // unlike Files.createTempFile, this lets the umask decide who may read the file
+  private static boolean link(
+      Path file, Content<IOException> content, FileAttribute<?>... attributes) throws IOException {
     Path temporary = file.resolveSibling(UNFINISHED + UUID.randomUUID());
     try {
-      writeNew(temporary, content);
+      writeNew(temporary, content, attributes);
       Files.createLink(file, temporary);
       return true;
     } catch (FileAlreadyExistsException e) {

@@ -15,7 +15,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -83,15 +85,16 @@ class ArchiveMishapIT {
     assertThat(succeed("archive", "verify", url)).contains("entries 1 to 120 are intact");
     assertThat(cluster.secondary(1).process().wholeOutput()).doesNotContain("closing a link");
 
-    var umask = permissions(Files.createFile(mount.resolveSibling("plain")));
+    var mode = new HashSet<>(PosixFilePermissions.fromString("rw-r-----"));
+    mode.retainAll(permissions(Files.createFile(mount.resolveSibling("plain")))); // the umask
     // the master may still replace a tail, which fails a walk
     Wait.untilAsserted(
-        "the umask decides, and the first object is deleted",
+        "others may read no object, and the first object is deleted",
         TO_HAPPEN,
         () -> {
           assertThat(objects(mount, "%020d-.*".formatted(120)))
               .map(ArchiveMishapIT::permissions)
-              .containsOnly(umask);
+              .containsOnly(mode);
           for (Path object : objects(mount, "0[0-9]+-%020d-.*".formatted(1))) {
             Files.deleteIfExists(object);
           }

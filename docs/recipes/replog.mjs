@@ -18,7 +18,6 @@ export class Replog {
   constructor(urls, token, patienceMs = 120_000) {
     this.urls = urls.map((url) => url.trim().replace(/\/$/, ''));
     this.patienceMs = patienceMs;
-    // without this type, fetch sends text/plain, and the whole JSON becomes the message
     this.headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
   }
 

@@ -150,7 +150,9 @@ paths:
               one: {value: {message: hello, w: 2, j: true, timeoutMs: 500}}
               batch: {value: {messages: [a, b], w: majority}}
           text/plain:
-            schema: {type: string, description: The body is one message}
+            schema:
+              type: string
+              description: The body is one message. A text that is a valid Append gets 400, unless body=raw
             example: hello
           application/x-ndjson:
             schema: {type: string, description: Each line is a message of a batch}
@@ -164,7 +166,7 @@ paths:
               type: string
               description: >-
                 What curl -d sends by default. As application/json if the body begins with a brace,
-                else as text/plain, without decoding
+                else one message, without decoding. A form with the fields of a valid Append gets 400, unless body=raw
             example: hello
       responses: &appendResponses
         "200":

@@ -116,9 +116,19 @@ public final class AppendBodyReader {
       }
       case OBJECT_OR_TEXT -> {
         rejectQuotedObject(bytes);
-        readBody(bytes, beginsWithBrace(bytes) ? AppendFormat.OBJECT : AppendFormat.TEXT);
+        boolean isObject = beginsWithBrace(bytes);
+        readBody(bytes, isObject ? AppendFormat.OBJECT : AppendFormat.RAW);
+        if (!isObject && isValidObject(FormFields.asJson(bytes, MEMBERS, "messages"))) {
+          throw wrongMediaType("a form (application/x-www-form-urlencoded), which is not decoded");
+        }
       }
-      case TEXT, CLOUD_EVENT -> {
+      case TEXT -> {
+        readBody(bytes, AppendFormat.RAW);
+        if (beginsWithBrace(bytes) && isValidObject(bytes)) {
+          throw wrongMediaType("text/plain, which is not parsed");
+        }
+      }
+      case RAW, CLOUD_EVENT -> {
         RequestBody.requireUtf8(bytes);
         payloads.add(StrictJsonReader.limited(bytes));
       }
@@ -126,6 +136,27 @@ public final class AppendBodyReader {
       case BASE64_LINES -> readLines(bytes, true);
       case ARRAY -> StrictJsonReader.elements(bytes, this::addToBatch);
     }
+  }
+
+  private static boolean isValidObject(byte @Nullable [] json) {
+    if (json == null) {
+      return false;
+    }
+    try {
+      new AppendBodyReader().readBody(json, AppendFormat.OBJECT);
+      return true;
+    } catch (ProblemException anotherText) {
+      return false;
+    }
+  }
+
+  /** The node would store such a body whole, and its key and write concern would have no effect. */
+  private static ProblemException wrongMediaType(String sentAs) {
+    return ProblemException.invalid(
+        ("the body is an append, but was sent as %s; send it as JSON with Content-Type:"
+                + " application/json. To store the whole body as one message, add ?body=raw to the"
+                + " URL")
+            .formatted(sentAs));
   }
 
   /** cmd.exe passes the single quotes of a curl line on, and removes the double quotes. */

@@ -14,6 +14,8 @@ public enum AppendFormat {
   /** A JSON object with the messages and the options. */
   OBJECT(MediaType.APPLICATION_JSON),
   /** The whole body is one message. */
+  RAW("application/raw+json"),
+  /** Like {@link #RAW}, but the node rejects a text that is a valid {@link #OBJECT}. */
   TEXT(MediaType.TEXT_PLAIN),
   /** Each line is a message of a batch. Empty lines are skipped. */
   LINES(ContentType.LINES),
@@ -21,7 +23,10 @@ public enum AppendFormat {
   BASE64_LINES(MediaType.TEXT_PLAIN),
   /** Each element of a JSON array is a message of a batch, byte for byte. */
   ARRAY(MediaType.APPLICATION_JSON),
-  /** {@link #OBJECT} if the body begins with a brace, otherwise {@link #TEXT}. */
+  /**
+   * {@link #OBJECT} if the body begins with a brace, otherwise one message. The node rejects a form
+   * with the fields of a valid {@link #OBJECT}.
+   */
   OBJECT_OR_TEXT(MediaType.APPLICATION_FORM_URLENCODED),
   /** The data of a {@link CloudEvent}, whose attributes are headers. */
   CLOUD_EVENT("application/cloudevents+json");
@@ -49,7 +54,7 @@ public enum AppendFormat {
     }
     if (named != null) {
       return switch (named.toLowerCase(Locale.ROOT)) {
-        case "raw" -> TEXT;
+        case "raw" -> RAW;
         case "array" -> ARRAY;
         case "lines" -> LINES;
         default -> throw ProblemException.invalid("parameter \"body\" must be raw, array or lines");
@@ -66,7 +71,7 @@ public enum AppendFormat {
         if (type.isUnspecified()) {
           yield OBJECT_OR_TEXT;
         } else if (type.name().startsWith("application/") && type.name().endsWith("+json")) {
-          yield TEXT;
+          yield RAW;
         }
         throw type.unsupported(
             "one of application/json, text/plain, application/x-ndjson, application/*+json; "

@@ -70,7 +70,7 @@ public final class QueryParameters {
   }
 
   /** Returns the allowed name that differs from the given one at most in letter case, or null. */
-  static @Nullable String find(String spelled, Collection<String> allowed) {
+  public static @Nullable String find(String spelled, Collection<String> allowed) {
     for (String name : allowed) {
       if (name.equalsIgnoreCase(spelled)) {
         return name;

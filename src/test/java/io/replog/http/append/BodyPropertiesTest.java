@@ -71,7 +71,7 @@ class BodyPropertiesTest {
     String mark = random.nextBoolean() ? "\ufeff" : "";
     String space = List.of("", "\n", "\r\n").get(random.nextInt(3));
     return switch (format) {
-      case TEXT, CLOUD_EVENT -> messages.getFirst();
+      case RAW, TEXT, CLOUD_EVENT -> messages.getFirst();
       case LINES -> mark + space + String.join(space + "\n", messages) + space;
       case BASE64_LINES ->
           body(

@@ -12,6 +12,8 @@ import io.replog.core.Refusal;
 import io.replog.http.harness.Api;
 import io.replog.http.harness.Api.Answer;
 import io.replog.http.harness.FakeNode;
+import io.replog.http.request.ContentType;
+import io.replog.http.request.QueryParameters;
 import io.replog.http.response.MemoryBudget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -94,7 +96,7 @@ public class OrdinaryBodiesTest {
         Arguments.of("", "", "{`message`:`a`}", List.of("a")),
         Arguments.of("", FORM, MARK + "\r\n {`message`:`a`}", List.of("a")),
         Arguments.of("", FORM, "\n hi", List.of("\n hi")),
-        Arguments.of("", "text/plain", MARK + "{`message`:`a`}", List.of(MARK + "{`message`:`a`}")),
+        Arguments.of("", "text/plain", MARK + "{`event`:`a`}", List.of(MARK + "{`event`:`a`}")),
         Arguments.of(
             "",
             JSON,
@@ -114,6 +116,62 @@ public class OrdinaryBodiesTest {
     assertThat(stored(post(query, type, gzip(bytes(body)), "Content-Encoding", "GZip")))
         .isEqualTo(messages);
     assertThat(stored(post(query, type, gzip(bytes(body))))).isEqualTo(messages);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "text/plain;charset=UTF-8 | {`message`:`a`,`key`:`k`,`w`:2}",
+        "text/plain | {`msg`:`a`}",
+        "text/plain | ' { `Messages`: [`a`, `b`] }'",
+        FORM + " | message=a&w=2",
+        FORM + " | message=",
+        FORM + " | w=all&key=k&Msg=caf%C3%A9+au+lait",
+        FORM + " | message=100% of it&j=true",
+        FORM + " | messages=a&messages=b",
+        "'' | message=a"
+      })
+  void anAppendWithAnotherMediaTypeIsRejectedUnlessItIsRaw(String type, String body) {
+    Answer answer = post("?timeoutMs=500", type, bytes(body));
+
+    assertThat(answer.status()).isEqualTo(400);
+    assertThat(answer.json().get("detail"))
+        .asString()
+        .contains(type.startsWith("text") ? "text/plain" : FORM, JSON, "?body=raw");
+    assertThat(api.node.appends).isEmpty();
+    assertThat(stored(post("?body=raw", type, bytes(body)))).containsExactly(body);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "text/plain | {`message`:`started`,`level`:`info`}",
+        "text/plain | {`message`:1}",
+        "text/plain | {`message`:`a`} and more",
+        "text/plain | {`w`:2}",
+        "text/plain | message=a&w=2",
+        "application/vnd.shop+json | {`message`:`a`}",
+        FORM + " | message=a&level=info",
+        FORM + " | msg=started level=info",
+        FORM + " | message=a&w=wide",
+        FORM + " | message=a&message=b",
+        FORM + " | message=salt&pepper",
+        FORM + " | w=2"
+      })
+  void otherTextStaysText(String type, String body) {
+    assertThat(stored(post("", type, bytes(body)))).containsExactly(body);
+  }
+
+  /** A standby forwards the body with this media type, and the master must store it too. */
+  @Test
+  void aForwardedBodyOfAJsonSubtypeStaysOneMessage() {
+    var format =
+        AppendFormat.of(ContentType.of("application/vnd.shop+json"), QueryParameters.NONE, false);
+
+    assertThat(stored(post("", format.mediaType(), bytes("{`message`:`a`}"))))
+        .containsExactly("{`message`:`a`}");
   }
 
   @ParameterizedTest

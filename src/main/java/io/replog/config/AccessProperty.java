@@ -91,7 +91,8 @@ public final class AccessProperty {
                   + " the name of a reverse proxy. The node rejects requests for other hosts (421)."
                   + " Default: a node on a loopback address accepts `localhost`, loopback addresses"
                   + " and the names in `host`, `advertise` and `url`; a node on another address"
-                  + " accepts every name, except over the loopback interface.");
+                  + " accepts every name, except over the loopback interface. Without tokens,"
+                  + " `replog cluster` sets it to `localhost`.");
 
   public static final Property<List<String>> ORIGINS =
       TRUST

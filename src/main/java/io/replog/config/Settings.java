@@ -314,7 +314,10 @@ public final class Settings {
         port,
         clusterData(),
         !isSet(Property.FAULTS) || get(Property.FAULTS),
-        get(Property.COMPACTION));
+        get(Property.COMPACTION),
+        !isSet(AccessProperty.TOKENS_FILE)
+            && find(AccessProperty.HOSTS).orElse(List.of()).isEmpty()
+            && !get(Property.HOST).equals("127.0.0.1"));
   }
 
   /** Returns the directory that contains the data directories of {@code replog cluster}. */

@@ -463,6 +463,33 @@ class SettingsTest {
         .hasMessageStartingWith("SECONDARY_DELAYS has 2 delays for 1 secondaries");
   }
 
+  /** The image binds to all addresses, and a published port arrives beyond loopback. */
+  @ParameterizedTest
+  @CsvSource({"'', localhost", "log.example.org, log.example.org"})
+  void theNodesOfAClusterWithoutTokensCheckTheHostAtEveryAddress(String given, String checked) {
+    Map<String, String> environment = Map.of("REPLOG_HOST", "0.0.0.0", "REPLOG_HTTP_HOSTS", given);
+    ClusterSettings cluster = settings(NodeKind.MASTER, Map.of(), NOTHING, environment).cluster();
+
+    Map<String, String> ofNode = new HashMap<>(environment);
+    cluster.ofEachNode().forEach((name, value) -> ofNode.put(name.variables().getFirst(), value));
+    assertThat(master(ofNode).hosts()).containsExactly(checked);
+  }
+
+  @Test
+  void theNodesOfAClusterWithTokensAcceptEveryHost() {
+    Map<String, String> environment =
+        Map.of(
+            "REPLOG_HOST",
+            "0.0.0.0",
+            AccessProperty.TOKENS_FILE.variables().getFirst(),
+            "tokens",
+            "REPLOG_CLUSTER_SECRET_FILE",
+            "secret");
+
+    assertThat(settings(NodeKind.MASTER, Map.of(), NOTHING, environment).cluster().ofEachNode())
+        .doesNotContainKey(AccessProperty.HOSTS);
+  }
+
   @Test
   void aClusterNeedsAPortForEachNode() {
     assertThatThrownBy(

@@ -191,8 +191,7 @@ final class Supervisor {
   }
 
   private void start() throws IOException {
-    Map<Property<?>, String> given = new LinkedHashMap<>();
-    given.put(Property.FAULTS, Boolean.toString(settings.faultsEnabled()));
+    Map<Property<?>, String> given = new LinkedHashMap<>(settings.ofEachNode());
     if (security != null) {
       given.putAll(security.settings());
     }

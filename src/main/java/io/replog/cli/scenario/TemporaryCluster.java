@@ -74,6 +74,7 @@ final class TemporaryCluster implements ScenarioCluster, ScenarioCluster.Process
                 first,
                 directory,
                 true,
+                false,
                 false),
             directory);
     this.members =

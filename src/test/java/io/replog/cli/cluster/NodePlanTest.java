@@ -20,7 +20,7 @@ class NodePlanTest {
 
   private static List<String> commands(int masters, String host, Duration... delays) {
     ClusterSettings settings =
-        new ClusterSettings(masters, List.of(delays), "http", host, 8080, DATA, true, false);
+        new ClusterSettings(masters, List.of(delays), "http", host, 8080, DATA, true, false, false);
     return NodePlan.of(settings, DATA).stream()
         .map(plan -> plan.url() + " " + LaunchCommand.shellQuote(plan.arguments()))
         .toList();
@@ -43,7 +43,7 @@ class NodePlanTest {
   @Test
   void rejectsSymbolicLinkAsLogFile(@TempDir Path data) throws IOException {
     ClusterSettings settings =
-        new ClusterSettings(1, List.of(), "http", "127.0.0.1", 8080, data, true, false);
+        new ClusterSettings(1, List.of(), "http", "127.0.0.1", 8080, data, true, false, false);
     Path target = data.resolve("of-another-user");
     Files.createSymbolicLink(data.resolve("master-0.log"), target);
     assertThatThrownBy(

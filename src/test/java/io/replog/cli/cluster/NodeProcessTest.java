@@ -31,7 +31,8 @@ class NodeProcessTest {
 
   @Test
   void theLogIsRotatedWhileTheNodeRuns(@TempDir Path data) throws Exception {
-    var settings = new ClusterSettings(1, List.of(), "http", "127.0.0.1", 8080, data, true, false);
+    var settings =
+        new ClusterSettings(1, List.of(), "http", "127.0.0.1", 8080, data, true, false, false);
     NodePlan plan = NodePlan.of(settings, data).getFirst();
     var program = new LaunchCommand(List.of("sh", "-c", NODE, "" + plan.log()), "sh");
     NodeProcess node =

@@ -2,6 +2,8 @@ package io.replog.testcontainers;
 
 import com.github.dockerjava.api.model.LogConfig;
 import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
@@ -15,6 +17,7 @@ import org.testcontainers.utility.DockerImageName;
  */
 public final class ReplogContainer extends GenericContainer<ReplogContainer> {
   private static final int PORT = 8080;
+  private static final String HOSTS = "REPLOG_HTTP_HOSTS";
 
   /** By default, Docker keeps all log output, and a reused container can run for months. */
   private static final LogConfig LOGS =
@@ -28,6 +31,16 @@ public final class ReplogContainer extends GenericContainer<ReplogContainer> {
     withExposedPorts(PORT);
     withCreateContainerCmdModifier(command -> command.getHostConfig().withLogConfig(LOGS));
     waitingFor(Wait.forHttp("/health").forPort(PORT).forStatusCode(200));
+  }
+
+  /** The nodes reject other hosts, and Docker may run on another machine than the test. */
+  @Override
+  protected void configure() {
+    List<String> hosts = new ArrayList<>(getNetworkAliases());
+    hosts.add(getHost());
+    if (!getEnvMap().containsKey(HOSTS)) {
+      addEnv(HOSTS, String.join(",", hosts));
+    }
   }
 
   /** Returns the URL of the master. The container must be running. */

@@ -1224,6 +1224,9 @@ paths:
                       proposed: null
                     deduplication: {windowEntries: 100000, windowBytes: 268435456, windowMs: 86400000}
                     appendDefaults: {w: all, j: true}
+                    conditions: []
+                    problems: []
+                    storage: {logBytes: 412, keptBytes: 0, freeBytes: 83859931136}
                     nodes:
                       - node: secondary-0
                         role: SECONDARY
@@ -1445,7 +1448,7 @@ paths:
           name: id
           in: path
           required: true
-          description: A node of this cluster. Up to 0.8.0, a node answers 404 for its own id
+          description: A node of this cluster
           schema: {type: string}
       responses:
         "200":
@@ -2180,7 +2183,7 @@ components:
       additionalProperties: false
     Cluster:
       type: object
-      required: [node, role, mode, epoch, firstSequence, lastSequence, committedSequence]
+      required: [node, role, mode, epoch, firstSequence, lastSequence, committedSequence, conditions, problems, storage]
       properties:
         clusterId: {type: [string, "null"]}
         node: {type: string}
@@ -2284,25 +2287,25 @@ components:
             additionalProperties: false
         conditions:
           type: array
-          description: Why nodes that answer cannot do their work. A secondary lists its own, a master also those of all nodes that it hears. Absent on nodes of release 0.5.0 or earlier
+          description: Why nodes that answer cannot do their work. A secondary lists its own, a master also those of all nodes that it hears
           items:
             type: object
             required: [node, condition, sinceMs, detail]
             properties:
               node: {type: string}
-              condition: {type: string, description: "DISK_FULL, DISK_FAILED, DISK_STALLED, DISK_SLOW or SLOW. Later releases may add kinds", example: DISK_STALLED}
+              condition: {type: string, description: "DISK_FULL, DISK_FAILED, DISK_STALLED, DISK_SLOW or SLOW. Later versions may add kinds", example: DISK_STALLED}
               sinceMs: {type: integer, format: int64, description: Milliseconds for which the node has had the condition}
               detail: {type: string, description: The measurement as a text for operators}
         problems:
           type: array
           description: >-
             What needs an operator, the critical problems first. The active master lists the problems of the cluster, and
-            each node lists its own. Absent on nodes before release 0.10.0
+            each node lists its own
           items:
             type: object
             required: [kind, severity, nodes, summary, cause, remedy, view, runbook]
             properties:
-              kind: {type: string, description: Later releases may add kinds, example: APPENDS_WAIT}
+              kind: {type: string, description: Later versions may add kinds, example: APPENDS_WAIT}
               severity: {type: string, description: CRITICAL or WARNING, example: CRITICAL}
               nodes: {type: array, items: {type: string}, description: The nodes that have the problem. Empty if it belongs to no node}
               summary: {type: string, description: A headline for operators, example: 1 append has waited 65 s for secondary-1}
@@ -2329,7 +2332,7 @@ components:
             notAfter: {type: string, format: date-time, description: The end of the validity}
         storage:
           type: object
-          description: What fills this node's disk. Absent on nodes before release 0.5.0
+          description: What fills this node's disk
           required: [logBytes, keptBytes]
           properties:
             logBytes: {type: integer, format: int64, description: The size of the log's segments}
@@ -2344,7 +2347,7 @@ components:
               required: [sequence, reason, heldBy, remedy, stuck]
               properties:
                 sequence: {type: integer, format: int64}
-                reason: {type: string, description: The kind of the cause. Later releases may add kinds, example: NO_RETENTION}
+                reason: {type: string, description: The kind of the cause. Later versions may add kinds, example: NO_RETENTION}
                 heldBy: {type: string, description: The cause as a text for operators}
                 remedy: {type: string, description: What an operator can do}
                 stuck: {type: boolean, description: Retention or compaction wants to free space and has made no progress}

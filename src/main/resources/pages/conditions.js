@@ -1,5 +1,5 @@
 // @ts-check
-// The conditions of sick nodes, in the words of the header and of the nodes' cards.
+// The conditions of sick nodes, in the words of the nodes' cards.
 import { answers, cluster } from './cluster.js';
 
 /** @import { ClusterDocument, Condition } from './documents.js' */
@@ -17,7 +17,7 @@ export function conditions() {
   const documents = cluster.connected && cluster.own ? [...answers(), cluster.own] : [];
   /** @type {Map<string, ShownCondition>} */
   const found = new Map();
-  for (const one of documents.flatMap((answer) => answer.conditions ?? [])) {
+  for (const one of documents.flatMap((answer) => answer.conditions)) {
     const word = one.condition.toLowerCase().replaceAll('_', ' ');
     found.set(`${one.node} ${word}`, { ...one, word, tone: STOPS_WORK.includes(one.condition) ? 'bad' : 'warn' });
   }

@@ -2,7 +2,7 @@
 // The types of the JSON documents that the views read. /openapi.yml describes their members. Browsers never load this file.
 
 /**
- * @typedef {object} ClusterDocument GET /cluster. A node of an older release lacks the newer members.
+ * @typedef {object} ClusterDocument GET /cluster.
  * @property {string} node
  * @property {string} role
  * @property {string} mode
@@ -10,17 +10,17 @@
  * @property {number} firstSequence
  * @property {number} lastSequence
  * @property {{node: string, status: string, state: string}[]} [nodes]
- * @property {{logBytes: number, keptBytes: number, otherBytes?: number, freeBytes?: number, reserveBytes?: number, oldest?: Oldest, leftBehind?: {node: string, bytesToCopy: number}[]}} [storage]
+ * @property {{logBytes: number, keptBytes: number, otherBytes?: number, freeBytes?: number, reserveBytes?: number, oldest?: Oldest, leftBehind?: {node: string, bytesToCopy: number}[]}} storage
  * @property {{retentionHeldBy?: {stream: string, sequence: number}, lowDisks?: LowDisk[]}} [streams]
- * @property {Condition[]} [conditions]
- * @property {Problem[]} [problems]
+ * @property {Condition[]} conditions
+ * @property {Problem[]} problems
  * @property {number} [delayMs]
  * @property {{node: string}} [active]
  * @property {Compaction} [compaction]
  * @property {Archive} [archive]
  */
 
-/** @typedef {{sequence: number, reason: string, heldBy: string, remedy?: string, stuck: boolean}} Oldest */
+/** @typedef {{sequence: number, reason: string, heldBy: string, remedy: string, stuck: boolean}} Oldest */
 
 /** @typedef {{node: string, condition: string, sinceMs: number, detail: string}} Condition */
 

@@ -60,7 +60,7 @@ function read(card) {
     drop: Number(of('drop').value),
     partitionedFrom: [...card.querySelectorAll('[name=partitionedFrom]:checked')].map((box) => box.value),
     diskFull: of('diskFull').checked,
-    fsyncDelayMs: millis('fsyncDelayMs') || undefined, // release 0.5.0 rejects the member, and no node starts with this fault
+    fsyncDelayMs: millis('fsyncDelayMs'),
   };
 }
 

@@ -6,12 +6,10 @@ import { whenShown } from './views.js';
 
 const ROWS = 12;
 const EVERY = 250;
-/** The parameters that make a node list all entries: from release 0.6.0 on, from 0.4.0 on, and before. */
-const QUERIES = ['&sparse=true&show=entries', '&sparse=true', ''];
 /** Time in ms after which the page has read an entry from every node that has it. */
 const NEW = 1500;
 
-/** Node id -> {entries: Map(sequence -> text), ofStreams: Set(sequence), frameEnd, query, last, committed, failed} */
+/** Node id -> {entries: Map(sequence -> text), ofStreams: Set(sequence), last, committed, failed} */
 const logs = new Map();
 const followed = new Set();
 const seenAt = new Map();
@@ -37,49 +35,24 @@ function keepOnly(log, first, last) {
   for (const sequence of log.ofStreams) if (!log.entries.has(sequence)) log.ofStreams.delete(sequence);
 }
 
-/** Returns the entries from the beginning of a frame up to this one, if it may be in the middle of a stream's frame. */
-async function frameUpTo(id, entry) {
-  const entries = [entry];
-  try {
-    while (entries.length < ROWS && entries[0].sequence > 1 && entries[0].key !== '' && entries[0].message.startsWith(STREAM_PREFIX)) {
-      entries.unshift((await ask(id, `messages/${entries[0].sequence - 1}`)).body);
-    }
-  } catch (refused) {
-    if (refused.name !== 'trimmed') throw refused;
-  }
-  return entries;
-}
-
 /** Finds the entries of streams in a list: they are those that the node leaves out of its messages. */
 async function markStreams(id, log, { from, messages, sequences, last }) {
   if (!messages.some((text) => text.startsWith(STREAM_PREFIX))) return;
-  if (log.query !== QUERIES[0]) {
-    await markByKeys(id, log, { from, messages });
-  } else if (sequences.at(-1) > last - 3 * ROWS) { // older ones are not kept, and their next message may be far
+  if (sequences.at(-1) > last - 3 * ROWS) { // older ones are not kept, and their next message may be far
     // for the cursor of an empty JSON list, the node would search its whole log
     const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}&show=messages`, { headers: { Accept: 'application/x-ndjson' } });
     for (const sequence of sequences) log.ofStreams[body.some((one) => one.sequence === sequence) ? 'delete' : 'add'](sequence);
   }
 }
 
-/** For a node before release 0.6.0. The list has no keys, and only the first entry of a frame has one. */
-async function markByKeys(id, log, { from, messages }) {
-  const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}${log.query}`, { headers: { Accept: 'application/x-ndjson' } });
-  if (body.length > 0 && !log.entries.has(from - 1)) body.splice(0, 1, ...await frameUpTo(id, body[0]));
-  for (const { sequence, key, message } of body) {
-    if (key === '') log.frameEnd = sequence + Number(/^[^\n]* entries=(\d+)/.exec(message)?.[1] ?? 1);
-    if (key === '' || (sequence < log.frameEnd && log.ofStreams.has(sequence - 1))) log.ofStreams.add(sequence);
-  }
-}
-
 async function follow(id) {
-  const log = { entries: new Map(), ofStreams: new Set(), frameEnd: 0, query: QUERIES[0], last: null, committed: 0, failed: null };
+  const log = { entries: new Map(), ofStreams: new Set(), last: null, committed: 0, failed: null };
   logs.set(id, log);
   let at = ''; // empty: from the first entry, whose sequence is above 1 in a trimmed log
   while (nodes().some((node) => node.id === id)) {
     await whenShown('replication');
     try {
-      const { body } = await ask(id, `messages?${at}limit=${ROWS}${log.query}`);
+      const { body } = await ask(id, `messages?${at}limit=${ROWS}&sparse=true&show=entries`);
       await markStreams(id, log, body);
       const before = log.last;
       for (const [entry, time] of seenAt) {
@@ -102,12 +75,6 @@ async function follow(id) {
       if (body.next <= body.last) continue;
       await pause(Math.max(EVERY, 60 * nodes().length));
     } catch (refused) {
-      // an older node rejects a parameter, and can be upgraded later
-      if (log.query ? refused.status === 400 : refused.name === 'compacted') {
-        log.query = QUERIES[(QUERIES.indexOf(log.query) + 1) % QUERIES.length];
-        await pause(EVERY);
-        continue;
-      }
       if (refused.name === 'trimmed') {
         at = `from=${refused.problem.firstSequence}&`;
         continue;
@@ -119,7 +86,6 @@ async function follow(id) {
         at = common === undefined ? '' : `after=${common}&`;
         continue;
       }
-      log.query = QUERIES[0]; // the node may come back with a newer release
       const was = log.failed;
       if (refused.status !== 0 || isSelf(id)) log.failed = refused.problem?.detail ?? 'no answer';
       if (was === null) draw();
@@ -140,7 +106,7 @@ async function follow(id) {
 /** Finds out whether a record of a node belongs to a named stream or to compaction. */
 export async function isOfStream(id, { sequence, key, message }) {
   if (key !== undefined || !message.startsWith(STREAM_PREFIX)) return key === '';
-  const log = { entries: new Map(), ofStreams: new Set(), frameEnd: 0, query: logs.get(id)?.query ?? QUERIES[0] };
+  const log = { ofStreams: new Set() };
   await markStreams(id, log, { from: sequence, messages: [message], sequences: [sequence], last: sequence });
   return log.ofStreams.has(sequence);
 }

@@ -1,10 +1,8 @@
 // HTTP requests to the nodes. A load balancer may give each request to another node, so a request names its node,
-// and the node that gets it forwards it. During an upgrade, the other modules may come from another release.
+// and the node that gets it forwards it. During an upgrade, the other modules may come from the previous version.
 // All tabs of a browser share six connections to a node, so the page holds none with a stream or a long poll.
 import { confirmChange, referrerPolicy } from './confirm.js';
 import { admitted, authorization, refused, taken } from './token.js';
-
-const ATTEMPTS = 10;
 
 let self = null;
 
@@ -62,21 +60,6 @@ async function refusal(id, answer) {
 
 /** Sends a request to a node (null: any node). Resolves to {status, body}; rejects with Refused. */
 export async function ask(id, path, options = {}) {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await askOnce(id, path, options);
-    } catch (failure) {
-      // up to release 0.8.0, a node does not know its own id; it has then done nothing
-      if (failure.status !== 404 || failure.problem.node !== id || attempt === ATTEMPTS) throw failure;
-    }
-    if (path === 'cluster' && attempt % 2 === 0) { // the connection may stay with that node
-      const answer = await askOnce(null, path, options);
-      if (answer.body.node === id) return answer;
-    }
-  }
-}
-
-async function askOnce(id, path, options) {
   const answer = await answerOf(id, path, options);
   if (!answer.ok) throw await refusal(id, answer);
   const type = answer.headers.get('Content-Type') ?? '';

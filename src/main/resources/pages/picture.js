@@ -5,7 +5,7 @@ import { conditions } from './conditions.js';
 import { activeFaults } from './faults.js';
 import { duration } from './format.js';
 import { linkTo } from './nodes.js';
-import * as storage from './storage.js';
+import { reports } from './storage.js';
 import { authorization } from './token.js';
 
 const WORDS = {
@@ -14,6 +14,7 @@ const WORDS = {
   UNHEALTHY: ['✕', 'does not answer', 'bad'],
   UNKNOWN: ['○', 'not known here', 'mute'],
 };
+// STATES and REASONS are exported for stuck.js of 0.11.0, which the page can get during an upgrade.
 export const STATES = {
   STREAMING: 'streaming',
   CATCHING_UP: 'catching up',
@@ -103,7 +104,7 @@ function card(node) {
   const [sign, word, tone] = stateOf(node, sickness);
   const role = node.role.toLowerCase();
   const faults = activeFaults(node.id);
-  const delayMs = (node.self ? cluster.own : storage.reports?.get(node.id))?.delayMs; // an older node's storage.js has no reports
+  const delayMs = (node.self ? cluster.own : reports.get(node.id))?.delayMs;
   const isUnknown = node.role === 'STANDBY' && node.last === undefined; // it may have been the master
   // an operator can register any URL, and the page there would ask for the token
   const isTrusted = node.role !== 'SECONDARY' || node.status === 'HEALTHY' || !authorization().Authorization;

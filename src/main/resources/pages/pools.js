@@ -17,7 +17,7 @@ const TOO_LONG = 900_000;
 
 /**
  * list: the most urgent pool first, null while unknown; chosen: the pool that the view shows; problem: why one of
- * them is unknown; isFailure: the problem is a fault, and not the master's release, the token or the address.
+ * them is unknown; isFailure: the problem is a fault, and not the token or the address.
  * @type {{list: Pool[] | null, chosen: Pool & {behind: Behind[]} | null, problem: string | null, isFailure: boolean}}
  */
 export const pools = { list: null, chosen: null, problem: null, isFailure: false };
@@ -58,11 +58,8 @@ const read = async (path) => (await ask(leader(), path, { signal: AbortSignal.ti
 /** @param {unknown} failure */
 function explain(failure) {
   if (!(failure instanceof Refused)) throw failure;
-  const isOlder = failure.status === 404 && !failure.problem.node;
-  pools.isFailure = !isOlder && ![400, 401, 403].includes(failure.status);
-  pools.problem = isOlder
-    ? 'The active master runs a release before 0.5.0, which does not report pools. Its workers go on. Upgrade it to see them.'
-    : `The pools are unknown: ${failure.message}.`;
+  pools.isFailure = ![400, 401, 403].includes(failure.status);
+  pools.problem = `The pools are unknown: ${failure.message}.`;
 }
 
 async function load() {

@@ -14,7 +14,7 @@ const EVERY = 2000;
 const LONGEST_TEXT = 2000;
 const MIN_FREE_BYTES = 256 * 2 ** 20;
 /** The other reasons that hold the oldest entry also occur in normal operation. */
-export const LASTING_HOLDS = ['STREAM', 'SECONDARY'];
+const LASTING_HOLDS = ['STREAM', 'SECONDARY'];
 
 /**
  * Id of another node -> its GET /cluster, why it has not answered, or null without a current answer.
@@ -67,45 +67,31 @@ const paragraph = (...texts) => h('p', {}, ...texts);
 const hint = (...texts) => h('p', { class: 'hint' }, ...texts);
 
 /** The disks that near their reserve for deletions, by node. */
-export const lowDisks = () => new Map([cluster.own, cluster.lead].flatMap((one) => one?.streams?.lowDisks ?? []).map((disk) => [disk.node, disk]));
-
-/**
- * What holds the master's oldest entry. A master before 0.5.0 tells only of a stream.
- * @type {(lead: ClusterDocument | null) => Oldest | undefined}
- */
-export function holdOf(lead) {
-  const hold = lead?.streams?.retentionHeldBy;
-  return lead?.storage?.oldest ?? (lead && hold ? {
-    sequence: lead.firstSequence, reason: 'STREAM', stuck: true,
-    heldBy: `the stream ${hold.stream} needs the log from entry ${hold.sequence} on`,
-    remedy: 'delete the stream, or turn on the archive or replog.compaction.enabled',
-  } : undefined);
-}
+const lowDisks = () => new Map([cluster.own, cluster.lead].flatMap((one) => one?.streams?.lowDisks ?? []).map((disk) => [disk.node, disk]));
 
 /** @type {(id: string, answer: ClusterDocument | Refused | null | undefined) => HTMLElement[]} */
 function diskState(id, answer) {
   /** @type {(tone: 'ok' | 'warn' | 'bad' | 'mute', text: string, why?: string) => HTMLElement} */
   const line = (tone, text, why) => h('div', {}, status(tone, text), why && h('div', { class: 'mark' }, why));
-  const absent = cluster.lead?.storage?.leftBehind?.find(({ node }) => node === id);
+  const absent = cluster.lead?.storage.leftBehind?.find(({ node }) => node === id);
   const behind = absent ? [line('warn', 'left behind', `The other nodes free their disks without it. It will have to copy up to ${size(absent.bytesToCopy)}.`)] : [];
   if (!answer) return [line('mute', 'loading …'), ...behind];
   if (answer instanceof Refused) return [line('bad', 'does not answer', short(answer.message, 200)), ...behind];
   const low = lowDisks().get(id) ?? answer.streams?.lowDisks?.find(({ node }) => node === id);
   const hasFailed = answer.modeReason === 'DISK_FAILED';
-  const isFull = answer.conditions?.some(({ node, condition }) => node === id && condition === 'DISK_FULL')
+  const isFull = answer.conditions.some(({ node, condition }) => node === id && condition === 'DISK_FULL')
     || (answer.modeReason === 'DISK_FULL' && !low)
     || cluster.lead?.nodes?.some(({ node, state }) => node === id && state === 'CANNOT_STORE');
   const reserve = low && `It keeps ${size(low.reserveBytes)} for deletions of streams.`;
   const { missingFiles = 0, lostFiles = 0, backfill } = answer.compaction ?? {};
   const problems = [
     hasFailed ? line('bad', 'failed') : isFull ? line('bad', 'full', reserve) : low && line('warn', 'nearly full', reserve),
-    isShortOfSpace(answer) && isFilledByOthers(answer) && line('warn', `other files take ${size(answer.storage?.otherBytes ?? 0)}`),
+    isShortOfSpace(answer) && isFilledByOthers(answer) && line('warn', `other files take ${size(answer.storage.otherBytes ?? 0)}`),
     ...behind,
     backfill && line(backfill.hasSource ? 'ok' : 'warn', `${size(backfill.bytes)} of kept files still to fetch`,
       backfill.awaitedBy ? `They hold up ${short(backfill.awaitedBy, 200)}.` : 'The master reads them from the secondaries meanwhile.'),
     !backfill && missingFiles > 0 && line('warn', `${count(missingFiles, 'kept file')} still to fetch`),
     lostFiles > 0 && line('warn', `${count(lostFiles, 'kept file')} given up`),
-    !answer.storage && line('mute', 'sizes unknown', 'The node runs a release before 0.5.0.'),
   ].filter((one) => one instanceof HTMLElement);
   return problems.length > 0 ? problems : [line('ok', 'in order')];
 }
@@ -152,7 +138,7 @@ const share = (part, whole) => (100 * part < whole ? 'under 1 %' : `${Math.round
  */
 function isShortOfSpace(answer) {
   if (!answer || answer instanceof Refused) return false;
-  const { logBytes = 0, keptBytes = 0, freeBytes = Infinity } = answer.storage ?? {};
+  const { logBytes, keptBytes, freeBytes = Infinity } = answer.storage;
   return answer.modeReason === 'DISK_FULL' || Boolean(answer.streams?.lowDisks?.length)
     || freeBytes < Math.max(MIN_FREE_BYTES, (logBytes + keptBytes) / 4);
 }
@@ -173,10 +159,10 @@ function remedy({ remedy: text, stuck, reason }) {
 /** @param {ClusterDocument} lead */
 function oldest(lead) {
   if (lead.lastSequence === 0) return [paragraph('The log is empty.')];
-  const hold = holdOf(lead);
+  const hold = lead.storage.oldest;
   if (!hold) {
     return [paragraph(`The log begins at entry ${number(lead.firstSequence)}.`),
-      hint(lead.storage ? 'The master has not found out yet what holds this entry.' : 'The active master runs a release before 0.5.0, which does not tell what holds this entry.')];
+      hint('The master has not found out yet what holds this entry.')];
   }
   const stream = lead.streams?.retentionHeldBy?.stream;
   const [entry, why] = [`Entry ${number(hold.sequence)} stays on the disks`, `because ${sentence(hold.heldBy)}`];

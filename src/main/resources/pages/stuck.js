@@ -2,11 +2,9 @@
 // The header's list of what is stuck. Each item links to the view that explains it.
 import { byId, h, say, short } from './dom.js';
 import { answers, cluster, nodes, onCluster } from './cluster.js';
-import { conditions } from './conditions.js';
 import { count, duration } from './format.js';
-import { REASONS, STATES } from './picture.js';
 import { isLate, onPools, pools } from './pools.js';
-import * as storage from './storage.js';
+import { areAllAsked, documents, onReport } from './storage.js';
 import { link, onArrival, view } from './views.js';
 import { SIGNS, status, update } from './widgets.js';
 
@@ -14,13 +12,10 @@ import { SIGNS, status, update } from './widgets.js';
 /** @import { Place } from './views.js' */
 /** @typedef {[tone: 'bad' | 'warn', text: string, place: Place] | false | undefined} Finding */
 
-// During an upgrade, storage.js may come from a node of release 0.9.0 or earlier, and then lacks the last three.
-const { holdOf, LASTING_HOLDS, lowDisks, documents = () => [], areAllAsked = () => true, onReport = () => {} } = storage;
-
 const LONGEST_SUMMARY = 200;
 const LONGEST_TEXT = 2000;
 
-/** index.html lacks this element, because during an upgrade that file may come from an older node. */
+/** index.html lacks this element, because during an upgrade that file may come from a node of 0.11.0. */
 const panel = h('div', { class: 'problems', id: 'problems', hidden: true });
 
 let announced = 0;
@@ -32,18 +27,17 @@ const toneOf = ({ severity }) => (severity === 'CRITICAL' ? 'bad' : 'warn');
 const covers = (known, other) => known.kind === other.kind && other.nodes.every((node) => known.nodes.includes(node));
 
 /**
- * The active master's list, and what each other node adds about itself. Null if that master's release makes no list.
+ * The active master's list, and what each other node adds about itself.
  * `replog status` joins the lists in the same way, in ProblemLines.
- * @returns {Problem[] | null}
+ * @returns {Problem[]}
  */
 function problems() {
   const { own, lead } = cluster;
-  const first = (lead ?? own)?.problems;
-  if (!own || !first) return null;
-  const found = [...first];
+  if (!own) return [];
+  const found = [...(lead ?? own).problems];
   /** @type {ClusterDocument[]} */
   const others = [own, ...answers(), ...documents()];
-  for (const { node, problems: listed = [] } of others) {
+  for (const { node, problems: listed } of others) {
     found.push(...listed.filter((one) => (lead === null || one.nodes.join() === node) && !found.some((known) => covers(known, one))));
   }
   return merged(found);
@@ -73,51 +67,6 @@ function merged(all) {
     };
   });
 }
-
-/** A secondary in one of these states does not catch up by itself. */
-const BLOCKED = ['CANNOT_STORE', 'OTHER_CLUSTER', 'DIVERGED'];
-
-/** @type {(words: Record<string, string>, key?: string) => string} */
-const wordFor = (words, key = '') => words[key] ?? key.toLowerCase().replaceAll('_', ' ');
-
-/** @type {(lead: ClusterDocument | null) => Finding[]} */
-function ofReplication(lead) {
-  const place = { view: 'replication' };
-  if (lead === null) return [['bad', 'No master leads', place]];
-  const absent = nodes().filter((node) => node.status === 'UNHEALTHY' && !node.deposed);
-  const explained = conditions().filter(({ tone }) => tone === 'bad').map(({ node }) => node);
-  const blocked = (lead.nodes ?? []).filter((node) => node.status !== 'UNHEALTHY' && BLOCKED.includes(node.state) && !explained.includes(node.node));
-  return [
-    lead.mode !== 'READ_WRITE' && ['bad', `Appends have stopped: ${wordFor(REASONS, lead.modeReason)}`, place],
-    absent.length > 0 && ['warn', absent.length === 1 ? `${absent[0].id} does not answer` : `${absent.length} nodes do not answer`, place],
-    blocked.length > 0 && ['warn', blocked.length === 1 ? `${blocked[0].node}: ${wordFor(STATES, blocked[0].state)}` : `${blocked.length} nodes store nothing`, place],
-  ];
-}
-
-/** @returns {Finding} */
-function ofSickNodes() {
-  const all = conditions();
-  const sick = new Set(all.map(({ node }) => node)).size;
-  return sick > 0 && [all[0].tone, sick === 1 ? `${all[0].node}: ${all[0].word}` : `${sick} nodes are sick`, { view: 'replication' }];
-}
-
-/** @returns {Finding[]} */
-function ofStorage() {
-  const place = { view: 'storage' };
-  const { compaction, archive } = cluster.lead ?? {};
-  const low = [...lowDisks().keys()];
-  return [
-    low.length > 0 && ['bad', low.length === 1 ? `The disk of ${low[0]} is nearly full` : `${low.length} disks are nearly full`, place],
-    archive?.lastError !== undefined && ['bad', 'The archive has a problem', place],
-    Boolean(compaction?.missingFiles) && ['warn', 'Kept files are missing', place],
-    compaction?.heldBy !== undefined && ['warn', 'Compaction waits', place],
-    compaction?.erasureWaitsFor !== undefined && ['warn', 'An erasure is unfinished', place],
-    LASTING_HOLDS.includes(holdOf(cluster.lead)?.reason ?? '') && ['warn', 'Retention waits', place],
-  ];
-}
-
-/** Finds the problems of a cluster whose master runs release 0.9.0 or earlier, and so lists none. */
-const ofOlderMaster = () => [...ofReplication(cluster.lead), ofSickNodes(), ...ofStorage()];
 
 /**
  * No node can list that the node of this page cannot reach a master.
@@ -167,9 +116,8 @@ const explanation = (problem) => h('section', { class: `note ${toneOf(problem)}`
     h('dt', {}, 'Remedy'), h('dd', {}, sentence(problem.remedy.charAt(0).toUpperCase() + problem.remedy.slice(1))),
     h('dt', {}, 'Runbook'), h('dd', {}, h('code', {}, short(problem.runbook, LONGEST_SUMMARY)))));
 
-/** @type {(listed: Problem[] | null) => Finding[]} */
+/** @type {(listed: Problem[]) => Finding[]} */
 function ofCluster(listed) {
-  if (listed === null) return ofOlderMaster();
   /** @type {Finding[]} */
   const findings = listed.map((problem) => [toneOf(problem), short(problem.summary, LONGEST_SUMMARY), { view: problem.view }]);
   return [...findings, ...ofUnreached(listed)];
@@ -177,9 +125,9 @@ function ofCluster(listed) {
 
 function draw() {
   const isKnown = cluster.connected && cluster.isSettled;
-  const listed = isKnown ? problems() : null;
+  const listed = isKnown ? problems() : [];
   const all = isKnown ? [...ofDeposed(), ...ofCluster(listed), ...ofWorkers()] : cluster.denied === null ? [] : ofWorkers();
-  const explained = (listed ?? []).filter((problem) => problem.view === view());
+  const explained = listed.filter((problem) => problem.view === view());
   panel.hidden = explained.length === 0;
   update(panel, explained.map(explanation));
   const found = all.filter((finding) => Array.isArray(finding)).toSorted(([one], [other]) => one.localeCompare(other));

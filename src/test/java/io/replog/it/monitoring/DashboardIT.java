@@ -206,9 +206,19 @@ class DashboardIT {
     String archive =
         "{\"archive\":{\"url\":\"s3://b\",\"archivedSequence\":9,\"lagMs\":0,"
             + "\"lastError\":\"the archive lacks entries 3 to 5\"},";
-    // without a list of problems, as from a master of release 0.9.0
+    String problem =
+        """
+        "problems":[{"kind":"ARCHIVE_FAILS","severity":"CRITICAL","nodes":[],"view":"storage",
+         "summary":"The archive has a problem","cause":"a gap","remedy":"act","runbook":"there"}]\
+        """;
     String view =
-        archive + cluster.api().get("/cluster").body().substring(1).replace("problems", "unknown");
+        archive
+            + cluster
+                .api()
+                .get("/cluster")
+                .body()
+                .substring(1)
+                .replace("\"problems\":", problem + ",\"own\":");
     page.route(
         "**/cluster",
         route ->

@@ -202,28 +202,12 @@ class DashboardProblemsIT {
     }
   }
 
-  @Test
-  void besideAnOlderMasterTheHeaderAndStatusKeepTheirOwnRules() {
-    TestCluster cluster = TestCluster.with(processes).faults().make();
-    cluster.master().process().setJar(ReleasedJar.of("0.9.0", processes).path());
-    TestNode full = cluster.start().secondary(0);
-    full.api().put("/faults", "{\"diskFull\":true}").expect(200);
-    try (var shown = through(full)) {
-      assertThat(shown.page.locator("#stuck li")).hasText("✕ secondary-0: disk full");
-      assertThat(shown.status())
-          .contains(
-              "secondary-0 has had DISK_FULL",
-              "Remedy: see docs/operate/troubleshooting.md#a-node-is-sick")
-          .doesNotContain("Problem:");
-    }
-  }
-
   /** A load balancer takes each of the page's files from any node. */
   @Test
   void duringAnUpgradeThePageLoadsWithFilesOfBothReleases() throws Exception {
     TestCluster cluster = TestCluster.with(processes).secondaries(1).make();
     TestNode older = cluster.secondary(0);
-    older.process().setJar(ReleasedJar.of("0.9.0", processes).path());
+    older.process().setJar(ReleasedJar.of("0.11.0", processes).path());
     cluster.start().awaitWhole();
     try (var shown = through(cluster.master())) {
       for (String file : List.of("dashboard.js", "picture.js", "storage.js", "stuck.js")) {

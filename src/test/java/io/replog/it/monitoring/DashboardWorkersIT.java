@@ -210,25 +210,6 @@ class DashboardWorkersIT {
     assertThat(page).hasURL(root + "log/?theme=dark");
   }
 
-  /** The answers are replaced by those of release 0.4.0, which lacks the routes and the member. */
-  @Test
-  void anOlderMasterIsNamedAsTheReasonForWhatIsUnknown() {
-    open(cluster.secondary(0).url(), "");
-    String older = master.get("/cluster").body().replace("\"storage\":", "\"unknown\":");
-    page.route(
-        "**/nodes/" + cluster.active().id() + "/cluster", route -> answer(route, 200, older));
-    page.route("**/v1/pools", route -> answer(route, 404, "{\"detail\":\"no such path\"}"));
-
-    page.locator("[data-view=workers]").click();
-    assertThat(page.locator("#pools")).containsText("runs a release before 0.5.0");
-    assertThat(page.locator("#stuck")).not().containsText("Nothing is stuck");
-    page.locator("[data-view=storage]").click();
-    assertThat(page.locator("#disks").getByText("sizes unknown")).hasCount(1);
-    assertThat(page.locator("#disks").getByText("in order")).hasCount(2);
-    assertThat(page.locator("#oldest")).containsText("runs a release before 0.5.0");
-    ignoreErrors("404");
-  }
-
   @Test
   @Order(Integer.MAX_VALUE) // ends the masters
   void withoutAMasterEveryViewSaysWhatIsUnknown() {

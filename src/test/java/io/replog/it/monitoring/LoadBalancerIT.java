@@ -85,7 +85,7 @@ class LoadBalancerIT {
   @Test
   void bothAreRightWhileTheActiveMasterRunsTheLastRelease() throws IOException {
     TestCluster cluster = plan().make();
-    cluster.master().process().setJar(ReleasedJar.of("0.8.0", processes).path());
+    cluster.master().process().setJar(ReleasedJar.of("0.11.0", processes).path());
     cluster.master().start();
     cluster.secondaries().forEach(TestNode::start);
     cluster.master().awaitReady();
@@ -101,7 +101,7 @@ class LoadBalancerIT {
       page.navigate(balancer.url().toString());
       assertDashboardIsRight(cluster, page);
       Chromium.closeWindow(page);
-      assertThat(chromium.newErrors()).allMatch(text -> text.contains("404"));
+      assertThat(chromium.newErrors()).isEmpty();
     }
   }
 

@@ -44,7 +44,7 @@ const linksOf = (master) => (master.nodes ?? []).map(({ node, status, state }) =
 }));
 
 /**
- * All known nodes, masters and standbys first: {id, role, status, state, voting, last, lag, url, epoch, self, risk}.
+ * All known nodes, masters and standbys first: {id, role, status, state, voting, last, lag, url, epoch, self, risk, version}.
  * A master also has links; deposed tells that it believes to lead although another node does. While the
  * node of this page does not respond, only the ids and URLs of the other nodes are known.
  */
@@ -79,6 +79,10 @@ export function nodes() {
   }
   for (const { without: [id], ...risk } of lead?.atRisk ?? []) {
     if (found.has(id)) add(id, { risk });
+  }
+  const documents = [own, ...answers()];
+  for (const { node, version } of [...documents.flatMap((one) => one.links ?? []), ...documents]) {
+    if (found.has(node)) add(node, { version });
   }
   const order = (node) => (node.role === 'SECONDARY' ? 1 : 0); // a node keeps its place when it takes over
   const all = cluster.connected ? [...found.values()] : [...found.values()].map(({ id, self, url, role }) => (

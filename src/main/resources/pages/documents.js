@@ -4,6 +4,8 @@
 /**
  * @typedef {object} ClusterDocument GET /cluster.
  * @property {string} node
+ * @property {string} [version]
+ * @property {{node: string, version?: string}[]} [links]
  * @property {string} role
  * @property {string} mode
  * @property {string} [modeReason]

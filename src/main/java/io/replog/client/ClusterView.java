@@ -7,10 +7,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of the cluster as one node knows it. A value is null if that node does not know it.
  *
+ * @param version the node's version of replog; null on 0.11.0
  * @param modeDetail why a master-capable node does not lead although no other master does, or why
  *     the active master refuses appends, as a text for users
  * @param nodes the secondaries
  * @param masters the other master-capable nodes
+ * @param links the open links of a master to secondaries, or of a secondary to masters
  * @param atRisk what the loss of each node would cost; empty unless the node is the active master
  * @param seats the secondaries that have a seat in the committed configuration
  * @param droppedSecondaries the id and URL of each secondary that this master lists, but has
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterView(
     @Nullable String clusterId,
     String node,
+    @Nullable String version,
     String role,
     @Nullable String mode,
     @Nullable String modeReason,
@@ -42,6 +45,7 @@ public record ClusterView(
     @Nullable Quorum quorum,
     List<NodeView> nodes,
     List<NodeView> masters,
+    List<Link> links,
     List<AtRisk> atRisk,
     List<String> seats,
     List<NodeView> droppedSecondaries,
@@ -74,6 +78,13 @@ public record ClusterView(
       @Nullable Long lastSequence,
       @Nullable Long lag,
       @Nullable Long lastContactMs) {}
+
+  /**
+   * An open link to another node.
+   *
+   * @param version that node's version of replog; null if it runs 0.11.0
+   */
+  public record Link(String node, @Nullable String version) {}
 
   /**
    * Why a node that answers cannot do its work.
@@ -109,6 +120,7 @@ public record ClusterView(
     return new ClusterView(
         answer.text("clusterId"),
         node,
+        answer.text("version"),
         role,
         answer.text("mode"),
         answer.text("modeReason"),
@@ -124,6 +136,7 @@ public record ClusterView(
                 new Quorum(one.number("copies"), one.number("majority"), one.number("available"))),
         answer.objects("nodes", ClusterView::nodeView),
         answer.objects("masters", ClusterView::nodeView),
+        answer.objects("links", one -> new Link(one.text("node", "?"), one.text("version"))),
         answer.objects("atRisk", part -> AtRisk.of(part, "")),
         configuration == null
             ? List.of()

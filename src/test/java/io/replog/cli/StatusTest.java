@@ -72,6 +72,33 @@ class StatusTest {
         .contains("take it off the list", "restart the masters");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          "1.2.0" | "1.2.0" | Version: 1.2.0 on all nodes that answer.
+          "1.3.0" | "1.2.0" | Version: 1.2.0 on m, t; 1.3.0 on s.
+          null    | null    | Version: 1.2.0 on m; not reported on s, t.
+          """)
+  void statusTakesEachVersionFromTheNodeOrElseFromItsLink(String own, String linked, String line) {
+    node.answers(
+            200,
+            JSON,
+            """
+            {"node":"m","version":"1.2.0","role":"MASTER","nodes":[{"node":"s","status":"HEALTHY"}],
+             "links":[{"node":"s","version":%s},{"node":"t","version":%<s}]}\
+            """
+                .formatted(linked))
+        .answersTo(
+            "/nodes/s/cluster",
+            200,
+            JSON,
+            "{\"node\":\"s\",\"role\":\"SECONDARY\",\"version\":%s}".formatted(own));
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString().lines()).containsOnlyOnce(line);
+  }
+
   @Test
   void statusNamesTimestampsThatLag() {
     node.answers(200, JSON, "{\"node\":\"m\",\"role\":\"MASTER\",\"clockOffsetMs\":28800000}");

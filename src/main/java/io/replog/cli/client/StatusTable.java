@@ -120,6 +120,7 @@ final class StatusTable {
     out.flush(); // a secondary that has just stopped takes seconds
     Collection<ClusterView> views = withSecondaries(client, answers, view, best);
     ProblemLines listed = new ProblemLines(views, view, best);
+    VersionLine.print(views, out);
     sick.print(listed, out);
     printDropped(answers, out);
     Long clockOffset = view.clockOffsetMs();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import io.replog.config.Release;
 import io.replog.it.harness.Append;
 import io.replog.it.harness.Chromium;
 import io.replog.it.harness.Processes;
@@ -210,6 +211,11 @@ class DashboardProblemsIT {
     older.process().setJar(ReleasedJar.of("0.11.0", processes).path());
     cluster.start().awaitWhole();
     try (var shown = through(cluster.master())) {
+      assertThat(shown.page.locator("[data-node=master-0] .numbers"))
+          .containsText(Release.version());
+      assertThat(shown.status())
+          .contains(
+              "Version: %s on master-0; not reported on secondary-0.".formatted(Release.version()));
       for (String file : List.of("dashboard.js", "picture.js", "storage.js", "stuck.js")) {
         for (boolean isOlder : List.of(true, false)) {
           shown.page.navigate("about:blank");

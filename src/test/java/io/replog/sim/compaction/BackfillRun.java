@@ -23,6 +23,7 @@ import io.replog.sim.harness.Violation;
 import io.replog.sim.retention.RandomTrims;
 import io.replog.sim.streams.StreamWrite;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,7 +113,8 @@ public class BackfillRun {
 
   void assertHasOnlyTheTail(SimNode master) {
     assertThat(master.node().storage().keptBytes()).isZero();
-    long catalogAndSpare = 2L * catalog(master).encode().length;
+    long catalogAndSpare =
+        2L * master.node().kept().directory().readCatalog(catalog(master).name()).encode().length;
     assertThat(KeptInvariants.usedBytes(master)).isLessThan(6 * SEGMENT_BYTES + catalogAndSpare);
   }
 
@@ -158,11 +160,11 @@ public class BackfillRun {
     return sequence;
   }
 
-  static Catalog catalog(SimNode node) {
+  static ServedCatalog catalog(SimNode node) {
     return node.node().kept().published();
   }
 
-  static long bytesOf(Catalog catalog) {
+  static long bytesOf(ServedCatalog catalog) {
     return catalog.files().stream().mapToLong(Catalog.File::bytes).sum();
   }
 

@@ -16,6 +16,7 @@ import io.replog.sim.streams.StreamWrite;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
 import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.kept.ServedCatalog;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -259,7 +260,7 @@ class BackfillTest extends BackfillRun {
     replace(second);
     run.await("readiness", second.node()::isReady);
     StreamApi.Lookup lookup = lookUp(second);
-    Catalog outdated = catalog(second);
+    ServedCatalog outdated = catalog(second);
     NodeProbe.stopFetching(second.node(), true);
     var _ = run.<TrimResult>answer(then -> first.node().trim(outdated.boundary().sequence(), then));
     assertThat(catalog(first).files()).doesNotContain(outdated.files().getFirst());
@@ -355,7 +356,8 @@ class BackfillTest extends BackfillRun {
     compacted(2);
     SimNode master = loseAllMasters();
     long before = catalog(master).files().get(3).end().sequence();
-    List<Catalog.File> later = catalog(master).filesFrom(before);
+    List<Catalog.File> later =
+        master.node().kept().directory().readCatalog(catalog(master).name()).filesFrom(before);
     NodeProbe.stopFetching(master.node(), true);
     TrimResult.Done held =
         (TrimResult.Done) run.<TrimResult>answer(then -> master.node().trim(before, then));

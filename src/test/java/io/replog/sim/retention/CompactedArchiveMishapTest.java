@@ -26,6 +26,7 @@ import io.replog.sim.compaction.ForgettingChecks;
 import io.replog.sim.harness.ArchivingCluster;
 import io.replog.sim.harness.SimNode;
 import io.replog.storage.kept.Catalog;
+import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.LogRead;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -233,7 +234,7 @@ class CompactedArchiveMishapTest {
     run.clock.run(Duration.ofSeconds(seconds));
   }
 
-  private Catalog catalog() {
+  private ServedCatalog catalog() {
     return run.active().node().kept().published();
   }
 

@@ -24,6 +24,7 @@ import io.replog.sim.retention.RandomTrims;
 import io.replog.sim.streams.StreamWrite;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.ServedCatalog;
+import io.replog.storage.kept.ServedCatalogs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -161,7 +162,7 @@ public class BackfillRun {
   }
 
   static ServedCatalog catalog(SimNode node) {
-    return node.node().kept().published();
+    return ServedCatalogs.of(node.node().kept());
   }
 
   static long bytesOf(ServedCatalog catalog) {

@@ -24,7 +24,6 @@ import io.replog.sim.retention.RandomTrims;
 import io.replog.sim.streams.StreamWrite;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.ServedCatalog;
-import io.replog.storage.kept.ServedCatalogs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -162,7 +161,7 @@ public class BackfillRun {
   }
 
   static ServedCatalog catalog(SimNode node) {
-    return ServedCatalogs.of(node.node().kept());
+    return node.node().kept().published();
   }
 
   static long bytesOf(ServedCatalog catalog) {

@@ -27,7 +27,6 @@ import io.replog.sim.harness.ArchivingCluster;
 import io.replog.sim.harness.SimNode;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.ServedCatalog;
-import io.replog.storage.kept.ServedCatalogs;
 import io.replog.storage.log.LogRead;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -236,7 +235,7 @@ class CompactedArchiveMishapTest {
   }
 
   private ServedCatalog catalog() {
-    return ServedCatalogs.of(run.active().node().kept());
+    return run.active().node().kept().published();
   }
 
   private ErasureProgress erase() {

@@ -214,24 +214,21 @@ class ForgettingTest {
   }
 
   @Test
-  void anErasureOutlastsTheDeduplicationWindowBesideASlowSecondary() {
+  void theStepsOfAnErasureWaitNeitherForTheWindowNorForAStandby() {
     var shape =
         new SimCluster.Shape(2, 2, true, 100, NetworkConditions.FINE, 1_000_000, null)
-            .withAges(Duration.ofSeconds(20), null);
-    Scenario slow = new Scenario(shape, 1, PlantedPortBug.NONE, Trace.off());
+            .withAges(Duration.ofHours(1), null); Scenario slow = new Scenario(shape, 1, PlantedPortBug.NONE, Trace.off());
     SimNode only = slow.node("master-0");
     only.setCompacts(true);
     slow.start();
     slow.pass(Duration.ofSeconds(2));
-    slow.node("master-1").kill(); // the master cannot learn its release, so keys stay in the log
+    slow.node("master-1").kill(); 
     slow.node("secondary-1").node().setFaults(Faults.delayed(Duration.ofSeconds(2)));
     slow.appendLater(only, "a message", "its key");
     slow.pass(Duration.ofSeconds(1));
 
     only.node().erase(false, _ -> {});
-    slow.pass(Duration.ofSeconds(10));
-    assertThat(only.node().compaction().progress().erasure().waitsFor()).contains("window");
-    slow.pass(Duration.ofSeconds(50));
+    slow.pass(Duration.ofSeconds(30));
     assertThat(only.node().compaction().progress().erasure().waitsFor())
         .startsWith("master-1 has not erased");
     slow.node("master-1").start();

@@ -217,12 +217,13 @@ class ForgettingTest {
   void theStepsOfAnErasureWaitNeitherForTheWindowNorForAStandby() {
     var shape =
         new SimCluster.Shape(2, 2, true, 100, NetworkConditions.FINE, 1_000_000, null)
-            .withAges(Duration.ofHours(1), null); Scenario slow = new Scenario(shape, 1, PlantedPortBug.NONE, Trace.off());
+            .withAges(Duration.ofHours(1), null);
+    Scenario slow = new Scenario(shape, 1, PlantedPortBug.NONE, Trace.off());
     SimNode only = slow.node("master-0");
     only.setCompacts(true);
     slow.start();
     slow.pass(Duration.ofSeconds(2));
-    slow.node("master-1").kill(); 
+    slow.node("master-1").kill();
     slow.node("secondary-1").node().setFaults(Faults.delayed(Duration.ofSeconds(2)));
     slow.appendLater(only, "a message", "its key");
     slow.pass(Duration.ofSeconds(1));

@@ -132,13 +132,13 @@ public final class LongLivedData {
   }
 
   /** Returns the first answer of a node that is not 503. */
-  public static Answer read(NodeApi node, String path) {
+  public static Answer read(NodeApi node, String path, String... headers) {
     Answer[] answer = new Answer[1];
     Wait.untilAsserted(
         "the node serves " + path,
         TO_HAPPEN,
         () -> {
-          answer[0] = node.get(path);
+          answer[0] = node.get(path, headers);
           assertThat(answer[0].status()).as("%s", answer[0]).isNotEqualTo(503);
         });
     return answer[0];

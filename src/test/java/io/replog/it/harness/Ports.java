@@ -16,6 +16,11 @@ public final class Ports {
   private static final int FIRST = 12_000 + Integer.getInteger("replog.fork", 1) % 4 * COUNT;
   private static final int END = FIRST + COUNT;
 
+  /** The first of the ports that frozen clusters have in their data. No other test gets them. */
+  private static final int FROZEN = 21_000;
+
+  private static final int FROZEN_END = FROZEN + 100;
+
   private static int next = ThreadLocalRandom.current().nextInt(FIRST, END);
 
   private Ports() {}
@@ -32,11 +37,19 @@ public final class Ports {
       }
       int first = next;
       next += count;
-      if (areFree(first, count)) {
+      if ((first + count <= FROZEN || first >= FROZEN_END) && areFree(first, count)) {
         return first;
       }
     }
     throw new AssertionError("no " + count + " free ports");
+  }
+
+  /** Returns the port of a frozen cluster's node. Fails if another process listens on it. */
+  static int frozen(int port) {
+    if (port < FROZEN || port >= FROZEN_END || !areFree(port, 1)) {
+      throw new AssertionError("port " + port + " is in use, or not one of the frozen ports");
+    }
+    return port;
   }
 
   private static boolean areFree(int first, int count) {

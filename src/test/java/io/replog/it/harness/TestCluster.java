@@ -48,6 +48,8 @@ public final class TestCluster {
     private @Nullable Path keys;
     private @Nullable String token;
     private boolean registering;
+    private boolean discovering;
+    private List<Integer> frozenPorts = List.of();
     private int masters = 1;
     private ToIntBiFunction<String, Integer> way = (master, port) -> port;
 
@@ -118,9 +120,24 @@ public final class TestCluster {
       return this;
     }
 
+    /** The masters find the secondaries through the Kubernetes API, and declare none. */
+    public Plan discovering() {
+      discovering = true;
+      return this;
+    }
+
+    /** Sets the secondaries to those of a frozen cluster, whose data has their ports. */
+    public Plan frozenSecondaries(List<Integer> ports) {
+      frozenPorts = ports.stream().map(Ports::frozen).toList();
+      return secondaries(ports.size());
+    }
+
     public TestCluster make() {
       int firstMaster = Ports.free();
-      List<Integer> ports = delaysMs.stream().map(delay -> Ports.free()).toList();
+      List<Integer> ports =
+          frozenPorts.isEmpty()
+              ? delaysMs.stream().map(delay -> Ports.free()).toList()
+              : frozenPorts;
       List<TestNode> nodes =
           IntStream.range(0, masters)
               .mapToObj(i -> master("master-" + i, i == 0 ? firstMaster : Ports.free(), ports))
@@ -145,10 +162,11 @@ public final class TestCluster {
 
     private TestNode master(String id, int port, List<Integer> ports) {
       Map<String, String> own = new HashMap<>(environment);
-      if (!registering && ports.isEmpty()) { // an empty variable counts as not set
+      boolean declares = !registering && !discovering;
+      if (declares && ports.isEmpty()) { // an empty variable counts as not set
         return node(id, port, List.of("master", "--secondaries", ""), own);
       }
-      if (!registering) {
+      if (declares) {
         own.put(
             "REPLOG_SECONDARIES",
             ports.stream()
